@@ -30,7 +30,7 @@ struct FieldLexer {
             case 0x20, 0x09, 0x0D, 0x0A: break
             case 0x28: depth += 1
             case 0x29 where depth > 0: depth -= 1
-            case 0x5C where depth > 0: position += 1
+            case 0x5C where depth > 0: position = min(position + 1, octets.endIndex - 1)
             default: if depth == 0 { return true }
             }
             position += 1

@@ -1,7 +1,13 @@
 /// Who is shown the leaves of a message, their transfer encoding taken off, as they come.
 package protocol LeafTaker {
+    /// Called for every part before its octets, also for multiparts and enclosed messages.
+    mutating func began(_ part: MIMEPart)
     mutating func take(_ octets: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind)
     mutating func ended(_ kind: MIMEWalk.LeafKind)
+}
+
+extension LeafTaker {
+    package mutating func began(_ part: MIMEPart) {}
 }
 
 /// Walks through a message while it comes, piece by piece, and shows its leaves.
@@ -123,7 +129,7 @@ package struct MIMEWalk: Sendable {
                 }
             }
             if place == .header {
-                takeHeaderLine(octets.part(position..<end), isWhole: isWhole)
+                takeHeaderLine(octets.part(position..<end), isWhole: isWhole, &taker)
                 run = end
             }
             isWithinLine = !isWhole
@@ -168,9 +174,11 @@ package struct MIMEWalk: Sendable {
 
     // MARK: Header sections
 
-    private mutating func takeHeaderLine(_ line: UnsafeRawBufferPointer, isWhole: Bool) {
+    private mutating func takeHeaderLine(
+        _ line: UnsafeRawBufferPointer, isWhole: Bool, _ taker: inout some LeafTaker
+    ) {
         if !isWithinLine {
-            if isWhole, line.count == 1 || line.count == 2 && line[0] == 0x0D { return endHeader() }
+            if isWhole, line.count == 1 || line.count == 2 && line[0] == 0x0D { return endHeader(&taker) }
             if !line[0].isBlank { keepsField = Self.isContentField(line) }
         }
         guard keepsField else { return }
@@ -192,7 +200,7 @@ package struct MIMEWalk: Sendable {
         }
     }
 
-    private mutating func endHeader() {
+    private mutating func endHeader(_ taker: inout some LeafTaker) {
         let part = PartHeader(fields, isInDigest: isOfDigest)
         partCount += 1
         guard partCount <= limits.partsMost else {
@@ -200,6 +208,7 @@ package struct MIMEWalk: Sendable {
             boundaries = []
             return
         }
+        taker.began(MIMEPart(header: part, depth: boundaries.count))
         switch part.content {
         case .multipart(let boundary, let isDigest):
             place = .passed

@@ -11,6 +11,11 @@ struct PartHeader {
     let encoding: TransferDecoder.Encoding
     /// It holds a whole message, shown inline or attached, encoded or not.
     let isMessage: Bool
+    /// The media type in lower case.
+    let typeName: String
+    /// The values of Content-Type and Content-Disposition, not parsed.
+    let typeValue: ArraySlice<UInt8>?
+    let dispositionValue: ArraySlice<UInt8>?
 
     /// - Parameters:
     ///   - fields: whole lines, folded as they came.
@@ -19,17 +24,23 @@ struct PartHeader {
         var type: ContentType?
         var encoding = TransferDecoder.Encoding.identity
         var isAttached = false
+        var typeValue: ArraySlice<UInt8>?
+        var dispositionValue: ArraySlice<UInt8>?
         Self.each(fields) { name, value in
             if name.equalsIgnoringCase("content-type".utf8) {
-                if type == nil { type = ContentType(value) }
+                if type == nil { (type, typeValue) = (ContentType(value), value) }
             } else if name.equalsIgnoringCase("content-transfer-encoding".utf8) {
                 encoding = Self.encoding(value)
             } else if name.equalsIgnoringCase("content-disposition".utf8) {
                 isAttached = Self.isAttached(value)
+                if dispositionValue == nil { dispositionValue = value }
             }
         }
         self.encoding = encoding
         let name = type?.name ?? (isInDigest ? "message/rfc822" : "text/plain")
+        typeName = name
+        self.typeValue = typeValue
+        self.dispositionValue = dispositionValue
         isMessage = ["message/rfc822", "message/global"].contains(name)
         if name.hasPrefix("multipart/"), encoding == .identity, let boundary = type?.parameters["boundary"],
             !boundary.isEmpty

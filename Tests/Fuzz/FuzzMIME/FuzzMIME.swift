@@ -17,6 +17,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
 private struct Leaves: LeafTaker, Equatable {
     var octets: [UInt8] = []
     var ends: [Int] = []
+    var facts: [String?] = []
     private var kind: MIMEWalk.LeafKind?
 
     init(of pieces: [[UInt8]]) {
@@ -24,6 +25,8 @@ private struct Leaves: LeafTaker, Equatable {
         for piece in pieces { walk.take(piece, &self) }
         walk.finish(&self)
     }
+
+    mutating func began(_ part: MIMEPart) { facts += [part.type, part.charset, part.fileName] }
 
     mutating func take(_ piece: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind) {
         precondition(self.kind == nil || self.kind == kind, "one leaf at a time")

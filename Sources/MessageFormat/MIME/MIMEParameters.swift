@@ -1,0 +1,63 @@
+/// The parameters of a MIME field, decoded for display.
+///
+/// Unlike `ContentType`, it reads on after a syntax error, as mail programs do: a filter must see the file name that
+/// the recipient will see. `MIMEWalk.Limits.fieldOctets` bounds the work.
+struct MIMEParameters {
+    /// By name in lower case; the first of a name counts.
+    private var values: [String: [UInt8]] = [:]
+
+    init(_ field: ArraySlice<UInt8>) {
+        var lexer = FieldLexer(field)
+        _ = lexer.run { $0 != 0x3B }
+        while lexer.take(0x3B), lexer.skipCFWS() {
+            let name = String(decoding: lexer.run { $0.isTokenText }.map(\.loweredASCII), as: UTF8.self)
+            if lexer.skipCFWS(), lexer.take(0x3D), lexer.skipCFWS() {
+                let value = Self.value(&lexer)
+                if values[name] == nil { values[name] = value }
+            }
+            _ = lexer.run { $0 != 0x3B }
+        }
+    }
+
+    /// Nil if the parameter is missing or empty. Octets are read as UTF-8 or, if that fails, as ISO 8859-1, whichever
+    /// charset is declared.
+    subscript(name: String) -> String? {
+        var octets = extended(name)
+        // RFC 2047 §5 forbids encoded words here, but many mail programs write them.
+        if octets.isEmpty { octets = EncodedWords.decoded(values[name] ?? []) }
+        guard !octets.isEmpty else { return nil }
+        return String(validating: octets, as: UTF8.self)
+            ?? String(decoding: octets.map { UInt16($0) }, as: UTF16.self)
+    }
+
+    private static func value(_ lexer: inout FieldLexer) -> [UInt8] {
+        let start = lexer
+        if let quoted = lexer.quotedString() { return quoted }
+        lexer = start
+        let token = lexer.run { $0.isTokenText }
+        if lexer.skipCFWS(), lexer.isAtEnd || lexer.next == 0x3B { return Array(token) }
+        // Not quoted although it should be, or the closing quote is missing.
+        lexer = start
+        _ = lexer.take(0x22)
+        return unfolded(lexer.run { $0 != 0x3B })
+    }
+
+    /// RFC 2231 §3, §4: `name*`, or the sections `name*0`, `name*1*`, …
+    private func extended(_ name: String) -> [UInt8] {
+        if let value = values["\(name)*"] { return Self.percentDecoded(value, hasCharset: true) }
+        var octets: [UInt8] = []
+        for number in 0..<values.count {
+            let encoded = values["\(name)*\(number)*"].map {
+                Self.percentDecoded($0, hasCharset: number == 0)
+            }
+            guard let section = encoded ?? values["\(name)*\(number)"] else { break }
+            octets += section
+        }
+        return octets
+    }
+
+    private static func percentDecoded(_ value: [UInt8], hasCharset: Bool) -> [UInt8] {
+        let parts = value.split(separator: 0x27, maxSplits: 2, omittingEmptySubsequences: false)
+        return EncodedWords.unescaped(hasCharset && parts.count == 3 ? parts[2] : value[...], escape: 0x25)
+    }
+}
