@@ -42,17 +42,21 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     /// Messages that it does not change as they stand: a hold those that are held, a release those that are not, a retry those
     /// that are held. Nil from a node of an earlier release.
     package var inapplicable: Int?
+    /// Changed messages that lost one hold and still have another. Nil if there are none.
+    package var stillHeld: Int?
     /// Some of them, at most a hundred.
     package var ids: [String]
 
     package init(
-        action: QueueAction, dryRun: Bool, matched: Int, changed: Int, inapplicable: Int? = nil, ids: [String]
+        action: QueueAction, dryRun: Bool, matched: Int, changed: Int, inapplicable: Int? = nil,
+        stillHeld: Int? = nil, ids: [String]
     ) {
         self.action = action
         self.dryRun = dryRun
         self.matched = matched
         self.changed = changed
         self.inapplicable = inapplicable
+        self.stillHeld = stillHeld
         self.ids = ids
     }
 }

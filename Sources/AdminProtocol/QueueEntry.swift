@@ -64,7 +64,10 @@ package struct QueueEntry: Codable, Hashable, Sendable {
     package var client: String?
     package var account: String?
     package var priority: Int
+    /// The hold that the next release removes.
     package var hold: Hold?
+    /// The holds that remain after that release. Nil if there are none.
+    package var otherHolds: [Hold]?
     /// The node that it was offered to, because this one leaves the cluster: 64 hexadecimal digits. It waits there for
     /// the answer, and here for nothing else.
     package var offeredTo: String?
@@ -107,7 +110,9 @@ package struct QueueEntry: Codable, Hashable, Sendable {
 extension QueueEntry {
     /// Why it is held, as people read it: by whom, or to whom it was offered.
     package var holdText: String? {
-        hold.map { "\($0.by): \($0.reason)" }
+        hold.map { first in
+            ([first] + (otherHolds ?? [])).map { "\($0.by): \($0.reason)" }.joined(separator: "; and by ")
+        }
             ?? offeredTo.map {
                 "leaving: offered to node \($0.prefix(Self.nodeDigitsShown)), which has not answered yet"
             }

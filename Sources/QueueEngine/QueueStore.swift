@@ -7,11 +7,12 @@ package struct Envelope: Sendable, Equatable {
     package var acceptedAt: Timestamp
     package var reversePath: ReversePath
     package var recipients: [Recipient]
-    /// Octets of the content as stored, our trace header included.
+    /// Octets of the message as it is stored and sent, head included.
     package var sizeOctets: Int
-    /// 0: the content is one value. n: it was written ahead as n chunks, with `digest` over all.
+    package var head = Head()
+    /// 0: the message is one stored value. n: it is stored as n chunks.
     package var chunkCount: UInt32 = 0
-    /// SHA-256 over the content; kept for chunked content only.
+    /// SHA-256 over the octets after the head; only for a message in chunks.
     package var digest: [UInt8] = []
     package var body: MailCommand.Body?
     package var smtpUTF8 = false
@@ -23,7 +24,8 @@ package struct Envelope: Sendable, Equatable {
     package var origin: Origin
     /// −9 … 9, higher first (RFC 6710 §3).
     package var priority: Int8 = 0
-    package var hold: Hold?
+    /// The message is delivered only if this is empty. In the order in which an operator releases them.
+    package var holds: [Hold] = []
     package var notBefore: Timestamp?
     /// Undelivered at this time, it is returned.
     package var deadline: Timestamp?
@@ -55,18 +57,6 @@ package struct Envelope: Sendable, Equatable {
             self.listener = listener
             self.client = client
             self.account = account
-        }
-    }
-
-    package struct Hold: Sendable, Equatable {
-        /// Who: `operator:0`, `restore`, `verdict:…`.
-        package var by: String
-        package var reason: String
-        package var since: Timestamp
-        package init(by: String, reason: String, since: Timestamp) {
-            self.by = by
-            self.reason = reason
-            self.since = since
         }
     }
 
@@ -116,7 +106,7 @@ package struct Recipient: Sendable, Equatable {
 /// A message about to become ours.
 package struct NewMessage: Sendable {
     package var envelope: Envelope
-    /// The whole content in pieces, or empty where it was written ahead by `QueueStore.writeChunk`.
+    /// Piece 0, head first: the whole message, or chunk 0 if that was reserved. Empty if chunk 0 is written already.
     package var content: [[UInt8]]
     package init(envelope: Envelope, content: [[UInt8]]) {
         self.envelope = envelope
@@ -205,7 +195,9 @@ package protocol QueueStore: AnyObject, Sendable {
     func withdraw(_ id: QueueID)
 
     /// Writes one chunk of a large message ahead of its envelope, unsynced. Chunks without an envelope are
-    /// swept at start.
+    /// swept at start. Chunks are written and completed in the order of the calls.
+    ///
+    /// Chunk 0 comes first. If its `octets` is `[]`, it is only reserved, and `NewMessage.content` supplies it.
     func writeChunk(
         _ id: QueueID, number: UInt32, octets: [[UInt8]], lane: any Lane,
         completion: @escaping StoreCompletion)
@@ -214,6 +206,7 @@ package protocol QueueStore: AnyObject, Sendable {
 
     func envelope(_ id: QueueID) throws(StoreError) -> Envelope?
     /// Piece `number` of the content: the only one (0) of unchunked content, or a chunk.
+    /// Piece 0 contains the head and the whole header section.
     func contentPiece(_ id: QueueID, number: UInt32) throws(StoreError) -> [UInt8]?
     /// All envelopes as of the call, in order of id, progress merged; `body` returns false to stop.
     func scan(_ body: (Envelope) -> Bool) throws(StoreError)

@@ -27,15 +27,14 @@ final class Batch {
         try database.write(raw, synced ? database.syncedWrite : database.unsyncedWrite)
     }
 
-    /// The envelope and its whole content, where that was not written ahead.
+    /// The envelope and piece 0, unless that was written ahead.
     func accept(_ message: borrowing NewMessage, epoch: UInt64, to database: Database) {
         let id = message.envelope.id
         wire.removeAll()
         wire.envelope(message.envelope, epoch: epoch, withRecipients: true)
         put(database[.envelope], id: id)
-        if message.envelope.chunkCount > 0 {
-            forgetChunks(of: id, in: database)
-        } else {
+        if message.envelope.chunkCount > 0 { forgetChunks(of: id, in: database) }
+        if message.envelope.chunkCount == 0 || !message.content.isEmpty {
             put(database[.content], numbered: id, 0, pieces: message.content)
         }
     }
@@ -98,6 +97,8 @@ final class Batch {
             setChunksKey(id)
             rocksdb_writebatch_put_cf(raw, database[.state], keyPointer, chunksKeyOctets, "", 0)
             self.octets += chunksKeyOctets
+            // Only reserved: `accept` puts it, and a single delete allows one put per key.
+            if octets.isEmpty { return }
         }
         put(database[.content], numbered: id, number, pieces: octets)
     }

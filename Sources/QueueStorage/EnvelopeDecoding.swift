@@ -19,6 +19,7 @@ enum EnvelopeDecoding {
         recipients.reserveCapacity(stored.recipients.count)
         for each in stored.recipients { recipients.append(try recipient(each)) }
         guard let size = Int(exactly: stored.sizeOctets) else { throw .malformed("size") }
+        guard stored.headOctets <= size else { throw .malformed("size of the head") }
         var envelope = Envelope(
             id: id, acceptedAt: Timestamp(milliseconds: stored.acceptedAt),
             reversePath: stored.hasReversePath
@@ -55,7 +56,8 @@ enum EnvelopeDecoding {
         _ envelope: inout Envelope, from stored: Chappe_Queue_StoredEnvelope
     ) throws(StoredValueError) {
         envelope.chunkCount = stored.chunkCount
-        envelope.digest = [UInt8](stored.digest)
+        envelope.head.sizeOctets = Int(stored.headOctets)
+        envelope.digest = [UInt8](stored.headOctets > 0 ? stored.digestAfterHead : stored.digest)
         envelope.body = try choice(stored.body, "body")
         envelope.smtpUTF8 = stored.smtpUtf8
         envelope.hasEightBit = stored.hasEightBit_p
@@ -64,7 +66,7 @@ enum EnvelopeDecoding {
         envelope.dsnEnvelopeID = stored.hasDsnEnvelopeID ? stored.dsnEnvelopeID : nil
         guard let priority = Int8(exactly: stored.priority) else { throw .malformed("priority") }
         envelope.priority = priority
-        envelope.hold = stored.hasHold ? hold(stored.hold) : nil
+        if stored.hasHold { envelope.holds = [hold(stored.hold)] }
         envelope.notBefore = stored.hasNotBefore ? Timestamp(milliseconds: stored.notBefore) : nil
         envelope.deadline = stored.hasDeadline ? Timestamp(milliseconds: stored.deadline) : nil
         envelope.delayNotifiedAt =
@@ -72,8 +74,9 @@ enum EnvelopeDecoding {
         if stored.hasOffered {
             envelope.offered = try handover(stored.offered)
             // The hold beside it is for those who do not know what an offer is.
-            envelope.hold = stored.offered.hasHold ? hold(stored.offered.hold) : nil
+            envelope.holds = stored.offered.hasHold ? [hold(stored.offered.hold)] : []
         }
+        if !stored.holds.isEmpty { envelope.holds = stored.holds.map(hold) }
         // A kind that a later version found is left out: nothing here could have a verdict on it.
         if !stored.fingerprints.isEmpty {
             envelope.fingerprints = stored.fingerprints.compactMap { Fingerprint(octets: [UInt8]($0)) }

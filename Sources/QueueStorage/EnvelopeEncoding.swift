@@ -20,7 +20,8 @@ extension WireWriter {
         }
         number(4, UInt64(envelope.sizeOctets))
         number(5, UInt64(envelope.chunkCount))
-        if !envelope.digest.isEmpty { envelope.digest.withUnsafeBytes { bytes(6, $0) } }
+        let hasHead = envelope.head.sizeOctets > 0
+        if !hasHead, !envelope.digest.isEmpty { envelope.digest.withUnsafeBytes { bytes(6, $0) } }
         if let body = envelope.body { number(7, UInt64(body.rawValue) + 1) }
         flag(8, envelope.smtpUTF8)
         flag(9, envelope.hasEightBit)
@@ -38,9 +39,14 @@ extension WireWriter {
         time(19, envelope.deadline)
         time(20, envelope.delayNotifiedAt)
         number(21, epoch)
-        if let offered = envelope.offered { nested(22) { handover(offered, hold: envelope.hold) } }
+        if let offered = envelope.offered { nested(22) { handover(offered, hold: envelope.holdSummary) } }
         if let adopted = envelope.adopted { nested(23) { handover(adopted, hold: nil) } }
         for fingerprint in envelope.fingerprints { fingerprint.octets.withUnsafeBytes { bytes(24, $0) } }
+        if envelope.holds.count > 1 {
+            for hold in envelope.holds { nested(25) { self.hold(hold) } }
+        }
+        number(26, UInt64(envelope.head.sizeOctets))
+        if hasHead, !envelope.digest.isEmpty { envelope.digest.withUnsafeBytes { bytes(27, $0) } }
     }
 
     /// The stored form of one recipient's progress, its version first.
@@ -110,11 +116,20 @@ extension WireWriter {
 }
 
 extension Envelope {
+    /// All holds as one, for release 0.1.0, which reads only one. Its owner is no campaign, so only an operator can
+    /// release it there, and that operator sees every reason.
+    fileprivate var holdSummary: Hold? {
+        guard holds.count > 1 else { return holds.first }
+        return Hold(
+            by: "several", reason: holds.map { "\($0.by): \($0.reason)" }.joined(separator: "; "),
+            since: holds[0].since)
+    }
+
     /// What holds the message as a version of ours sees it that knows nothing of leaving: for such a one, what
     /// was offered to another node is held, since two nodes would attempt it otherwise. So the form of the store stays
     /// readable by the version before, and harmless in its hands.
     fileprivate var heldForEverybody: Hold? {
-        guard let offered else { return hold }
+        guard let offered else { return holdSummary }
         return Hold(by: "leave", reason: "offered to node \(offered.node)", since: acceptedAt)
     }
 }

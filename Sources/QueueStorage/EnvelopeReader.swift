@@ -47,7 +47,9 @@ struct EnvelopeReader {
     mutating func finish(_ body: (Envelope) -> Bool) -> Bool {
         guard var decoded = current, damage == nil else { return true }
         current = nil
-        if decoded.envelope.hold == nil, decoded.epoch < epoch.number { decoded.envelope.hold = epoch.hold }
+        if decoded.epoch < epoch.number, !decoded.envelope.waitsForOperator, let hold = epoch.hold {
+            decoded.envelope.add(hold)
+        }
         return body(decoded.envelope)
     }
 

@@ -142,7 +142,7 @@ package final class RocksQueue: QueueStore {
     package func withdraw(_ id: QueueID) {
         guard let commit = inbox.withdraw(id) else { return }
         commit.lane.run {
-            commit.completion(.failure(.sick(detail: "the store did not begin with it in time")))
+            commit.completion(.failure(.sick(detail: "timed out waiting for the commit to start")))
         }
     }
 

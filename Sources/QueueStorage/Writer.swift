@@ -218,14 +218,16 @@ final class Writer: @unchecked Sendable {
     private func refusal(of changes: [QueueChange], _ database: Database) -> StoreError? {
         if !room.mayTakeMail, isIntake(changes) { return .full }
         guard mayLackChunks else { return nil }
-        for case .accept(let message) in changes where !hasChunks(of: message.envelope, database) {
+        for case .accept(let message) in changes where !hasChunks(of: message, database) {
             return .sick(detail: "the first parts of \(message.envelope.id) were lost when the disk failed")
         }
         return nil
     }
 
-    private func hasChunks(of envelope: Envelope, _ database: Database) -> Bool {
-        (0..<envelope.chunkCount).allSatisfy { number in
+    private func hasChunks(of message: NewMessage, _ database: Database) -> Bool {
+        let envelope = message.envelope
+        return (0..<envelope.chunkCount).allSatisfy { number in
+            if number == 0, !message.content.isEmpty { return true }
             if backlog.holds(envelope.id, number) { return true }
             do throws(DatabaseError) {
                 return try database.get(.content, Key.numbered(envelope.id, number)) { _ in true } ?? false

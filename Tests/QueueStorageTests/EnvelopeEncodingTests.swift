@@ -50,7 +50,15 @@ import Testing
         offered.adopted = Envelope.Handover(Sample.node(0xFF), epoch: .max)
         var offeredWhileHeld = full
         offeredWhileHeld.offered = Envelope.Handover(Sample.node(2), epoch: 0)
-        return [full, empty, plainReply, Sample.envelope(5), offered, offeredWhileHeld]
+        var heldTwice = full
+        heldTwice.head.sizeOctets = 200
+        heldTwice.add(Envelope.Hold(by: "verdict:x", reason: "spam", since: Sample.start))
+        var offeredWhileHeldTwice = heldTwice
+        offeredWhileHeldTwice.offered = offered.offered
+        return [
+            full, empty, plainReply, Sample.envelope(5), offered, offeredWhileHeld, heldTwice,
+            offeredWhileHeldTwice,
+        ]
     }()
 
     @Test(
@@ -66,6 +74,24 @@ import Testing
         let decoded = try octets.withUnsafeBytes { try EnvelopeDecoding.envelope(envelope.id, $0) }
         #expect(decoded.envelope == envelope)
         #expect(decoded.epoch == 3)
+    }
+
+    @Test(
+        "release 0.1.0 reads several holds as one that names all and waits for an operator",
+        arguments: [false, true])
+    func summarizesHolds(isOffered: Bool) throws {
+        var envelope = Sample.envelope(1)
+        envelope.add(Envelope.Hold(by: "verdict:x", reason: "spam", since: Sample.start))
+        envelope.add(Envelope.Hold(by: "listener:in", reason: "all", since: Sample.start))
+        if isOffered { envelope.offered = Envelope.Handover(Sample.node(3), epoch: 2) }
+        let wire = WireWriter()
+        wire.envelope(envelope, epoch: 0, withRecipients: true)
+        var stored = try Chappe_Queue_StoredEnvelope(serializedBytes: Array(wire.octets.dropFirst()))
+        stored.holds = []
+        let older: [UInt8] = try stored.serializedBytes()
+        let read = try EnvelopeDecoding.envelope(envelope.id, stored: [1] + older).envelope
+        #expect(read.holds.map(\.reason) == ["listener:in: all; verdict:x: spam"])
+        #expect(read.waitsForOperator && read.campaignHold == nil)
     }
 
     @Test("what was offered to another node is held for a version that knows no offers")

@@ -170,6 +170,29 @@ import Testing
         queue.close()
     }
 
+    @Test("a reserved chunk 0 comes with the envelope; without an envelope the other chunks are swept")
+    func reservesFirstChunk() throws {
+        var queue = try RocksQueue.openSample(scratch)
+        for id in [Sample.id(1), Sample.id(2)] {
+            queue.writeChunk(id, number: 0, octets: [], lane: InlineLane()) { _ in }
+            #expect(queue.writeChunkAndWait(id, 1, [4, 5]).isSuccess)
+            #expect(try queue.contentPiece(id, number: 0) == nil)
+        }
+        var message = chunked(1, chunks: 2)
+        message.content = [[1, 2], [3]]
+        message.envelope.head.sizeOctets = 2
+        #expect(queue.commitAndWait([.accept(message)]).isSuccess)
+        queue.close()
+        queue = try RocksQueue.openSample(scratch)
+        #expect(queue.format == 1)
+        #expect(try queue.all() == [message.envelope])
+        #expect(try queue.contentPiece(Sample.id(1), number: 0) == [1, 2, 3])
+        #expect(try queue.contentPiece(Sample.id(1), number: 1) == [4, 5])
+        #expect(queue.commitAndWait([.remove(Sample.id(1), chunkCount: 2, recipientCount: 1)]).isSuccess)
+        #expect(queue.countKeys(.content) == 0)
+        queue.close()
+    }
+
     @Test("chunks without an envelope are swept at start, and others are not")
     func sweeps() throws {
         var queue = try RocksQueue.openSample(scratch)

@@ -197,7 +197,9 @@ extension MemoryQueue.Contents {
         switch change {
         case .accept(let message):
             envelopes[message.envelope.id] = message.envelope
-            if !message.content.isEmpty { pieces[message.envelope.id] = [message.content.flatMap { $0 }] }
+            guard !message.content.isEmpty else { return }
+            let chunks = pieces[message.envelope.id] ?? []
+            pieces[message.envelope.id] = [message.content.flatMap { $0 }] + chunks.dropFirst()
         case .progress(let id, let list):
             for (index, progress) in list { envelopes[id]?.recipients[index].progress = progress }
         case .amend(let envelope):

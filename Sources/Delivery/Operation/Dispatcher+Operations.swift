@@ -20,10 +20,11 @@ extension Dispatcher {
             try look(at: selection) { item in
                 guard fits(item) else { return true }
                 report.matched += 1
-                if !order.applies(to: item) {
+                if !order.applies(to: item.envelope) {
                     report.inapplicable += 1
                 } else if order.isDryRun {
                     report.count(item.envelope.id)
+                    if order.operation == .release, item.envelope.holds.count > 1 { report.stillHeld += 1 }
                 } else {
                     meant.append(item.envelope)
                 }
@@ -63,14 +64,15 @@ extension Dispatcher {
         }
         defer { state.withLock { state in for envelope in held { state.amending.remove(envelope.id) } } }
         report.busy += batch.count - held.count
-        try await record(held, order, .hold, now: now) { envelope in
+        let current = try readAgain(held, &report) { _, current in order.applies(to: current) }
+        try await record(current, order, .hold, now: now) { envelope in
             var held = envelope
-            held.hold = Envelope.Hold(by: order.by, reason: order.reason, since: now)
+            held.add(Envelope.Hold(by: order.by, reason: order.reason, since: now))
             // It is in the schedule, so it bears no mark now, whatever was read before.
             held.offered = nil
             return .amend(held)
         }
-        for envelope in held { report.count(envelope.id) }
+        for envelope in current { report.count(envelope.id) }
     }
 
     private func release(
@@ -83,23 +85,47 @@ extension Dispatcher {
         }
         defer { state.withLock { state in for envelope in held { state.amending.remove(envelope.id) } } }
         report.busy += batch.count - held.count
-        try await record(held, order, .release, now: wallTime) { envelope in
+        let current = try readAgain(held, &report) {
+            order.releasedHold(of: $0) == order.releasedHold(of: $1)
+        }
+        try await record(current, order, .release, now: wallTime) { envelope in
             var released = envelope
             let overruled = order.overruled(in: envelope)
             released.fingerprints.removeAll { overruled.contains($0) }
-            released.hold = nil
+            released.holds = order.remainingHolds(of: envelope)
             released.offered = nil
             return .amend(released)
         }
         change { state, effects in
-            for envelope in held {
+            for envelope in current {
                 state.fingerprints.remove(Array(order.overruled(in: envelope)), of: envelope.id)
+                guard order.remainingHolds(of: envelope).isEmpty else { continue }
                 var ready: [DomainIndex] = []
                 state.scheduler.release(envelope.id) { ready.append($0) }
                 for domain in ready { state.wake(domain, now: now, &effects) }
             }
         }
-        for envelope in held { report.count(envelope.id) }
+        for envelope in current { report.count(envelope.id) }
+        report.stillHeld += current.count { $0.holds.count > 1 }
+    }
+
+    /// The stored envelopes to which the order still applies. Another owner may have changed the holds since the
+    /// selection was read; the caller has marked the envelopes as being amended, so that cannot happen again.
+    private func readAgain(
+        _ selected: [Envelope], _ report: inout OperationReport,
+        where applies: (_ selected: Envelope, _ current: Envelope) -> Bool
+    ) throws(OperationError) -> [Envelope] {
+        var result: [Envelope] = []
+        do throws(StoreError) {
+            for envelope in selected {
+                guard let current = try seams.store.envelope(envelope.id) else { continue }
+                if applies(envelope, current) { result.append(current) }
+            }
+        } catch {
+            throw .store(error)
+        }
+        report.inapplicable += selected.count - result.count
+        return result
     }
 
     private func retry(
@@ -216,12 +242,23 @@ extension Dispatcher {
 }
 
 extension OperationOrder {
+    private var isByCampaign: Bool { by.hasPrefix(Envelope.Hold.campaignPrefix) }
+
+    fileprivate func releasedHold(of envelope: Envelope) -> Envelope.Hold? {
+        isByCampaign ? envelope.campaignHold : envelope.hold
+    }
+
+    fileprivate func remainingHolds(of envelope: Envelope) -> [Envelope.Hold] {
+        let released = releasedHold(of: envelope)
+        return envelope.holds.filter { $0 != released }
+    }
+
     /// Whether there is anything to do.
-    fileprivate func applies(to item: QueueItem) -> Bool {
+    fileprivate func applies(to envelope: Envelope) -> Bool {
         switch operation {
-        case .hold: item.envelope.hold == nil
-        case .release: item.envelope.hold != nil
-        case .retry: item.envelope.hold == nil
+        case .hold: isByCampaign ? envelope.campaignHold == nil : !envelope.waitsForOperator
+        case .release: releasedHold(of: envelope) != nil
+        case .retry: envelope.holds.isEmpty
         case .bounce, .delete: true
         }
     }
@@ -230,10 +267,9 @@ extension OperationOrder {
     /// looked at it: the same verdict is looked up again a second later and after each start, and would hold it anew.
     fileprivate func overruled(in envelope: Envelope) -> Set<Fingerprint> {
         guard operation == .release, let overruled,
-            let by = envelope.hold?.by, by.hasPrefix(Dispatcher.verdictHold)
+            let hold = releasedHold(of: envelope), hold.isByCampaign
         else { return [] }
-        let held = Fingerprint(String(by.dropFirst(Dispatcher.verdictHold.count)))
-        return overruled.union(held.map { [$0] } ?? []).intersection(envelope.fingerprints)
+        return overruled.union(hold.campaign.map { [$0] } ?? []).intersection(envelope.fingerprints)
     }
 
     fileprivate func event(_ kind: EventKind, _ envelope: Envelope, now: Timestamp) -> Event {
@@ -241,6 +277,9 @@ extension OperationOrder {
         event.add("by", .text(by.printable(limit: 100)))
         event.add("reason", .text(String(reason.prefix(500))))
         event.add("operation", .text(operation.rawValue))
+        if operation == .release, envelope.holds.count > 1 {
+            event.add("still_held_by", .list(remainingHolds(of: envelope).map(\.by)))
+        }
         return event
     }
 }

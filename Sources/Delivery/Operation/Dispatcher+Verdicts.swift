@@ -5,7 +5,7 @@ import Synchronization
 /// What verdicts ask of the queue.
 extension Dispatcher {
     /// What holds a message by a verdict says so, with the fingerprint behind it.
-    package static let verdictHold = "verdict:"
+    package static let verdictHold = Envelope.Hold.campaignPrefix
 
     /// Messages in the queue that bear a fingerprint, perhaps one or another that does not; from memory.
     package func bearers(of fingerprint: Fingerprint) -> [QueueID] {
@@ -34,9 +34,7 @@ extension DispatchState {
     mutating func index(_ envelope: Envelope) {
         guard !envelope.fingerprints.isEmpty else { return }
         fingerprints.insert(envelope.fingerprints, of: envelope.id)
-        guard let by = envelope.hold?.by, by.hasPrefix(Dispatcher.verdictHold),
-            let fingerprint = Fingerprint(String(by.dropFirst(Dispatcher.verdictHold.count)))
-        else { return }
+        guard let fingerprint = envelope.campaignHold?.campaign else { return }
         verdictHolds.insert(fingerprint)
     }
 }

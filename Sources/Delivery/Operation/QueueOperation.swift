@@ -5,6 +5,7 @@ package import QueueEngine
 package enum QueueOperation: String, Sendable, CaseIterable {
     /// No attempt until released.
     case hold
+    /// Removes one hold: a campaign removes its own, an operator the first.
     case release
     /// Due now, and its site is looked at again.
     case retry
@@ -47,6 +48,8 @@ package struct OperationReport: Sendable, Equatable {
     package var busy = 0
     /// Messages to which it does not apply: held already, not held, or held and therefore not to be tried.
     package var inapplicable = 0
+    /// Changed messages that lost one hold and still have another.
+    package var stillHeld = 0
     /// The changed ones, or with a dry run those that would be, at most `idLimit`.
     package var ids: [QueueID] = []
 

@@ -220,6 +220,7 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
     set {_uniqueStorage()._chunkCount = newValue}
   }
 
+  /// SHA-256 over all chunks. Absent if there is a head: see 27.
   var digest: Data {
     get {_storage._digest}
     set {_uniqueStorage()._digest = newValue}
@@ -353,6 +354,24 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
   var fingerprints: [Data] {
     get {_storage._fingerprints}
     set {_uniqueStorage()._fingerprints = newValue}
+  }
+
+  /// All holds, if there are two or more. Then 17 (or the hold in 22) is their summary for release 0.1.0.
+  var holds: [Chappe_Queue_StoredHold] {
+    get {_storage._holds}
+    set {_uniqueStorage()._holds = newValue}
+  }
+
+  /// Octets at the start of piece 0 that the accepting node added.
+  var headOctets: UInt32 {
+    get {_storage._headOctets}
+    set {_uniqueStorage()._headOctets = newValue}
+  }
+
+  /// SHA-256 over all chunks without the head.
+  var digestAfterHead: Data {
+    get {_storage._digestAfterHead}
+    set {_uniqueStorage()._digestAfterHead = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -659,7 +678,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -686,6 +705,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _offered: Chappe_Queue_StoredHandover? = nil
     var _adopted: Chappe_Queue_StoredHandover? = nil
     var _fingerprints: [Data] = []
+    var _holds: [Chappe_Queue_StoredHold] = []
+    var _headOctets: UInt32 = 0
+    var _digestAfterHead: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -720,6 +742,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _offered = source._offered
       _adopted = source._adopted
       _fingerprints = source._fingerprints
+      _holds = source._holds
+      _headOctets = source._headOctets
+      _digestAfterHead = source._digestAfterHead
     }
   }
 
@@ -762,6 +787,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 22: try { try decoder.decodeSingularMessageField(value: &_storage._offered) }()
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._adopted) }()
         case 24: try { try decoder.decodeRepeatedBytesField(value: &_storage._fingerprints) }()
+        case 25: try { try decoder.decodeRepeatedMessageField(value: &_storage._holds) }()
+        case 26: try { try decoder.decodeSingularUInt32Field(value: &_storage._headOctets) }()
+        case 27: try { try decoder.decodeSingularBytesField(value: &_storage._digestAfterHead) }()
         default: break
         }
       }
@@ -846,6 +874,15 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       if !_storage._fingerprints.isEmpty {
         try visitor.visitRepeatedBytesField(value: _storage._fingerprints, fieldNumber: 24)
       }
+      if !_storage._holds.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._holds, fieldNumber: 25)
+      }
+      if _storage._headOctets != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._headOctets, fieldNumber: 26)
+      }
+      if !_storage._digestAfterHead.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._digestAfterHead, fieldNumber: 27)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -879,6 +916,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._offered != rhs_storage._offered {return false}
         if _storage._adopted != rhs_storage._adopted {return false}
         if _storage._fingerprints != rhs_storage._fingerprints {return false}
+        if _storage._holds != rhs_storage._holds {return false}
+        if _storage._headOctets != rhs_storage._headOctets {return false}
+        if _storage._digestAfterHead != rhs_storage._digestAfterHead {return false}
         return true
       }
       if !storagesAreEqual {return false}

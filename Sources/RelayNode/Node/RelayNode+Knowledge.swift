@@ -58,7 +58,7 @@ extension RelayNode {
             ids.isEmpty
             ? 0
             : try await reading { () throws(StoreError) in
-                try dispatcher.list(.ids(ids), limit: ids.count) { $0.envelope.hold?.by == by }.count
+                try dispatcher.list(.ids(ids), limit: ids.count) { $0.envelope.campaignHold?.by == by }.count
             }
         return VerdictRow(
             fingerprint: "\(verdict.fingerprint)", consequence: VerdictRow.Consequence(verdict.decision),

@@ -72,7 +72,8 @@ extension RelayNode {
             if !request.dryRun { metrics.operatorActions.increment() }
             return QueueChangeAnswer(
                 action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
-                inapplicable: report.inapplicable, ids: report.ids.map(\.description))
+                inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
+                ids: report.ids.map(\.description))
         } catch {
             switch error {
             case .notYetRead:
@@ -151,18 +152,20 @@ extension QueueEntry {
             case .deferred: .deferred
             case .held: .held
             }
+        let holds = envelope.holds.map { Hold(by: $0.by, reason: $0.reason, since: Moment($0.since)) }
         self.init(
             id: envelope.id.description, state: state,
             acceptedAt: Moment(envelope.acceptedAt), sender: envelope.reversePath.description,
             sizeOctets: envelope.sizeOctets, listener: envelope.origin.listener,
             client: envelope.origin.client?.description, account: envelope.origin.account,
             priority: Int(envelope.priority),
-            hold: envelope.hold.map { Hold(by: $0.by, reason: $0.reason, since: Moment($0.since)) },
+            hold: holds.first,
             notBefore: envelope.notBefore.map(Moment.init), deadline: envelope.deadline.map(Moment.init),
             nextAttempt: item.nextAttempt.map(Moment.init),
             obstacle: item.obstacle?.reply.description, obstacleHost: item.obstacle?.host,
             offeredTo: envelope.offered.map { $0.node.hex },
             recipients: envelope.recipients.map(Recipient.init))
+        if holds.count > 1 { otherHolds = Array(holds.dropFirst()) }
     }
 }
 

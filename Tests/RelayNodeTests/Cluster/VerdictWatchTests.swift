@@ -85,12 +85,15 @@ struct VerdictWatchTests {
             await house.until { meant.allSatisfy { house.hold(of: $0) != nil } }
             #expect(house.hold(of: meant[0])?.by == "verdict:\(World.fingerprint)")
             #expect(house.hold(of: meant[0])?.reason == "condemned by anna, order 1: because")
+            #expect(house.store.contents.envelopes[byHand]?.holds.count == 2)
             #expect(others.allSatisfy { house.hold(of: $0) == nil })
             house.world.revoke(.fingerprint(World.fingerprint))
             await house.until { meant.allSatisfy { house.hold(of: $0) == nil } }
-            #expect(house.hold(of: byHand)?.by == "operator:0", "what an operator held stays")
+            #expect(
+                house.store.contents.envelopes[byHand]?.holds.map(\.by) == ["operator:0"],
+                "what an operator held stays")
         }
-        #expect(house.metrics.verdictsHeld.value == 2 && house.metrics.verdictsFreed.value == 2)
+        #expect(house.metrics.verdictsHeld.value == 3 && house.metrics.verdictsFreed.value == 3)
     }
 
     @Test("one other node's word holds; taking back all that it said frees")

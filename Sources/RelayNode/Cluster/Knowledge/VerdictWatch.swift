@@ -8,7 +8,7 @@ import Telemetry
 
 /// Holds what waits in the queue and bears a verdict that came after it, and frees it when nobody condemns it any more.
 ///
-/// It finds messages by the dispatcher's index and reads only these. An operator's own hold is left alone.
+/// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other owners.
 final class VerdictWatch: Sendable {
     private enum Call: Sendable {
         case changed([Fingerprint])
@@ -127,7 +127,7 @@ final class VerdictWatch: Sendable {
         let report = try await carryOut(order, ids) { [knowledge] item in
             let envelope = item.envelope
             return envelope.fingerprints.contains(fingerprint)
-                && envelope.hold?.by.hasPrefix(Dispatcher.verdictHold) == true
+                && envelope.campaignHold != nil
                 // Another of its fingerprints may be condemned still.
                 && knowledge.opinion(of: envelope.fingerprints).decision == .none
         }
