@@ -22,6 +22,7 @@ package final class IntakeFlow: MailReceiverFactory {
     package let slowing: Slowing
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
+    let refusals: RefusalLedger
     private let current: Mutex<IntakePolicy>
 
     package init(
@@ -33,6 +34,7 @@ package final class IntakeFlow: MailReceiverFactory {
     ) {
         current = Mutex(policy)
         self.store = store
+        refusals = RefusalLedger(store)
         self.feed = feed
         self.events = events
         self.metrics = metrics

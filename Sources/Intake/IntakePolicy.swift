@@ -38,12 +38,14 @@ package final class IntakePolicy: Sendable {
     package let hopLimit: Int
     /// Octets of one chunk of a large message; up to this a message is one value of the store.
     package let chunkOctets: Int
+    /// Examines each message that passes the header and campaign checks.
+    package let judge: (any MessageJudge)?
 
     package init(
         hostname: Domain, postmaster: Mailbox? = nil, relay: RelayPolicy, listeners: [ListenerName: Listener],
         headerRules: HeaderRules,
         sessionLimits: SessionCensus.Limits, slowing: Slowing.Limits = Slowing.Limits(), hopLimit: Int = 100,
-        chunkOctets: Int = 256 * 1024
+        chunkOctets: Int = 256 * 1024, judge: (any MessageJudge)? = nil
     ) {
         precondition(
             headerRules.limits.sectionOctets <= chunkOctets, "the header section must fit the first chunk")
@@ -56,5 +58,6 @@ package final class IntakePolicy: Sendable {
         self.slowing = slowing
         self.hopLimit = hopLimit
         self.chunkOctets = chunkOctets
+        self.judge = judge
     }
 }

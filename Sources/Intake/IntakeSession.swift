@@ -29,8 +29,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     var account: String?
     var authentication = AuthenticationSession()
     var transaction: Transaction?
-    /// The message whose envelope the store is writing.
-    var committing: QueueID?
+    /// The current message, from its first octet to the reply.
+    var incoming: IncomingMessage?
     var gateMemory = GateMemory()
     /// The last right, as events call it.
     var rightMemory: (right: Right, text: String)?
@@ -179,7 +179,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     // MARK: Envelope
 
     private func mail(_ command: MailCommand, _ ticket: Ticket, _ asker: any AnswerTaker) -> Answer? {
-        transaction = nil
+        abortTransaction()
         adoptChanges()
         let command = kind == .mx ? command : command.completed(with: policy.hostname)
         if let reply = refusalOfLogin() ?? refusalSinceChange() {
@@ -248,21 +248,31 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         refusal: Reply, sender: ReversePath?, recipient: RecipientCommand? = nil,
         to recipients: [Recipient] = []
     ) {
-        var to: Event.Value?
-        if let recipient {
-            to = .text(
-                String(decoding: recipient.rawPath, as: UTF8.self).printable(limit: Self.addressOctets))
-        } else if !recipients.isEmpty {
-            to = .list(recipients.prefix(Self.recipientsShown).map(\.mailbox.description))
+        guard let recipient else {
+            return flow.events.write(rejection(refusal, id: nil, sender: sender, to: recipients).encoded())
         }
-        record(refusal: refusal, from: sender?.description, to: to)
+        let path = String(decoding: recipient.rawPath, as: UTF8.self).printable(limit: Self.addressOctets)
+        record(refusal: refusal, from: sender?.description, to: .text(path))
+    }
+
+    func rejection(_ refusal: Reply, id: QueueID?, sender: ReversePath?, to recipients: [Recipient]) -> Event
+    {
+        let shown = recipients.prefix(Self.recipientsShown).map(\.mailbox.description)
+        return rejection(
+            refusal, id: id, hello: nil, from: sender?.description, to: shown.isEmpty ? nil : .list(shown))
     }
 
     /// - Parameter hello: what the client has just called itself, unless that was taken.
     private func record(
         refusal: Reply, hello: String? = nil, from: String? = nil, to: Event.Value? = nil
     ) {
-        var event = Event(.rejection, at: flow.clock())
+        flow.events.write(rejection(refusal, id: nil, hello: hello, from: from, to: to).encoded())
+    }
+
+    private func rejection(
+        _ refusal: Reply, id: QueueID?, hello: String?, from: String?, to: Event.Value?
+    ) -> Event {
+        var event = Event(.rejection, at: flow.clock(), message: id)
         event.add("session", .number(Int64(facts.session)))
         event.add("listener", listener)
         event.add("client", clientText)
@@ -278,7 +288,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             }
         }
         event.add("reply", refusal.description)
-        flow.events.write(event.encoded())
+        return event
     }
 
     private static let addressOctets = 320

@@ -4,13 +4,6 @@ import QueueEngine
 import SMTPProtocol
 import Telemetry
 
-/// What follows from a message's fingerprints.
-struct Judgement {
-    var fingerprints: [Fingerprint] = []
-    var refusal: Reply?
-    var hold: Envelope.Hold?
-}
-
 extension IntakeSession {
     private var rule: VerdictRule { terms?.verdicts ?? .off }
 
@@ -19,30 +12,32 @@ extension IntakeSession {
     var asksForVerdicts: Bool { rule != .off && flow.gate != nil }
 
     /// The message is whole, and not refused already.
-    func judge(_ message: MessageUnderway) -> Judgement {
-        guard message.refusal == nil, let reader = message.fingerprints, let gate = flow.gate else {
+    func judgeByCampaigns(_ message: IncomingMessage) -> Judgement {
+        guard let reader = message.fingerprints, let gate = flow.gate else {
             return Judgement()
         }
         message.fingerprints = nil
-        var judgement = Judgement(fingerprints: reader.finish())
+        var judgement = Judgement()
+        judgement.fingerprints = reader.finish()
         let opinion = gate.opinion(of: judgement.fingerprints)
         switch rule.deed(about: opinion) {
-        case .take: break
+        case .take: return judgement
         case .note: note(.noted, opinion, message)
         case .hold:
             note(.held, opinion, message)
-            judgement.hold = Envelope.Hold(
-                by: "verdict:\(opinion.fingerprint.map { "\($0)" } ?? "")", reason: opinion.reason,
-                since: message.startedAt)
+            let owner = Envelope.Hold.campaignPrefix + (opinion.fingerprint?.description ?? "")
+            judgement.holds = [Envelope.Hold(by: owner, reason: opinion.reason, since: message.startedAt)]
         case .reject:
             note(.rejected, opinion, message)
             judgement.refusal = GateReplies.content(policy)
         }
+        // The listener's rule decides about a campaign, so it adds nothing to the score.
+        judgement.findings = [Judgement.Finding(rule: "campaign", weight: 0, evidence: opinion.reason)]
         return judgement
     }
 
     private func note(
-        _ deed: NodeMetrics.VerdictDeed, _ opinion: VerdictOpinion, _ message: MessageUnderway
+        _ deed: NodeMetrics.VerdictDeed, _ opinion: VerdictOpinion, _ message: IncomingMessage
     ) {
         flow.metrics.verdictDeeds[deed].increment()
         var event = Event(.gate, at: flow.clock(), message: message.id)

@@ -93,6 +93,19 @@ package struct HeaderEdit: Sendable {
         return result
     }
 
+    /// The header section as it was given, with its blank line.
+    package var originalSection: [UInt8] { Array(pieces[0][..<scan.sectionEnd]) }
+
+    /// The header section without the removed fields, with its blank line.
+    package var editedSection: [UInt8] {
+        needsRewriting ? Array(rewrittenFirst().dropLast(pieces[0].count - scan.sectionEnd)) : originalSection
+    }
+
+    /// The octets after the header section. No piece is empty.
+    package var body: [[UInt8]] {
+        ([Array(pieces[0][scan.sectionEnd...])] + pieces.dropFirst()).filter { !$0.isEmpty }
+    }
+
     private var needsRewriting: Bool {
         !removed.isEmpty || scan.mailboxLineOctets > 0 || scan.ending == .notAField
     }

@@ -40,6 +40,8 @@ final class IntakeHouse: Sendable {
         var gate: (any IntakeGate)?
         var reputation = GateRule.off
         var verdicts = VerdictRule.off
+        var judge: (any MessageJudge)?
+        var holdsMessages = false
         var slowing = Slowing()
         /// The store that intake sees, made of the queue in memory.
         var store: (MemoryQueue) -> any QueueStore = { $0 }
@@ -74,13 +76,14 @@ final class IntakeHouse: Sendable {
         listener.xclientPeers = wishes.xclientPeers
         listener.reputation = wishes.reputation
         listener.verdicts = wishes.verdicts
+        listener.holdsMessages = wishes.holdsMessages
         var rules = HeaderRules(authenticationServiceIDs: [Self.host.name])
         rules.limits.sectionOctets = min(rules.limits.sectionOctets, wishes.chunkOctets)
         return IntakePolicy(
             hostname: Self.host, postmaster: Self.postmaster,
             relay: RelayPolicy(Self.relay(wishes)), listeners: ["door": listener],
             headerRules: rules, sessionLimits: wishes.sessionLimits, hopLimit: wishes.hopLimit,
-            chunkOctets: wishes.chunkOctets)
+            chunkOctets: wishes.chunkOctets, judge: wishes.judge)
     }
 
     /// Relays for 192.0.2.0/24, takes mail for example.test, and shares 203.0.113.0/24 with strangers.

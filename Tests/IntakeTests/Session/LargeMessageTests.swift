@@ -34,9 +34,22 @@ struct LargeMessageTests {
         let stored = Array(pieces.joined())
         #expect(envelope.sizeOctets == stored.count)
         var digest = SHA256()
-        digest.update(stored)
+        digest.update(content)
+        #expect(envelope.head.sizeOctets == stored.count - content.count)
         #expect(envelope.digest == digest.finish())
         #expect(stored.suffix(content.count).elementsEqual(content))
+        #expect(house.isClean)
+    }
+
+    @Test("has no empty chunk if its header section fills the first one", arguments: ["", "body\r\n"])
+    func headerFillsChunk(body: String) throws {
+        let house = IntakeHouse { $0.chunkOctets = Self.head.utf8.count }
+        let guest = house.guest()
+        guest.hello()
+        #expect(guest.send(Array((Self.head + body).utf8).pieces(of: 1))?.text != nil)
+        #expect(house.onlyContent?.hasSuffix(Self.head + body) == true)
+        #expect(house.queue.contents.pieces.values.joined().allSatisfy { !$0.isEmpty })
+        #expect(house.feed.arrived.map(\.chunkCount) == [body.isEmpty ? 0 : 2])
         #expect(house.isClean)
     }
 

@@ -68,6 +68,7 @@ struct OverdueTests {
         #expect(guest.askOnly(.endOfMessage(MessageFacts(sizeOctets: text.count))) == nil)
         guest.withdraw()
         #expect(guest.lastAnswer?.refusalCode == 451)
+        #expect(house.events.lines.last?.contains("timed out waiting for the store") == true)
         guest.work()
         #expect(house.queue.contents.envelopes.isEmpty)
         #expect(house.isClean)

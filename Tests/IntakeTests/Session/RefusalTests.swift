@@ -143,9 +143,11 @@ struct RefusalTests {
         let hop = "Received: from a by b; Mon, 1 Jan 2024 00:00:00 +0000\r\n"
         #expect(guest.send(hop + hop + message)?.text != nil)
         let answer = guest.send(hop + hop + hop + message)
+        let id = house.queue.contents.ledger.keys.first { house.queue.contents.envelopes[$0] == nil }
+        let text = "Too many hops: this message goes in circles (id \(id?.description ?? ""))"
         #expect(
             answer
-                == .refuse(Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: this message goes in circles"))
+                == .refuse(Reply(554, EnhancedStatus(5, 4, 6), text))
         )
         #expect(house.queue.contents.envelopes.count == 1)
     }

@@ -118,6 +118,10 @@ struct VerdictIntakeTests {
         let answer = guest.send(Self.multipart(text: Self.text, file: String(repeating: "x", count: 5000)))
         #expect(answer?.refusalCode == 550)
         #expect(house.isClean && house.queue.contents.envelopes.isEmpty)
+        let history = house.queue.contents.ledger.values.joined().map {
+            String(decoding: $0.line, as: UTF8.self)
+        }
+        #expect(history.count == 1 && history[0].contains("campaign 0.0: condemned"))
         #expect(house.metrics.verdictDeeds[.rejected].value == 1)
     }
 

@@ -1,0 +1,125 @@
+import Cryptography
+import MailValues
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+import Telemetry
+
+/// The last step of acceptance: the store syncs the message, and then the client gets its 250.
+extension IntakeSession {
+    func commit(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData) {
+        guard let transaction = transaction.take() else { return }
+        let envelope = envelope(of: transaction, message, end.facts, judgement)
+        let line = reception(envelope, transaction, judgement, messageID: message.messageID)
+        message.phase = .committing
+        flow.store.commit(
+            [
+                .accept(NewMessage(envelope: envelope, content: message.firstPiece)),
+                .ledger(LedgerLine(id: envelope.id, at: envelope.acceptedAt, line: line)),
+            ], lane: end.asker.lane
+        ) { [self] result in
+            let content = envelope.chunkCount == 0 ? message.firstPiece : []
+            flow.budget.remove(message.budgeted)
+            if incoming === message { incoming = nil }
+            end.asker.answer(end.ticket, stored(envelope, content, line, result, end.asker.lane))
+        }
+    }
+
+    private func envelope(
+        of transaction: Transaction, _ message: IncomingMessage, _ messageFacts: MessageFacts,
+        _ judgement: Judgement
+    ) -> Envelope {
+        let mail = transaction.mail
+        let size = message.firstPiece.reduce(message.chunks?.sizeOctets ?? 0) { $0 + $1.count }
+        var envelope = Envelope(
+            id: message.id, acceptedAt: message.startedAt, reversePath: mail.reversePath,
+            recipients: transaction.recipients, sizeOctets: size,
+            origin: Envelope.Origin(listener: listener, client: facts.client, account: account))
+        envelope.head.sizeOctets = message.firstPiece[0].count
+        if let chunks = message.chunks {
+            envelope.chunkCount = chunks.count
+            envelope.digest = chunks.digest.finish()
+        }
+        envelope.body = mail.body
+        envelope.smtpUTF8 = mail.smtpUTF8 || transaction.needsUTF8
+        envelope.hasEightBit = messageFacts.hasEightBit
+        envelope.repairedLineEnds = messageFacts.repairedLineEnds
+        envelope.dsnReturn = mail.dsnReturn
+        envelope.dsnEnvelopeID = mail.dsnEnvelopeID
+        envelope.fingerprints = judgement.fingerprints
+        if terms?.holdsMessages == true {
+            envelope.add(
+                Envelope.Hold(
+                    by: "listener:\(listener)", reason: "the listener holds what it takes",
+                    since: message.startedAt))
+        }
+        for hold in judgement.holds { envelope.add(hold) }
+        return envelope
+    }
+
+    /// The event of acceptance, encoded once for the ledger and for the event file.
+    private func reception(
+        _ envelope: Envelope, _ transaction: Transaction, _ judgement: Judgement, messageID: String?
+    ) -> [UInt8] {
+        var event = Event(.reception, at: envelope.acceptedAt, message: envelope.id)
+        event.add("session", .number(Int64(facts.session)))
+        event.add("listener", listener)
+        event.add("client", clientText)
+        event.add("client_name", clientName?.printable(limit: 255))
+        event.add("hello", helloName)
+        event.add("account", account)
+        event.add("tls", facts.tls?.version)
+        event.add("from", envelope.reversePath.description)
+        let recipients = envelope.recipients.prefix(Self.recipientsShown).map(\.mailbox.description)
+        event.add("to", .list(recipients))
+        event.add("rcpt_to", .list(recipients))
+        event.add("recipients", .number(Int64(envelope.recipients.count)))
+        event.add("size", .number(Int64(envelope.sizeOctets)))
+        event.add("message_id", messageID)
+        event.add(
+            "right", transaction.right.map(text(of:)) ?? transaction.provisional.map { _ in "shared network" }
+        )
+        if envelope.repairedLineEnds { event.add("repaired_line_ends", .flag(true)) }
+        judgement.describe(in: &event)
+        if let hold = envelope.hold {
+            event.add("held_by", hold.by)
+            event.add("reason", hold.reason)
+        }
+        if envelope.holds.count > 1 {
+            event.add("also_held_by", .list(envelope.holds.dropFirst().map(\.by)))
+        }
+        return event.encoded()
+    }
+
+    /// A session's messages have one right after another.
+    private func text(of right: Right) -> String {
+        if let rightMemory, rightMemory.right == right { return rightMemory.text }
+        let text = right.description
+        rightMemory = (right, text)
+        return text
+    }
+
+    private func stored(
+        _ envelope: Envelope, _ content: [[UInt8]], _ line: [UInt8], _ result: Result<Void, StoreError>,
+        _ lane: any Lane
+    ) -> Answer {
+        switch result {
+        case .success:
+            flow.events.write(line)
+            flow.metrics.messagesAccepted.increment()
+            flow.metrics.octetsAccepted.increment(by: envelope.sizeOctets)
+            flow.metrics.recipientsAccepted.increment(by: envelope.recipients.count)
+            countGood()
+            if envelope.repairedLineEnds { flow.metrics.lineEndsRepaired.increment() }
+            flow.feed.arrived(envelope, content: content, on: lane)
+            return .reply(Reply(250, EnhancedStatus(2, 0, 0), "Ok: queued as \(envelope.id)"))
+        case .failure(let error):
+            if envelope.chunkCount > 0 { flow.store.dropChunks(envelope.id, count: envelope.chunkCount) }
+            var event = rejection(
+                error.reply, id: envelope.id, sender: envelope.reversePath, to: envelope.recipients)
+            event.add("reason", Refusal.store(error).reason)
+            flow.events.write(event.encoded())
+            return refuse(error.reply, stage: .store)
+        }
+    }
+}

@@ -1,0 +1,88 @@
+import MailValues
+import MessageFormat
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+
+extension IntakeSession {
+    /// Checks and edits the header section in the buffer, and moves it to `firstPiece`, below the head.
+    ///
+    /// - Parameter isWhole: the buffer contains the whole message. Then the body moves too, without a copy.
+    func readHeader(of message: IncomingMessage, isWhole: Bool) {
+        guard let transaction else { return }
+        let received = HeaderEdit(message.buffer, rules: policy.headerRules)
+        var edit = received
+        if kind != .mx, !edit.isTooLong,
+            let completed = edit.content(completingAddressesWith: policy.hostname)
+        {
+            edit = HeaderEdit(completed, rules: policy.headerRules)
+        }
+        message.messageID = edit.messageID
+        if let reply = headerRefusal(edit, transaction, isWhole: isWhole) {
+            return discard(message, .policy(reply))
+        }
+        let head = head(of: message, edit, transaction)
+        if policy.judge != nil { message.original = isWhole ? message.buffer : [received.originalSection] }
+        message.firstPiece = isWhole ? edit.content(prepending: head) : [head, edit.editedSection]
+        message.buffer = isWhole ? [] : edit.body
+        message.bufferOctets = message.buffer.reduce(0) { $0 + $1.count }
+        message.phase = .streaming
+    }
+
+    /// The lines of the head that do not depend on the body.
+    private func head(of message: IncomingMessage, _ edit: HeaderEdit, _ transaction: Transaction) -> [UInt8]
+    {
+        var head: [UInt8] = []
+        TraceHeader(
+            hello: helloName, clientName: clientName, client: facts.client, host: policy.hostname.name,
+            transport: transportName(transaction), tls: facts.tls.map { ($0.version, $0.cipher) },
+            id: message.id,
+            recipient: transaction.recipients.count == 1 ? transaction.recipients[0].mailbox : nil,
+            at: message.startedAt
+        ).append(to: &head)
+        if kind != .mx {
+            // RFC 6409 §8.2, §8.3: only where we are the first to touch a message do we complete it.
+            if !edit.hasDate { SubmissionFields.appendDate(message.startedAt, to: &head) }
+            if !edit.hasMessageID {
+                SubmissionFields.appendMessageID(message.id, host: policy.hostname, to: &head)
+                message.messageID = "\(message.id)@\(policy.hostname)"
+            }
+        }
+        return head
+    }
+
+    private func transportName(_ transaction: Transaction) -> TransportName {
+        TransportName(
+            isExtended: isExtended, isTLS: facts.tls != nil, isAuthenticated: account != nil,
+            isUTF8: transaction.mail.smtpUTF8)
+    }
+
+    private func headerRefusal(_ edit: HeaderEdit, _ transaction: Transaction, isWhole: Bool) -> Reply? {
+        if edit.isTooLong || (!isWhole && edit.scan.ending == .endOfOctets) {
+            return Reply(552, EnhancedStatus(5, 3, 4), "Header section too long")
+        }
+        if edit.receivedCount >= policy.hopLimit {
+            return Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: this message goes in circles")
+        }
+        if let account = transaction.standing.account, let reply = authorRefusal(edit, account) {
+            return reply
+        }
+        guard let provisional = transaction.provisional else { return nil }
+        return policy.relay.contentDecision(provisional, authorDomains: edit.fromDomains() ?? []) { name in
+            edit.values(of: name).map { String(decoding: $0, as: UTF8.self) }
+        }
+    }
+
+    /// RFC 6409 §6.3: what an account may say in MAIL is known before; what it calls itself in From, only now.
+    private func authorRefusal(_ edit: HeaderEdit, _ account: String) -> Reply? {
+        let rule = terms?.authors ?? .own
+        guard rule != .any else { return nil }
+        let authors = edit.fromAddresses()?.map(\.mailbox)
+        let named = NamedAuthors(
+            // One that cannot be read makes the whole field unreadable.
+            authors: edit.fromCount == 0
+                ? [] : authors.flatMap { $0.contains(nil) ? nil : $0.compactMap { $0 } },
+            senders: edit.senderAddresses().compactMap(\.mailbox))
+        return policy.relay.authorDecision(account: account, rule, named)
+    }
+}

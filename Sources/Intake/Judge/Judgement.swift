@@ -1,0 +1,67 @@
+package import MailValues
+package import MessageFormat
+package import QueueEngine
+import Telemetry
+
+/// What the checks found in one message, and what intake does with it. An empty judgement accepts the message.
+package struct Judgement: Sendable, Equatable {
+    /// What one rule saw.
+    package struct Finding: Sendable, Equatable {
+        package var rule: String
+        package var weight: Double
+        package var evidence: String
+
+        package init(rule: String, weight: Double, evidence: String) {
+            self.rule = rule
+            self.weight = weight
+            self.evidence = evidence
+        }
+    }
+
+    /// Findings listed in an event. The weaker ones are summed in one more entry.
+    static let findingsRecordedMost = 32
+    /// Octets of one finding in an event.
+    static let findingOctetsLongest = 300
+
+    package var findings: [Finding] = []
+    /// Header fields for the top of the head, in this order.
+    package var tags: [AddedField] = []
+    /// One per owner.
+    package var holds: [Envelope.Hold] = []
+    /// A 4yz or 5yz reply. Intake appends the message's id.
+    package var refusal: Reply?
+    var fingerprints: [Fingerprint] = []
+
+    package init() {}
+
+    package var score: Double { findings.reduce(0) { $0 + $1.weight } }
+
+    /// The results of both. If both refuse, the earlier reply is sent.
+    package func merging(_ later: Judgement) -> Judgement {
+        var merged = self
+        merged.findings += later.findings
+        merged.tags += later.tags
+        merged.holds += later.holds
+        merged.refusal = refusal ?? later.refusal
+        return merged
+    }
+
+    /// Adds the fingerprints, the score and the findings, strongest first.
+    func describe(in event: inout Event) {
+        if !fingerprints.isEmpty { event.add("fingerprints", .list(fingerprints.map(\.description))) }
+        guard !findings.isEmpty else { return }
+        let sorted = findings.sorted { abs($0.weight) > abs($1.weight) }
+        var entries = sorted.prefix(Self.findingsRecordedMost).map {
+            let text = "\($0.rule) \(Self.text($0.weight)): \($0.evidence)"
+            return String(decoding: text.utf8.prefix(Self.findingOctetsLongest), as: UTF8.self)
+        }
+        let rest = sorted.dropFirst(Self.findingsRecordedMost).map(\.weight)
+        if !rest.isEmpty {
+            entries.append("others \(Self.text(rest.reduce(0, +))): \(rest.count) more findings")
+        }
+        event.add("score", Self.text(score))
+        event.add("findings", .list(entries))
+    }
+
+    private static func text(_ weight: Double) -> String { "\((weight * 1000).rounded() / 1000)" }
+}
