@@ -2,15 +2,15 @@ import QueueEngine
 import Testing
 
 @Suite("Frames of leaving in frames of the link") struct LeavingPackTests {
-    private static let limits: LeavingLimits = {
-        var limits = LeavingLimits()
+    private static let limits: HandoverLimits = {
+        var limits = HandoverLimits()
         limits.packOctets = 100
         limits.frameOctets = 1_000
         return limits
     }()
 
     private func packed(_ bodies: [[UInt8]]) -> [[UInt8]] {
-        var packer = LeavingPacker(limits: Self.limits)
+        var packer = HandoverPacker(limits: Self.limits)
         var frames: [[UInt8]] = []
         for body in bodies { packer.add(body) { frames.append($0) } }
         packer.finish { frames.append($0) }
@@ -26,7 +26,7 @@ import Testing
     func isUnpacked(_ sizes: [Int]) {
         let bodies = sizes.enumerated().map { [UInt8](repeating: UInt8($0 + 1), count: $1) }
         let frames = packed(bodies)
-        var unpacker = LeavingUnpacker(limits: Self.limits)
+        var unpacker = HandoverUnpacker(limits: Self.limits)
         var unpacked: [[UInt8]] = []
         for frame in frames { unpacked += unpacker.take(frame) ?? [[]] }
         #expect(unpacked == bodies.filter { !$0.isEmpty })
@@ -45,7 +45,7 @@ import Testing
             case 1: bent.insert(frames[part], at: part)
             default: bent.swapAt(part, part + 1)
             }
-            var unpacker = LeavingUnpacker(limits: Self.limits)
+            var unpacker = HandoverUnpacker(limits: Self.limits)
             let whole = bent.flatMap { unpacker.take($0) ?? [] }
             #expect(whole.last == [3])
             #expect(whole.allSatisfy { bodies.contains($0) })
@@ -54,10 +54,10 @@ import Testing
 
     @Test("more than a frame of ours may hold is not gathered, and no octets crash")
     func isBounded() {
-        var wide = LeavingLimits()
+        var wide = HandoverLimits()
         wide.packOctets = 100
-        var packer = LeavingPacker(limits: wide)
-        var unpacker = LeavingUnpacker(limits: Self.limits)
+        var packer = HandoverPacker(limits: wide)
+        var unpacker = HandoverUnpacker(limits: Self.limits)
         var parts: [[UInt8]] = []
         packer.add([UInt8](repeating: 1, count: 1_001)) { parts.append($0) }
         for part in parts {

@@ -6,13 +6,13 @@ import MailValues
 /// and the next start sweeps those without an envelope.
 struct PartialMessage: Sendable {
     struct Offer: Sendable {
-        let leaver: NodeID
-        let session: LeavingSession
+        let leavingNode: NodeID
+        let session: HandoverSession
         let count: UInt64
         let receipt: Receipt
 
-        init(_ leaver: NodeID, _ session: LeavingSession, _ count: UInt64, _ receipt: Receipt) {
-            self.leaver = leaver
+        init(_ leavingNode: NodeID, _ session: HandoverSession, _ count: UInt64, _ receipt: Receipt) {
+            self.leavingNode = leavingNode
             self.session = session
             self.count = count
             self.receipt = receipt
@@ -44,8 +44,8 @@ struct PartialMessage: Sendable {
         offer = nil
     }
 
-    mutating func endSession(with leaver: NodeID) {
-        if offer?.leaver == leaver { endOffer() }
+    mutating func endSession(with leavingNode: NodeID) {
+        if offer?.leavingNode == leavingNode { endOffer() }
     }
 
     mutating func endOffer() { offer = nil }
@@ -54,11 +54,11 @@ struct PartialMessage: Sendable {
     var isBeingAdopted: Bool { isWriting && next == envelope.chunkCount }
 }
 
-extension Heir {
+extension HandoverReceiver {
     /// Begins to fetch what was offered first, as far as places are free. The rest of what a leaver offers waits here, within
     /// its window: answered *busy*, it would come again and again.
-    mutating func fetchWaiting(from leaver: NodeID, now: Uptime, _ actions: inout [Action]) {
-        let offered = partials.filter { $0.value.offer?.leaver == leaver }
+    mutating func fetchWaiting(from leavingNode: NodeID, now: Uptime, _ actions: inout [Action]) {
+        let offered = partials.filter { $0.value.offer?.leavingNode == leavingNode }
         let waiting = offered.filter(\.value.isWaiting)
         let free = limits.fetches - (offered.count - waiting.count)
         guard free > 0, !waiting.isEmpty else { return }
@@ -74,7 +74,7 @@ extension Heir {
         for (id, partial) in partials.sorted(by: { $0.key < $1.key }) where !partial.isBeingAdopted {
             guard let offer = partial.offer else { continue }
             partials[id]?.endOffer()
-            answer(offer.leaver, offer.session, [OfferAnswer(offer.count, .closed)], &actions)
+            answer(offer.leavingNode, offer.session, [OfferAnswer(offer.count, .closed)], &actions)
         }
     }
 
@@ -84,26 +84,27 @@ extension Heir {
         guard partial.next < partial.envelope.chunkCount else {
             // Until it is taken the pieces stay.
             partials[id]?.isWriting = true
-            adopt(offer.leaver, offer.session, offer.count, offer.receipt, partial.envelope, [], &actions)
+            adopt(
+                offer.leavingNode, offer.session, offer.count, offer.receipt, partial.envelope, [], &actions)
             return
         }
         partials[id]?.asked = now
         actions.append(
             .send(
                 .fetch(offer.session, nonce: nonce, count: offer.count, piece: partial.next),
-                to: offer.leaver))
+                to: offer.leavingNode))
     }
 
     mutating func fetchAgain(now: Uptime, _ actions: inout [Action]) {
         for (id, partial) in partials
-        where !partial.isWriting && !partial.isWaiting && now - partial.asked >= limits.patience {
+        where !partial.isWriting && !partial.isWaiting && now - partial.asked >= limits.retryInterval {
             fetch(id, now: now, &actions)
         }
     }
 
-    mutating func piece(_ piece: LeavingFrame.Piece, from node: NodeID, _ actions: inout [Action]) {
+    mutating func piece(_ piece: HandoverFrame.Piece, from node: NodeID, _ actions: inout [Action]) {
         guard let partial = partials[piece.id], !partial.isWriting, let offer = partial.offer,
-            offer.leaver == node, piece.nonce == nonce, piece.session == offer.session,
+            offer.leavingNode == node, piece.nonce == nonce, piece.session == offer.session,
             piece.count == offer.count, piece.number == partial.next
         else { return }
         partials[piece.id]?.isWriting = true
@@ -120,8 +121,8 @@ extension Heir {
             fetch(id, now: now, &actions)
         } else if let offer = partial.offer {
             partials[id]?.refused()
-            fetchWaiting(from: offer.leaver, now: now, &actions)
-            answer(offer.leaver, offer.session, [OfferAnswer(offer.count, .busy)], &actions)
+            fetchWaiting(from: offer.leavingNode, now: now, &actions)
+            answer(offer.leavingNode, offer.session, [OfferAnswer(offer.count, .busy)], &actions)
         }
     }
 }

@@ -32,7 +32,7 @@ struct ReceiptComparison: Sendable {
     var isOver: Bool { open.isEmpty && asked.isEmpty }
 
     /// The next question, or the last one again, if it was not answered.
-    mutating func question(limits: LeavingLimits) -> [IDRange] {
+    mutating func question(limits: HandoverLimits) -> [IDRange] {
         if asked.isEmpty {
             number &+= 1
             asked = Array(open.suffix(limits.rangesPerProbe))
@@ -42,7 +42,7 @@ struct ReceiptComparison: Sendable {
     }
 
     /// Takes the answer to question `number`. False: it is none, and nothing changed.
-    mutating func take(_ answers: [RangeAnswer], to number: UInt32, limits: LeavingLimits) -> Bool {
+    mutating func take(_ answers: [RangeAnswer], to number: UInt32, limits: HandoverLimits) -> Bool {
         guard number == self.number, !asked.isEmpty, answers.count == asked.count else { return false }
         for (part, answer) in zip(asked, answers) {
             switch answer {
@@ -59,7 +59,7 @@ struct ReceiptComparison: Sendable {
     }
 
     /// Into parts of equal size. One id is never split: nobody has more than one receipt of it to list.
-    private mutating func split(_ part: Part, limits: LeavingLimits) {
+    private mutating func split(_ part: Part, limits: HandoverLimits) {
         let count = part.places.count
         let step = max(1, (count + limits.rangeFanOut - 1) / limits.rangeFanOut)
         var start = part.places.lowerBound

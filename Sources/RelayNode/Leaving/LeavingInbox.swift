@@ -7,13 +7,13 @@ import Synchronization
 /// It is the lane of the store's answers too: all that they do is to put themselves in here.
 final class LeavingInbox: Lane {
     enum Input: Sendable {
-        case event(Succession.Event)
+        case event(HandoverMachine.Event)
         case frame([UInt8], from: NodeID)
         /// Whether offers of others are welcome, as the house wants it.
         case open(Bool)
         case written(LeavingWrite, Result<Void, StoreError>)
         /// What bears no mark although all seems to be given away; nil: it could not be read.
-        case lookedLast([Leaver.Message]?, obstacle: String?)
+        case finalScanDone([LeavingNode.Message]?, obstacle: String?)
     }
 
     private struct State {
@@ -26,12 +26,12 @@ final class LeavingInbox: Lane {
     private static let frameOctetsMost = 64 << 20
 
     private let state = Mutex(State())
-    private let bell: AsyncStream<Void>.Continuation
+    private let signal: AsyncStream<Void>.Continuation
     /// Yields when there is something; ends with `close`.
-    let rings: AsyncStream<Void>
+    let signals: AsyncStream<Void>
 
     init() {
-        (rings, bell) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     }
 
     func put(_ input: Input) {
@@ -46,7 +46,7 @@ final class LeavingInbox: Lane {
             state.inputs.append(input)
             return state.inputs.count == 1
         }
-        if isFirst { bell.yield() }
+        if isFirst { signal.yield() }
     }
 
     func takeAll() -> [Input] {
@@ -59,7 +59,7 @@ final class LeavingInbox: Lane {
         }
     }
 
-    func close() { bell.finish() }
+    func close() { signal.finish() }
 
     var droppedFrames: Int { state.withLock { $0.droppedFrames } }
 
@@ -73,13 +73,13 @@ enum LeavingWrite: Sendable {
     case mark(Marking)
     case unmark([QueueID], [Envelope])
     case remove([QueueID])
-    case adoptions([Heir.Adoption])
+    case adoptions([HandoverReceiver.Adoption])
     case chunk(QueueID, number: UInt32)
-    case testament(LeavingFrame.Subject, number: UInt64)
+    case receiptBatch(HandoverFrame.Subject, number: UInt64)
     case forgotten
 
     struct Marking: Sendable {
-        var heir: NodeID
+        var receiver: NodeID
         /// All that were to be marked.
         var ids: [QueueID]
         var busy: [QueueID] = []

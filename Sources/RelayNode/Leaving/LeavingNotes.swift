@@ -9,15 +9,15 @@ enum LeavingNotes {
         /// Of the last leaving; 0: none was ever begun, and no message bears a mark.
         var epoch: UInt64 = 0
         var hasLeft = false
-        var receipts: [LeavingFrame.Subject: [Receipt]] = [:]
-        var testaments: [LeavingFrame.Subject: UInt64] = [:]
+        var receipts: [HandoverFrame.Subject: [Receipt]] = [:]
+        var transfers: [HandoverFrame.Subject: UInt64] = [:]
     }
 
     private static let prefix = Array("leaving/".utf8)
     private static let epochKey = prefix + "epoch".utf8
     private static let leftKey = prefix + "left".utf8
     private static let receiptPrefix = prefix + "receipt/".utf8
-    private static let testamentPrefix = prefix + "testament/".utf8
+    private static let transferPrefix = prefix + "testament/".utf8
     private static let nodesOctets = 2 * NodeID.sizeOctets
 
     // MARK: Reading
@@ -47,7 +47,7 @@ enum LeavingNotes {
             return true
         }
         let isKnown =
-            key == epochKey || key.starts(with: receiptPrefix) || key.starts(with: testamentPrefix)
+            key == epochKey || key.starts(with: receiptPrefix) || key.starts(with: transferPrefix)
         guard isKnown else { return true }
         guard let number = number(value) else { return false }
         if key == epochKey {
@@ -59,15 +59,15 @@ enum LeavingNotes {
             else { return false }
             content.receipts[subject, default: []].append(Receipt(id, epoch: number))
         } else {
-            guard let subject = subject(key.dropFirst(testamentPrefix.count)) else { return false }
-            content.testaments[subject] = number
+            guard let subject = subject(key.dropFirst(transferPrefix.count)) else { return false }
+            content.transfers[subject] = number
         }
         return true
     }
 
     /// The epoch of the receipt that this node gave for a message; nil: it gave none.
     static func receipt(
-        _ id: QueueID, _ subject: LeavingFrame.Subject, in store: any QueueStore
+        _ id: QueueID, _ subject: HandoverFrame.Subject, in store: any QueueStore
     ) throws(StoreError) -> UInt64? {
         var epoch: UInt64?
         try store.notes(under: receiptKey(id, subject)) { _, value in
@@ -79,7 +79,7 @@ enum LeavingNotes {
 
     /// All receipts of a subject.
     static func receipts(
-        _ subject: LeavingFrame.Subject, in store: any QueueStore
+        _ subject: HandoverFrame.Subject, in store: any QueueStore
     ) throws(StoreError) -> [QueueID] {
         let start = receiptPrefix + octets(subject)
         var ids: [QueueID] = []
@@ -98,38 +98,38 @@ enum LeavingNotes {
         .note(key: leftKey, value: hasLeft ? [1] : nil)
     }
 
-    static func receipt(_ receipt: Receipt, _ subject: LeavingFrame.Subject) -> QueueChange {
+    static func receipt(_ receipt: Receipt, _ subject: HandoverFrame.Subject) -> QueueChange {
         .note(key: receiptKey(receipt.id, subject), value: octets(receipt.epoch))
     }
 
-    static func forget(_ id: QueueID, _ subject: LeavingFrame.Subject) -> QueueChange {
+    static func forget(_ id: QueueID, _ subject: HandoverFrame.Subject) -> QueueChange {
         .note(key: receiptKey(id, subject), value: nil)
     }
 
-    static func testament(_ subject: LeavingFrame.Subject, number: UInt64) -> QueueChange {
-        .note(key: testamentPrefix + octets(subject), value: octets(number))
+    static func transfer(_ subject: HandoverFrame.Subject, number: UInt64) -> QueueChange {
+        .note(key: transferPrefix + octets(subject), value: octets(number))
     }
 
     // MARK: Octets
 
-    private static func receiptKey(_ id: QueueID, _ subject: LeavingFrame.Subject) -> [UInt8] {
+    private static func receiptKey(_ id: QueueID, _ subject: HandoverFrame.Subject) -> [UInt8] {
         var key = receiptPrefix
         key.reserveCapacity(receiptPrefix.count + nodesOctets + 16)
-        key += subject.leaver.octets
-        key += subject.heir.octets
+        key += subject.leavingNode.octets
+        key += subject.receiver.octets
         key += id.octets
         return key
     }
 
-    private static func octets(_ subject: LeavingFrame.Subject) -> [UInt8] {
-        subject.leaver.octets + subject.heir.octets
+    private static func octets(_ subject: HandoverFrame.Subject) -> [UInt8] {
+        subject.leavingNode.octets + subject.receiver.octets
     }
 
-    private static func subject(_ octets: ArraySlice<UInt8>) -> LeavingFrame.Subject? {
-        guard octets.count == nodesOctets, let leaver = NodeID(octets: octets.prefix(NodeID.sizeOctets)),
-            let heir = NodeID(octets: octets.dropFirst(NodeID.sizeOctets))
+    private static func subject(_ octets: ArraySlice<UInt8>) -> HandoverFrame.Subject? {
+        guard octets.count == nodesOctets, let leavingNode = NodeID(octets: octets.prefix(NodeID.sizeOctets)),
+            let receiver = NodeID(octets: octets.dropFirst(NodeID.sizeOctets))
         else { return nil }
-        return LeavingFrame.Subject(leaver: leaver, heir: heir)
+        return HandoverFrame.Subject(leavingNode: leavingNode, receiver: receiver)
     }
 
     private static func octets(_ number: UInt64) -> [UInt8] {

@@ -3,19 +3,19 @@ import QueueEngine
 
 /// Frames for the others, packed, and kept until the links take them.
 struct LeavingOutbox {
-    private let limits: LeavingLimits
-    private var packers: [NodeID: LeavingPacker] = [:]
+    private let limits: HandoverLimits
+    private var packers: [NodeID: HandoverPacker] = [:]
     /// Packs that found no room on a link, oldest first.
     private var waiting: [NodeID: (packs: [[UInt8]], octets: Int)] = [:]
 
     /// Octets that wait for one member; what comes beyond is lost, and said again by who misses it.
     private static let waitingOctetsMost = 32 << 20
 
-    init(limits: LeavingLimits) { self.limits = limits }
+    init(limits: HandoverLimits) { self.limits = limits }
 
     mutating func add(_ body: [UInt8], to node: NodeID, _ send: ([UInt8], NodeID) -> Bool) {
         var full: [[UInt8]] = []
-        packers[node, default: LeavingPacker(limits: limits)].add(body) { full.append($0) }
+        packers[node, default: HandoverPacker(limits: limits)].add(body) { full.append($0) }
         for pack in full { put(pack, to: node, send) }
     }
 

@@ -3,7 +3,7 @@ package import QueueEngine
 
 /// How a leaving stands, for `chappe leave` and `status`.
 package struct LeavingProgress: Sendable, Equatable {
-    package var phase: Leaver.Phase = .staying
+    package var phase: LeavingNode.Phase = .staying
     /// Messages of this node that no other has yet, as far as the queue was read; marks of an earlier leaving among
     /// them.
     package var messagesLeft = 0
@@ -15,13 +15,13 @@ package struct LeavingProgress: Sendable, Equatable {
     package var delivered = 0
     /// Recipients whose mail was returned here since it began.
     package var bounced = 0
-    package var heirs: [NodeID: LeavingAccount.Share] = [:]
+    package var receivers: [NodeID: HandoverSummary.Share] = [:]
     /// Messages of heirs that an operator declared dead, which may have delivered them.
     package var possibleDuplicates = 0
     /// Messages taken over from others since the start.
     package var takenOver = 0
     /// For whom or what it waits.
-    package var waitsFor: Leaver.Obstacle?
+    package var waitsFor: LeavingNode.Obstacle?
     /// What of the disk keeps it from going on, for people.
     package var obstacle: String?
 

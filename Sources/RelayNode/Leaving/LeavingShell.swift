@@ -33,14 +33,14 @@ package actor LeavingShell {
     }
 
     /// What the shell does beside its loop, one after another: it waits for something.
-    enum Job: Sendable { case stopIntake, resumeIntake, readQueue, lookLast }
+    enum Job: Sendable { case stopIntake, resumeIntake, readQueue, finalScan }
 
     let me: NodeID
     let store: any QueueStore
     let dispatcher: Dispatcher
     let seams: Seams
-    let wire: LeavingWire<StoredEnvelopeCoding>
-    let limits: LeavingLimits
+    let wire: HandoverWire<StoredEnvelopeCoding>
+    let limits: HandoverLimits
     private let tick: Duration
     private let began = ContinuousClock.now
     nonisolated let inbox = LeavingInbox()
@@ -50,31 +50,31 @@ package actor LeavingShell {
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
     private nonisolated let published: Mutex<LeavingProgress>
 
-    private var machine: Succession
-    private var events: [Succession.Event] = []
-    private var actions: [Succession.Action] = []
+    private var machine: HandoverMachine
+    private var events: [HandoverMachine.Event] = []
+    private var actions: [HandoverMachine.Action] = []
     private var isHandling = false
-    private var unpackers: [NodeID: LeavingUnpacker] = [:]
+    private var unpackers: [NodeID: HandoverUnpacker] = [:]
     private var outbox: LeavingOutbox
     /// What the dispatcher had done when the leaving began.
     private var countersBefore: DeliveryCounters?
     var obstacle: String?
     /// Messages to be taken, gathered for one commit.
-    var adoptions: [Heir.Adoption] = []
+    var adoptions: [HandoverReceiver.Adoption] = []
     var adoptionOctets = 0
     /// Messages whose adoption is on its way to the disk.
     var adopting: Set<QueueID> = []
     /// Refused by the store: what became of them is found out when it is certain. Without content.
-    var doubtful: [Heir.Adoption] = []
+    var uncertain: [HandoverReceiver.Adoption] = []
     /// Chunks of these may lie on the disk although their writing failed.
-    var doubtfulChunks: Set<QueueID> = []
+    var uncertainChunks: Set<QueueID> = []
 
     /// Reads what an earlier life left behind: waits for the disk.
     ///
     /// The dispatcher attempts no message that bears a mark, whether or not this was called before it reads the store.
     package init(
         me: NodeID, store: any QueueStore, dispatcher: Dispatcher, seams: Seams,
-        limits: LeavingLimits = LeavingLimits(), tick: Duration = .milliseconds(250)
+        limits: HandoverLimits = HandoverLimits(), tick: Duration = .milliseconds(250)
     ) throws(StoreError) {
         self.me = me
         self.store = store
@@ -82,31 +82,31 @@ package actor LeavingShell {
         self.seams = seams
         self.limits = limits
         self.tick = tick
-        wire = LeavingWire(limits: limits, envelopes: StoredEnvelopeCoding())
+        wire = HandoverWire(limits: limits, envelopes: StoredEnvelopeCoding())
         outbox = LeavingOutbox(limits: limits)
         (jobs, jobsIn) = AsyncStream.makeStream(of: Job.self)
         let found = try LeavingNotes.load(from: store)
         var progress = LeavingProgress()
         if found.hasLeft { progress.phase = .left }
         published = Mutex(progress)
-        machine = Succession(me: me, epoch: found.epoch, nonce: .random(in: 1 ... .max), limits: limits)
+        machine = HandoverMachine(me: me, epoch: found.epoch, nonce: .random(in: 1 ... .max), limits: limits)
         // Nothing of this node is attempted, and nothing taken, once it has left.
         guard !found.hasLeft else { return }
         for (subject, receipts) in found.receipts {
-            events.append(.heir(.found(subject, number: found.testaments[subject], receipts)))
+            events.append(.receiver(.found(subject, number: found.transfers[subject], receipts)))
         }
-        for (subject, number) in found.testaments where found.receipts[subject] == nil {
-            events.append(.heir(.found(subject, number: number, [])))
+        for (subject, number) in found.transfers where found.receipts[subject] == nil {
+            events.append(.receiver(.found(subject, number: number, [])))
         }
         // Who never began to leave has no marks, and need not read the queue for them.
-        if found.epoch > 0 { events.append(.leaver(.found(try Self.marks(in: store)))) }
+        if found.epoch > 0 { events.append(.leavingNode(.found(try Self.marks(in: store)))) }
     }
 
-    private static func marks(in store: any QueueStore) throws(StoreError) -> [Leaver.FoundMark] {
-        var marks: [Leaver.FoundMark] = []
+    private static func marks(in store: any QueueStore) throws(StoreError) -> [LeavingNode.FoundMark] {
+        var marks: [LeavingNode.FoundMark] = []
         try store.scan { envelope in
             if let mark = envelope.offered {
-                marks.append(Leaver.FoundMark(Leaver.Message(envelope), mark))
+                marks.append(LeavingNode.FoundMark(LeavingNode.Message(envelope), mark))
             }
             return true
         }
@@ -120,18 +120,18 @@ package actor LeavingShell {
         inbox.put(.frame(octets, from: node))
     }
 
-    package nonisolated func member(_ node: NodeID, is standing: Leaver.Standing) {
-        inbox.put(.event(.member(node, standing)))
+    package nonisolated func member(_ node: NodeID, is status: MemberAvailability) {
+        inbox.put(.event(.member(node, status)))
     }
 
     /// Whether other nodes may hand their mail over to this one.
     package nonisolated func takesOffers(_ isOpen: Bool) { inbox.put(.open(isOpen)) }
 
     /// Gives everything away; may be called again after a break.
-    package nonisolated func leave() { inbox.put(.event(.leaver(.leave))) }
+    package nonisolated func leave() { inbox.put(.event(.leavingNode(.leave))) }
 
     /// The operator thought better of it: what nobody took is this node's again.
-    package nonisolated func stay() { inbox.put(.event(.leaver(.stay))) }
+    package nonisolated func stay() { inbox.put(.event(.leavingNode(.stay))) }
 
     /// Ends `run`. What is on its way to the disk is answered nobody any more.
     package nonisolated func stop() {
@@ -152,7 +152,7 @@ package actor LeavingShell {
             group.addTask { await self.keepTime() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.work() }
             work(on: [])
-            for await _ in inbox.rings { work(on: inbox.takeAll()) }
+            for await _ in inbox.signals { work(on: inbox.takeAll()) }
             group.cancelAll()
         }
     }
@@ -172,10 +172,10 @@ package actor LeavingShell {
             switch job {
             case .stopIntake:
                 await seams.stopIntake()
-                inbox.put(.event(.leaver(.intakeStopped)))
+                inbox.put(.event(.leavingNode(.intakeStopped)))
             case .resumeIntake: await seams.resumeIntake()
             case .readQueue: await readQueue()
-            case .lookLast: await lookLast()
+            case .finalScan: await finalScan()
             }
         }
     }
@@ -185,7 +185,7 @@ package actor LeavingShell {
     private func work(on inputs: [LeavingInbox.Input]) {
         handleAll()
         for input in inputs { take(input) }
-        resolveDoubts()
+        resolveUncertainWrites()
         adoptGathered()
         outbox.flush(seams.send)
         publish()
@@ -194,40 +194,40 @@ package actor LeavingShell {
     private func take(_ input: LeavingInbox.Input) {
         switch input {
         case .event(let event):
-            if case .leaver(.leave) = event, machine.leaver.phase == .staying {
+            if case .leavingNode(.leave) = event, machine.leavingNode.phase == .staying {
                 countersBefore = dispatcher.status.counters
             }
-            if case .member(let node, let standing) = event, !standing.isThere {
+            if case .member(let node, let status) = event, !status.isReachable {
                 outbox.forget(node)
                 unpackers[node] = nil
             }
             handle(event)
         case .frame(let octets, let node):
-            for body in unpackers[node, default: LeavingUnpacker(limits: limits)].take(octets) ?? [] {
+            for body in unpackers[node, default: HandoverUnpacker(limits: limits)].take(octets) ?? [] {
                 // What a later version says, or nobody: the machine bears that frames are lost.
                 guard let frame = try? wire.decode(body) else { continue }
                 handle(.frame(frame, from: node))
             }
         case .open(let isOpen):
             // Who leaves has closed to offers himself.
-            if machine.leaver.phase == .staying { handle(.heir(.close(!isOpen))) }
+            if machine.leavingNode.phase == .staying { handle(.receiver(.close(!isOpen))) }
         case .written(let write, let result): written(write, result)
-        case .lookedLast(let messages, let obstacle): lookedLast(messages, obstacle)
+        case .finalScanDone(let messages, let obstacle): finalScanDone(messages, obstacle)
         }
     }
 
     private func publish() {
         var progress = LeavingProgress()
-        let account = machine.leaver.account
-        progress.phase = machine.leaver.phase
-        progress.messagesLeft = account.left
-        progress.offered = account.offered
-        progress.handedOver = account.taken
-        progress.heirs = account.heirs
-        progress.possibleDuplicates = machine.leaver.counters.possibleDuplicates
-        progress.takenOver = machine.heir.takenCount
+        let summary = machine.leavingNode.summary
+        progress.phase = machine.leavingNode.phase
+        progress.messagesLeft = summary.left
+        progress.offered = summary.offered
+        progress.handedOver = summary.taken
+        progress.receivers = summary.receivers
+        progress.possibleDuplicates = machine.leavingNode.counters.possibleDuplicates
+        progress.takenOver = machine.receiver.takenCount
         progress.obstacle = obstacle
-        progress.waitsFor = machine.leaver.obstacle(now: now)
+        progress.waitsFor = machine.leavingNode.obstacle(now: now)
         if let countersBefore {
             let counters = dispatcher.status.counters
             progress.delivered = counters.delivered - countersBefore.delivered
@@ -241,10 +241,10 @@ package actor LeavingShell {
     // MARK: The machine
 
     var now: Uptime { Uptime(milliseconds: (ContinuousClock.now - began).wholeMilliseconds) }
-    var phase: Leaver.Phase { machine.leaver.phase }
+    var phase: LeavingNode.Phase { machine.leavingNode.phase }
 
     /// One event, and whatever it brings about, in order.
-    func handle(_ event: Succession.Event) {
+    func handle(_ event: HandoverMachine.Event) {
         events.append(event)
         handleAll()
     }
@@ -264,12 +264,12 @@ package actor LeavingShell {
         events.removeAll(keepingCapacity: true)
     }
 
-    private func perform(_ action: Succession.Action) {
+    private func perform(_ action: HandoverMachine.Action) {
         switch action {
         case .send(let frame, let node):
             outbox.add(wire.encode(filled(frame, for: node)), to: node, seams.send)
-        case .leaver(let action): perform(action)
-        case .heir(let action): perform(action)
+        case .leavingNode(let action): perform(action)
+        case .receiver(let action): perform(action)
         }
     }
 
@@ -281,21 +281,21 @@ package actor LeavingShell {
     private func written(_ write: LeavingWrite, _ result: Result<Void, StoreError>) {
         let isDone = if case .success = result { true } else { false }
         switch write {
-        case .epoch: handle(.leaver(isDone ? .epochWritten : .writeFailed))
-        case .left: handle(.leaver(isDone ? .leftWritten : .writeFailed))
+        case .epoch: handle(.leavingNode(isDone ? .epochWritten : .writeFailed))
+        case .left: handle(.leavingNode(isDone ? .leftWritten : .writeFailed))
         case .mark(let marking): marked(marking, isDone: isDone)
         case .unmark(let ids, let envelopes): unmarked(ids, envelopes, isDone: isDone)
-        case .remove(let ids): handle(.leaver(isDone ? .unmarked(ids) : .unmarkFailed(ids)))
+        case .remove(let ids): handle(.leavingNode(isDone ? .unmarked(ids) : .unmarkFailed(ids)))
         case .adoptions(let adoptions): adopted(adoptions, isDone: isDone)
         case .chunk(let id, let number): chunkWritten(id, number, isDone: isDone)
-        case .testament(let subject, let number):
-            handle(.heir(.testamentStored(subject, number: number, isDone: isDone)))
+        case .receiptBatch(let subject, let number):
+            handle(.receiver(.transferStored(subject, number: number, isDone: isDone)))
         case .forgotten: break
         }
     }
 }
 
-extension Leaver.Message {
+extension LeavingNode.Message {
     /// Due when the first of its recipients is.
     init(_ envelope: Envelope) {
         let waiting = envelope.recipients.lazy.map(\.progress).filter { $0.state == .waiting }

@@ -120,17 +120,17 @@ extension RelayNode {
         if answer.obstacle == nil, let reason = progress.waitsFor {
             answer.obstacle = await words(for: reason)
         }
-        for (node, share) in progress.heirs {
+        for (node, share) in progress.receivers {
             answer.heirs.append(LeaveProgress.Heir(name: await cluster.name(of: node), messages: share.taken))
         }
         answer.heirs.sort { $0.name < $1.name }
         return answer
     }
 
-    private func words(for obstacle: Leaver.Obstacle) async -> String {
+    private func words(for obstacle: LeavingNode.Obstacle) async -> String {
         switch obstacle {
-        case .nobodyThere: return "no other member is there"
-        case .noRoom: return "no other member has room"
+        case .noMemberReachable: return "no other member is there"
+        case .noSpace: return "no other member has room"
         case .silent(let nodes):
             var names: [String] = []
             for node in nodes { names.append(await cluster.name(of: node)) }
@@ -185,15 +185,15 @@ extension LeaveProgress {
 }
 
 extension LeaveProgress.Phase {
-    fileprivate init(_ phase: Leaver.Phase) {
+    fileprivate init(_ phase: LeavingNode.Phase) {
         self =
             switch phase {
             case .staying: .staying
             case .stoppingIntake: .stoppingIntake
-            case .giving: .giving
+            case .sending: .giving
             case .confirming: .confirming
-            case .bequeathing: .bequeathing
-            case .signing: .signing
+            case .transferringReceipts: .bequeathing
+            case .finishing: .signing
             case .left: .left
             }
     }

@@ -39,8 +39,8 @@ import Testing
             }
         }
         for _ in 0..<Int.random(in: 0...4, using: &world.random) {
-            let heir = Int.random(in: 1..<nodes, using: &world.random)
-            world.after(.random(in: 0...60_000, using: &world.random)) { world[heir].isFull.toggle() }
+            let receiver = Int.random(in: 1..<nodes, using: &world.random)
+            world.after(.random(in: 0...60_000, using: &world.random)) { world[receiver].isFull.toggle() }
         }
         if world.random.chance(0.3) {
             world.after(.random(in: 1_000...60_000, using: &world.random)) { world[0].stay() }
@@ -68,7 +68,7 @@ import Testing
     private static func lack(_ world: LeavingWorld, nodes: Int) -> String? {
         if let violation = world.violation { return violation }
         for number in 0..<nodes where world[number].wantsToLeave && !world[number].hasLeft {
-            return "node \(number) did not get away: \(world[number].machine.leaver.phase)"
+            return "node \(number) did not get away: \(world[number].machine.leavingNode.phase)"
         }
         for id in world.accepted.keys where world.delivered[id] == nil && world.owners(of: id).count != 1 {
             return "\(id) has the owners \(world.owners(of: id))"
@@ -94,12 +94,12 @@ import Testing
     func leavesInTurn(_ count: Int) {
         let world = LeavingWorld(seed: 11, nodeCount: 2)
         Self.fill(world, 1, count: count)
-        for (round, leaver) in [1, 0, 1, 0].enumerated() {
-            world[leaver].leave()
-            let isGone = world.run(.seconds(60)) { world[leaver].hasLeft }
-            #expect(isGone, "round \(round): \(world[leaver].machine.leaver.phase)")
+        for (round, leavingNode) in [1, 0, 1, 0].enumerated() {
+            world[leavingNode].leave()
+            let isGone = world.run(.seconds(60)) { world[leavingNode].hasLeft }
+            #expect(isGone, "round \(round): \(world[leavingNode].machine.leavingNode.phase)")
             world.checkAll()
-            world[leaver].comeBack()
+            world[leavingNode].comeBack()
             _ = world.run(.seconds(2))
         }
         #expect(Self.lack(world, nodes: 2) == nil)
@@ -114,7 +114,7 @@ import Testing
         #expect(isGone)
         world.checkAll()
         #expect(Self.lack(world, nodes: 4) == nil)
-        for heir in 1...3 { #expect(world[heir].disk.receipts.values.joined().count > 20) }
+        for receiver in 1...3 { #expect(world[receiver].disk.receipts.values.joined().count > 20) }
     }
 
     @Test(

@@ -90,7 +90,7 @@ final class LeavingWorld {
     }
 
     /// A frame on its way; it may come late, twice, or never.
-    func carry(_ frame: LeavingFrame, from sender: NodeID, to receiver: NodeID) {
+    func carry(_ frame: HandoverFrame, from sender: NodeID, to receiver: NodeID) {
         if random.chance(faults.loss) { return }
         var copies: [Int64] = [Int64.random(in: 1...40, using: &random)]
         if random.chance(faults.repetition) { copies.append(Int64.random(in: 1...30_000, using: &random)) }

@@ -11,7 +11,7 @@ import Testing
 
     /// What of ours is missing there, and by how many questions that was found out.
     private static func compare(
-        _ ours: [Receipt], _ theirs: [Receipt], limits: LeavingLimits = LeavingLimits()
+        _ ours: [Receipt], _ theirs: [Receipt], limits: HandoverLimits = HandoverLimits()
     ) -> (missing: Set<Receipt>, questions: Int) {
         var comparison = ReceiptComparison(ours)
         let table = ReceiptTable(theirs)
@@ -64,7 +64,7 @@ import Testing
             var comparison = ReceiptComparison((0..<300).map { Self.receipt($0) })
             var questions = 0
             while !comparison.isOver, questions < 2_000 {
-                let ranges = comparison.question(limits: LeavingLimits())
+                let ranges = comparison.question(limits: HandoverLimits())
                 questions += 1
                 let answers = ranges.map { _ in
                     random.chance(0.7)
@@ -72,9 +72,9 @@ import Testing
                         : random.chance(0.5) ? .same : .receipts([Self.receipt(Int(random.next() % 400))])
                 }
                 let wrong = comparison.take(
-                    Array(answers.dropLast()), to: comparison.number, limits: LeavingLimits())
+                    Array(answers.dropLast()), to: comparison.number, limits: HandoverLimits())
                 #expect(!wrong)
-                _ = comparison.take(answers, to: comparison.number, limits: LeavingLimits())
+                _ = comparison.take(answers, to: comparison.number, limits: HandoverLimits())
             }
             #expect(comparison.isOver)
         }

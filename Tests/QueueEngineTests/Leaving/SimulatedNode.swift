@@ -6,8 +6,8 @@ final class SimulatedNode {
     struct Disk {
         var messages: [QueueID: Envelope] = [:]
         var content: [QueueID: [UInt32: [UInt8]]] = [:]
-        var receipts: [LeavingFrame.Subject: [QueueID: UInt64]] = [:]
-        var testaments: [LeavingFrame.Subject: UInt64] = [:]
+        var receipts: [HandoverFrame.Subject: [QueueID: UInt64]] = [:]
+        var transfers: [HandoverFrame.Subject: UInt64] = [:]
         var epoch: UInt64 = 0
         var hasLeft = false
     }
@@ -22,7 +22,7 @@ final class SimulatedNode {
     var hasLeft: Bool { disk.hasLeft }
     /// Writes of this life that are not done.
     var underWay: [() -> Void] = []
-    private(set) var machine: Succession
+    private(set) var machine: HandoverMachine
     private var scheduled: Set<QueueID> = []
     private var inFlight: Set<QueueID> = []
     private(set) var didExit = false
@@ -30,18 +30,18 @@ final class SimulatedNode {
     init(_ id: NodeID, in world: LeavingWorld) {
         self.id = id
         self.world = world
-        machine = Succession(me: id, epoch: 0, nonce: 0)
+        machine = HandoverMachine(me: id, epoch: 0, nonce: 0)
     }
 
-    static let limits: LeavingLimits = {
-        var limits = LeavingLimits()
+    static let limits: HandoverLimits = {
+        var limits = HandoverLimits()
         limits.windowMessages = 16
         limits.windowOctets = 2_000
         limits.markBatch = 4
         limits.rangesPerProbe = 4
         limits.listedReceipts = 2
         limits.rangeFanOut = 3
-        limits.testamentReceipts = 5
+        limits.receiptsPerBatch = 5
         limits.fetches = 2
         limits.answersPerFrame = 3
         return limits
@@ -57,22 +57,22 @@ final class SimulatedNode {
         scheduled = Set(disk.messages.values.filter { $0.offered == nil }.map(\.id))
         // Chunks without an envelope are swept.
         disk.content = disk.content.filter { disk.messages[$0.key] != nil }
-        machine = Succession(
+        machine = HandoverMachine(
             me: id, epoch: disk.epoch, nonce: world.random.next(), limits: Self.limits)
         for (subject, receipts) in disk.receipts {
             handle(
-                .heir(
+                .receiver(
                     .found(
-                        subject, number: disk.testaments[subject],
+                        subject, number: disk.transfers[subject],
                         receipts.map { Receipt($0, epoch: $1) })))
         }
-        for (subject, number) in disk.testaments where disk.receipts[subject] == nil {
-            handle(.heir(.found(subject, number: number, [])))
+        for (subject, number) in disk.transfers where disk.receipts[subject] == nil {
+            handle(.receiver(.found(subject, number: number, [])))
         }
         let marks = disk.messages.values.compactMap { envelope in
-            envelope.offered.map { Leaver.FoundMark(message(envelope), $0) }
+            envelope.offered.map { LeavingNode.FoundMark(message(envelope), $0) }
         }
-        handle(.leaver(.found(marks)))
+        handle(.leavingNode(.found(marks)))
         for other in world.nodes.values where other !== self {
             // Whose last write was done and said to have failed goes on: it has not left yet, and nobody says so.
             tell(other, other.isUp ? .alive : other.hasLeft ? .left : .silent)
@@ -81,7 +81,7 @@ final class SimulatedNode {
         }
         tick(life)
         work(life)
-        if wantsToLeave { handle(.leaver(.leave)) }
+        if wantsToLeave { handle(.leavingNode(.leave)) }
     }
 
     func stop() {
@@ -109,19 +109,19 @@ final class SimulatedNode {
 
     func leave() {
         wantsToLeave = true
-        if isUp { handle(.leaver(.leave)) }
+        if isUp { handle(.leavingNode(.leave)) }
     }
 
     func stay() {
         wantsToLeave = false
-        if isUp { handle(.leaver(.stay)) }
+        if isUp { handle(.leavingNode(.stay)) }
     }
 
-    func tell(_ other: SimulatedNode, _ standing: Leaver.Standing) {
-        if isUp { handle(.member(other.id, standing)) }
+    func tell(_ other: SimulatedNode, _ status: MemberAvailability) {
+        if isUp { handle(.member(other.id, status)) }
     }
 
-    func receive(_ frame: LeavingFrame, from sender: NodeID) {
+    func receive(_ frame: HandoverFrame, from sender: NodeID) {
         if isUp { handle(.frame(frame, from: sender)) }
     }
 
@@ -144,7 +144,7 @@ final class SimulatedNode {
         for (number, piece) in content.enumerated() { disk.content[id, default: [:]][UInt32(number)] = piece }
         scheduled.insert(id)
         world.accepted[id] = content
-        handle(.leaver(.arrived(message(envelope))))
+        handle(.leavingNode(.arrived(message(envelope))))
     }
 
     /// Attempts something now and then. What is in flight when the process dies was not delivered: the real window
@@ -172,28 +172,28 @@ final class SimulatedNode {
         return (isUp && scheduled.contains(id)) || disk.messages[id].map { $0.offered == nil } == true
     }
 
-    private func message(_ envelope: Envelope) -> Leaver.Message {
-        Leaver.Message(
+    private func message(_ envelope: Envelope) -> LeavingNode.Message {
+        LeavingNode.Message(
             envelope.id, due: envelope.recipients[0].progress.nextAttempt ?? envelope.acceptedAt,
             octets: envelope.sizeOctets)
     }
 
     // MARK: What the machine wants
 
-    func handle(_ event: Succession.Event) {
+    func handle(_ event: HandoverMachine.Event) {
         guard isUp, !didExit else { return }
-        var actions: [Succession.Action] = []
+        var actions: [HandoverMachine.Action] = []
         machine.handle(event, now: world.now, &actions)
         for action in actions {
             switch action {
             case .send(let frame, let node): world.carry(filled(frame), from: id, to: node)
-            case .leaver(let action): perform(action)
-            case .heir(let action): perform(action)
+            case .leavingNode(let action): perform(action)
+            case .receiver(let action): perform(action)
             }
         }
     }
 
-    private func filled(_ frame: LeavingFrame) -> LeavingFrame {
+    private func filled(_ frame: HandoverFrame) -> HandoverFrame {
         switch frame {
         case .offer(var offer):
             guard let envelope = disk.messages[offer.id] else {
@@ -211,20 +211,20 @@ final class SimulatedNode {
         }
     }
 
-    private func perform(_ action: Leaver.Action) {
+    private func perform(_ action: LeavingNode.Action) {
         switch action {
         case .stopIntake:
             let life = life
-            world.after(100) { [self] in if self.life == life { handle(.leaver(.intakeStopped)) } }
+            world.after(100) { [self] in if self.life == life { handle(.leavingNode(.intakeStopped)) } }
         case .readQueue:
             let all = disk.messages.values.filter { scheduled.contains($0.id) }.map(message)
-            handle(.leaver(.queue(all)))
-            handle(.leaver(.queueRead))
+            handle(.leavingNode(.queue(all)))
+            handle(.leavingNode(.queueRead))
         case .writeEpoch(let epoch):
             write(
                 { self.disk.epoch = max(self.disk.epoch, epoch) },
                 then: { [self] in
-                    handle(.leaver($0 ? .epochWritten : .writeFailed))
+                    handle(.leavingNode($0 ? .epochWritten : .writeFailed))
                 })
         case .mark(let ids, let mark, let isAgain): self.mark(ids, mark, isAgain: isAgain)
         case .unmark(let ids):
@@ -237,7 +237,7 @@ final class SimulatedNode {
                 },
                 then: { [self] isDone in
                     if isDone { scheduled.formUnion(ids.filter { disk.messages[$0] != nil }) }
-                    handle(.leaver(isDone ? .unmarked(ids) : .unmarkFailed(ids)))
+                    handle(.leavingNode(isDone ? .unmarked(ids) : .unmarkFailed(ids)))
                 })
         case .remove(let ids):
             write(
@@ -247,13 +247,13 @@ final class SimulatedNode {
                         self.disk.content[id] = nil
                         self.world.check(id)
                     }
-                }, then: { [self] in handle(.leaver($0 ? .unmarked(ids) : .unmarkFailed(ids))) })
+                }, then: { [self] in handle(.leavingNode($0 ? .unmarked(ids) : .unmarkFailed(ids))) })
         case .writeLeft:
             write(
                 {
                     self.disk.hasLeft = true
                     self.world.checkAll()
-                }, then: { [self] in handle(.leaver($0 ? .leftWritten : .writeFailed)) })
+                }, then: { [self] in handle(.leavingNode($0 ? .leftWritten : .writeFailed)) })
         case .left: exit()
         case .resumeIntake, .closeToOffers, .send: break
         }
@@ -282,48 +282,49 @@ final class SimulatedNode {
             },
             then: { [self] isDone in
                 if isDone {
-                    handle(.leaver(.marked(mark.node, fit, busy: busy, gone: gone)))
+                    handle(.leavingNode(.marked(mark.node, fit, busy: busy, gone: gone)))
                 } else {
                     if !isAgain { scheduled.formUnion(fit) }
-                    handle(.leaver(.markFailed(mark.node, ids)))
+                    handle(.leavingNode(.markFailed(mark.node, ids)))
                 }
             })
     }
 
-    private func perform(_ action: Heir.Action) {
+    private func perform(_ action: HandoverReceiver.Action) {
         switch action {
         case .adopt(let adoption): adopt(adoption)
         case .writeChunk(let id, let number, let octets):
             guard disk.messages[id] == nil else {
-                return handle(.heir(.chunkWritten(id, number: number, isDone: false)))
+                return handle(.receiver(.chunkWritten(id, number: number, isDone: false)))
             }
             if disk.content[id]?[number] != nil { world.fail("chunk \(number) of \(id) is written twice") }
             write(
                 { self.disk.content[id, default: [:]][number] = octets },
                 then: { [self] isDone in
                     if !isDone { disk.content[id]?[number] = nil }
-                    handle(.heir(.chunkWritten(id, number: number, isDone: isDone)))
+                    handle(.receiver(.chunkWritten(id, number: number, isDone: isDone)))
                 })
         case .forget(let subject, let ids):
             write({ for id in ids { self.disk.receipts[subject]?[id] = nil } }, then: { _ in })
-        case .keepTestament(let subject, let number, let receipts):
+        case .storeTransfer(let subject, let number, let receipts):
             write(
                 {
-                    self.disk.testaments[subject] = number
+                    self.disk.transfers[subject] = number
                     self.disk.receipts[subject] = Dictionary(
                         uniqueKeysWithValues: receipts.map { ($0.id, $0.epoch) })
-                }, then: { [self] in handle(.heir(.testamentStored(subject, number: number, isDone: $0))) })
+                }, then: { [self] in handle(.receiver(.transferStored(subject, number: number, isDone: $0))) }
+            )
         case .send: break
         }
     }
 
-    private func adopt(_ adoption: Heir.Adoption) {
+    private func adopt(_ adoption: HandoverReceiver.Adoption) {
         let message = adoption.receipt.id
         let answer = { [self] (outcome: OfferAnswer.Outcome) in
             handle(
-                .heir(
+                .receiver(
                     .adopted(
-                        adoption.leaver, adoption.session, [OfferAnswer(adoption.count, outcome)])))
+                        adoption.leavingNode, adoption.session, [OfferAnswer(adoption.count, outcome)])))
         }
         guard disk.messages[message] == nil else { return answer(.busy) }
         guard !isFull else { return answer(.full) }
@@ -331,19 +332,21 @@ final class SimulatedNode {
             { self.keep(adoption) },
             then: { [self] _ in
                 // What became of it is certain only now.
-                let subject = LeavingFrame.Subject(leaver: adoption.leaver, heir: id)
+                let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: id)
                 guard disk.receipts[subject]?[message] == adoption.receipt.epoch else { return answer(.full) }
                 scheduled.insert(message)
-                if let envelope = disk.messages[message] { handle(.leaver(.arrived(self.message(envelope)))) }
+                if let envelope = disk.messages[message] {
+                    handle(.leavingNode(.arrived(self.message(envelope))))
+                }
                 answer(.taken)
             })
     }
 
-    private func keep(_ adoption: Heir.Adoption) {
+    private func keep(_ adoption: HandoverReceiver.Adoption) {
         let message = adoption.receipt.id
         disk.messages[message] = adoption.envelope
         if adoption.envelope.chunkCount == 0 { disk.content[message] = [0: adoption.content.flatMap { $0 }] }
-        let subject = LeavingFrame.Subject(leaver: adoption.leaver, heir: id)
+        let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: id)
         disk.receipts[subject, default: [:]][message] = adoption.receipt.epoch
         let whole = (0..<UInt32(world.accepted[message]?.count ?? 0)).map { disk.content[message]?[$0] ?? [] }
         if whole != world.accepted[message] { world.fail("\(message) came with other octets") }

@@ -10,32 +10,32 @@ import Testing
 @Suite("A leaving that is broken off", .serialized) struct LeavingBreakTests {
     /// When somebody's process ends, by what the leaver shows.
     enum Moment: String, Sendable, CaseIterable {
-        case marking, giving, nearlyDone, confirming
+        case marking, sending, nearlyDone, confirming
         func hasCome(_ progress: LeavingProgress) -> Bool {
             switch self {
-            case .marking: progress.phase == .giving && !progress.heirs.isEmpty
-            case .giving: progress.handedOver >= 60
+            case .marking: progress.phase == .sending && !progress.receivers.isEmpty
+            case .sending: progress.handedOver >= 60
             case .nearlyDone: progress.handedOver >= 180
-            case .confirming: progress.phase != .giving && progress.handedOver >= 200
+            case .confirming: progress.phase != .sending && progress.handedOver >= 200
             }
         }
     }
 
     struct Case: Sendable, CustomTestStringConvertible {
         var moment: Moment
-        var isHeir: Bool
+        var isReceiver: Bool
         var weather: LeavingLink.Weather
         var testDescription: String {
-            "\(isHeir ? "an heir" : "the leaver") at \(moment), of 1000 frames \(weather.lost) lost"
+            "\(isReceiver ? "an heir" : "the leaver") at \(moment), of 1000 frames \(weather.lost) lost"
         }
     }
 
     static let cases: [Case] = Moment.allCases.flatMap { moment in
-        [false, true].flatMap { isHeir in
+        [false, true].flatMap { isReceiver in
             [
-                Case(moment: moment, isHeir: isHeir, weather: LeavingLink.Weather()),
+                Case(moment: moment, isReceiver: isReceiver, weather: LeavingLink.Weather()),
                 Case(
-                    moment: moment, isHeir: isHeir,
+                    moment: moment, isReceiver: isReceiver,
                     weather: LeavingLink.Weather(lost: 30, delayMost: .milliseconds(8), refused: 50)),
             ]
         }
@@ -44,59 +44,59 @@ import Testing
     @Test("at any moment, on either side, it loses nothing and goes on when called again", arguments: cases)
     func goesOn(_ sample: Case) async throws {
         let world = try LeavingWorldOfNodes(3, sample.weather)
-        let leaver = world.nodes[0]
-        let victim = world.nodes[sample.isHeir ? 1 : 0]
+        let leavingNode = world.nodes[0]
+        let victim = world.nodes[sample.isReceiver ? 1 : 0]
         for node in world.nodes { try node.start() }
-        await world.fill(leaver, 0..<200)
-        leaver.leave()
+        await world.fill(leavingNode, 0..<200)
+        leavingNode.leave()
         for _ in 0..<2 {
             try await world.until("at \(sample.moment)") {
-                sample.moment.hasCome(leaver.progress) || leaver.hasLeft
+                sample.moment.hasCome(leavingNode.progress) || leavingNode.hasLeft
             }
             await victim.stop()
-            guard !leaver.hasLeft else { break }
+            guard !leavingNode.hasLeft else { break }
             try victim.start()
         }
         if !victim.isUp && !victim.hasLeft { try victim.start() }
-        try await world.until("left") { leaver.hasLeft }
-        if !leaver.isUp { try leaver.start() }
+        try await world.until("left") { leavingNode.hasLeft }
+        if !leavingNode.isUp { try leavingNode.start() }
         for node in world.nodes where !node.isUp { try node.start() }
-        try world.check(leaver: leaver)
+        try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }
 
     @Test("a link that was cut for a while is used again")
     func bearsCuts() async throws {
         let world = try LeavingWorldOfNodes(2)
-        let leaver = world.nodes[0]
+        let leavingNode = world.nodes[0]
         for node in world.nodes { try node.start() }
-        await world.fill(leaver, 0..<200)
-        leaver.leave()
+        await world.fill(leavingNode, 0..<200)
+        leavingNode.leave()
         for part in 1...3 {
-            try await world.until("under way") { leaver.progress.handedOver >= part * 40 }
-            world.link.cut(leaver.id)
+            try await world.until("under way") { leavingNode.progress.handedOver >= part * 40 }
+            world.link.cut(leavingNode.id)
             let end = ContinuousClock.now + .milliseconds(300)
             try await world.until("quiet") { ContinuousClock.now > end }
-            #expect(leaver.progress.phase == .giving)
+            #expect(leavingNode.progress.phase == .sending)
             try world.check()
-            world.link.cut(leaver.id, false)
+            world.link.cut(leavingNode.id, false)
         }
-        try await world.until("left") { leaver.progress.phase == .left }
-        try world.check(leaver: leaver)
+        try await world.until("left") { leavingNode.progress.phase == .left }
+        try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }
 
     @Test("what an heir has no room for goes to another")
     func goesToAnother() async throws {
         let world = try LeavingWorldOfNodes(3)
-        let leaver = world.nodes[0]
+        let leavingNode = world.nodes[0]
         try world.nodes[0].start()
         try world.nodes[1].start(wrap: { FullStore($0) })
         try world.nodes[2].start()
-        await world.fill(leaver, 0..<150)
-        leaver.leave()
-        try await world.until("left") { leaver.progress.phase == .left }
-        try world.check(leaver: leaver)
+        await world.fill(leavingNode, 0..<150)
+        leavingNode.leave()
+        try await world.until("left") { leavingNode.progress.phase == .left }
+        try world.check(leavingNode: leavingNode)
         #expect(try world.nodes[1].holdings().own.isEmpty)
         #expect(try world.nodes[2].holdings().own.count == 150)
         await world.stopAll()
@@ -105,13 +105,13 @@ import Testing
     @Test(
         "whichever write fails, before or after it was done, on either side, nothing is lost",
         arguments: [false, true], [false, true])
-    func bearsFaults(onHeir: Bool, afterwards: Bool) async throws {
+    func bearsFaults(onReceiver: Bool, afterwards: Bool) async throws {
         for call in [1, 2, 3, 5, 8, 13, 21, 34, 55] {
             let world = try LeavingWorldOfNodes(2)
-            let leaver = world.nodes[0]
-            let faulty = world.nodes[onHeir ? 1 : 0]
+            let leavingNode = world.nodes[0]
+            let faulty = world.nodes[onReceiver ? 1 : 0]
             for node in world.nodes { try node.start() }
-            await world.fill(leaver, 0..<80)
+            await world.fill(leavingNode, 0..<80)
             await faulty.stop()
             var store: FaultyStore?
             try faulty.start(wrap: {
@@ -119,9 +119,9 @@ import Testing
                 store = wrapped
                 return wrapped
             })
-            leaver.leave()
-            try await world.until("left, with fault \(call)") { leaver.progress.phase == .left }
-            try world.check(leaver: leaver)
+            leavingNode.leave()
+            try await world.until("left, with fault \(call)") { leavingNode.progress.phase == .left }
+            try world.check(leavingNode: leavingNode)
             await world.stopAll()
             if store?.hasFailed == false { break }
         }
@@ -130,64 +130,64 @@ import Testing
     @Test("mail that is delivered meanwhile goes out once, and reports that come of it go with the rest")
     func deliversMeanwhile() async throws {
         let world = try LeavingWorldOfNodes(3, LeavingLink.Weather(lost: 20))
-        let leaver = world.nodes[0]
+        let leavingNode = world.nodes[0]
         for node in world.nodes { try node.start() }
-        await world.fill(leaver, 0..<150)
-        await world.fill(leaver, 150..<300, due: .zero)
-        leaver.leave()
-        try await world.until("left") { leaver.progress.phase == .left }
+        await world.fill(leavingNode, 0..<150)
+        await world.fill(leavingNode, 150..<300, due: .zero)
+        leavingNode.leave()
+        try await world.until("left") { leavingNode.progress.phase == .left }
         // Heirs go on with what was due.
         let due = world.accepted.values.filter { $0.envelope.hold == nil && $0.number >= 150 }
         try await world.until("delivered") { world.delivered.count == due.count }
         try await world.until("at rest") {
             world.nodes.allSatisfy { $0.parts.dispatcher.status.inFlight == 0 }
         }
-        try world.check(leaver: leaver)
+        try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }
 
     @Test("who stays after all keeps what nobody took, and is rid of the rest")
     func stays() async throws {
         let world = try LeavingWorldOfNodes(2)
-        let leaver = world.nodes[0]
+        let leavingNode = world.nodes[0]
         for node in world.nodes { try node.start() }
-        await world.fill(leaver, 0..<200)
-        leaver.leave()
-        try await world.until("under way") { leaver.progress.handedOver >= 50 }
-        leaver.stay()
+        await world.fill(leavingNode, 0..<200)
+        leavingNode.leave()
+        try await world.until("under way") { leavingNode.progress.handedOver >= 50 }
+        leavingNode.stay()
         try await world.until("settled") {
-            leaver.progress.phase == .staying && leaver.progress.heirs.isEmpty
+            leavingNode.progress.phase == .staying && leavingNode.progress.receivers.isEmpty
         }
-        let holdings = try leaver.holdings()
+        let holdings = try leavingNode.holdings()
         #expect(holdings.marked.isEmpty && holdings.own.count < 160)
-        #expect(leaver.parts.dispatcher.status.messages == holdings.own.count)
+        #expect(leavingNode.parts.dispatcher.status.messages == holdings.own.count)
         try world.check()
         // And leaves again.
-        leaver.leave()
-        try await world.until("left") { leaver.progress.phase == .left }
-        try world.check(leaver: leaver)
+        leavingNode.leave()
+        try await world.until("left") { leavingNode.progress.phase == .left }
+        try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }
 
     @Test("an heir that leaves in its turn tells another what it took, who answers for it")
-    func bequeaths() async throws {
+    func transfersReceipts() async throws {
         let world = try LeavingWorldOfNodes(3)
-        let (leaver, heir) = (world.nodes[0], world.nodes[1])
-        try leaver.start()
-        try heir.start()
-        await world.fill(leaver, 0..<150)
-        leaver.leave()
-        try await world.until("under way") { leaver.progress.handedOver >= 40 }
-        await leaver.stop()
+        let (leavingNode, receiver) = (world.nodes[0], world.nodes[1])
+        try leavingNode.start()
+        try receiver.start()
+        await world.fill(leavingNode, 0..<150)
+        leavingNode.leave()
+        try await world.until("under way") { leavingNode.progress.handedOver >= 40 }
+        await leavingNode.stop()
         try world.nodes[2].start()
-        heir.leave()
-        try await world.until("the heir left") { heir.progress.phase == .left }
-        await heir.depart()
-        try leaver.start()
-        try await world.until("left") { leaver.progress.phase == .left }
+        receiver.leave()
+        try await world.until("the heir left") { receiver.progress.phase == .left }
+        await receiver.depart()
+        try leavingNode.start()
+        try await world.until("left") { leavingNode.progress.phase == .left }
         let last = try world.nodes[2].holdings()
         #expect(last.own.count == 150 && last.marked.isEmpty)
-        try world.check(leaver: leaver)
+        try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }
 }

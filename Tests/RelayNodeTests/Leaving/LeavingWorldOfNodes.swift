@@ -16,7 +16,7 @@ final class LeavingWorldOfNodes: Sendable {
     let folder: String
     let link: LeavingLink
     let dialer: ScriptedDialer
-    private let all = Mutex<[LeavingNode]>([])
+    private let all = Mutex<[HandoverTestNode]>([])
     private let samples = Mutex<[QueueID: SampleMessage]>([:])
 
     init(_ count: UInt8, _ weather: LeavingLink.Weather = LeavingLink.Weather()) throws {
@@ -33,12 +33,12 @@ final class LeavingWorldOfNodes: Sendable {
                     connectionUsable: true)
                 : .allTaken(transaction)
         })
-        all.withLock { $0 = (1...count).map { LeavingNode($0, in: self) } }
+        all.withLock { $0 = (1...count).map { HandoverTestNode($0, in: self) } }
     }
 
     deinit { Self.remove(folder) }
 
-    var nodes: [LeavingNode] { all.withLock { $0 } }
+    var nodes: [HandoverTestNode] { all.withLock { $0 } }
     var accepted: [QueueID: SampleMessage] { samples.withLock { $0 } }
 
     let resolver = ZoneResolver { zone in
@@ -56,7 +56,7 @@ final class LeavingWorldOfNodes: Sendable {
     }
 
     /// Messages of every kind, put into a node's queue.
-    func fill(_ node: LeavingNode, _ numbers: Range<Int>, due: Duration = .seconds(3600)) async {
+    func fill(_ node: HandoverTestNode, _ numbers: Range<Int>, due: Duration = .seconds(3600)) async {
         for number in numbers {
             let message = SampleMessage(number, due: WallClock.now() + due)
             samples.withLock { $0[message.envelope.id] = message }
@@ -99,13 +99,13 @@ final class LeavingWorldOfNodes: Sendable {
     /// Every message has one owner among the nodes, or was delivered; it is as it was.
     ///
     /// - Parameter leaver: has left: what lies there bears marks alone, and is no longer its own.
-    func check(leaver: LeavingNode? = nil) throws {
+    func check(leavingNode: HandoverTestNode? = nil) throws {
         var owners: [QueueID: Int] = delivered
         for (id, count) in owners where count > 1 { Issue.record("\(id) was delivered \(count) times") }
         var marked: Set<QueueID> = []
         for node in nodes where node.isUp {
             let holdings = try node.holdings()
-            if node === leaver {
+            if node === leavingNode {
                 #expect(holdings.own.isEmpty)
             } else {
                 marked.formUnion(holdings.marked.keys)

@@ -10,7 +10,7 @@ import Testing
 @testable import RelayNode
 
 /// A node as far as leaving goes: a real store, a real dispatcher, the shell; its process can end and begin again.
-final class LeavingNode: Sendable {
+final class HandoverTestNode: Sendable {
     let id: NodeID
     let world: LeavingWorldOfNodes
     private let folder: String
@@ -39,7 +39,7 @@ final class LeavingNode: Sendable {
 
     /// - Parameter wrap: puts a store in front of the real one.
     func start(
-        _ limits: LeavingLimits = .small, wrap: (RocksQueue) -> any QueueStore = { $0 }
+        _ limits: HandoverLimits = .small, wrap: (RocksQueue) -> any QueueStore = { $0 }
     ) throws {
         let queue = try RocksQueue.open(directory: folder, options: .tiny, now: WallClock.now())
         let store = wrap(queue)
@@ -170,23 +170,23 @@ final class SpotLane: Lane {
     func run(_ job: @escaping @Sendable () -> Void) { job() }
 }
 
-extension LeavingLimits {
+extension HandoverLimits {
     /// So that a few hundred messages need many windows, and no test waits long.
-    static var small: LeavingLimits {
-        var limits = LeavingLimits()
+    static var small: HandoverLimits {
+        var limits = HandoverLimits()
         limits.windowMessages = 32
         limits.windowOctets = 256 << 10
         limits.markBatch = 8
         limits.rangesPerProbe = 4
         limits.listedReceipts = 2
         limits.rangeFanOut = 3
-        limits.testamentReceipts = 20
+        limits.receiptsPerBatch = 20
         limits.answersPerFrame = 5
         limits.packOctets = 16 << 10
-        limits.patience = .milliseconds(60)
-        limits.patienceForAnswers = .milliseconds(200)
-        limits.restWhenFull = .milliseconds(50)
-        limits.restWhenBusy = .milliseconds(20)
+        limits.retryInterval = .milliseconds(60)
+        limits.answerTimeout = .milliseconds(200)
+        limits.delayWhenFull = .milliseconds(50)
+        limits.delayWhenBusy = .milliseconds(20)
         return limits
     }
 }

@@ -1,5 +1,5 @@
 /// What a leaving may cost either side at a time, and how long it waits.
-package struct LeavingLimits: Sendable, Equatable {
+package struct HandoverLimits: Sendable, Equatable {
     /// Messages offered to one heir and not yet answered.
     package var windowMessages = 2_048
     /// Their octets; one message always may, whatever its size.
@@ -15,7 +15,7 @@ package struct LeavingLimits: Sendable, Equatable {
     /// Parts that a range is split into.
     package var rangeFanOut = 16
     /// Receipts in one part of a testament.
-    package var testamentReceipts = 4_096
+    package var receiptsPerBatch = 4_096
     /// Large messages that an heir fetches from one leaver at a time.
     package var fetches = 4
     /// Answers in one frame.
@@ -26,14 +26,14 @@ package struct LeavingLimits: Sendable, Equatable {
     package var frameOctets = 8 << 20
 
     /// A question that was not answered is asked again.
-    package var patience: Duration = .seconds(3)
+    package var retryInterval: Duration = .seconds(3)
     /// An heir that owes answers and says nothing: the session is begun anew.
-    package var patienceForAnswers: Duration = .seconds(10)
+    package var answerTimeout: Duration = .seconds(10)
     /// An heir that has no room is asked again after this.
-    package var restWhenFull: Duration = .seconds(5)
+    package var delayWhenFull: Duration = .seconds(5)
     /// What could not be offered now, since it is being attempted, is looked at again after this; so is what an heir has in
     /// hand already.
-    package var restWhenBusy: Duration = .milliseconds(500)
+    package var delayWhenBusy: Duration = .milliseconds(500)
 
     package init() {}
 }

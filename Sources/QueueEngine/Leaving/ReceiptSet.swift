@@ -1,7 +1,7 @@
 import MailValues
 
 /// The receipts of one subject.
-struct ReceiptBook: Sendable {
+struct ReceiptSet: Sendable {
     /// Of a testament: the leaving of the heir who gave them, and 0 for receipts of our own. Nil: there was none.
     var number: UInt64?
     private var epochs: [QueueID: UInt64] = [:]
@@ -38,49 +38,49 @@ struct ReceiptBook: Sendable {
 }
 
 /// How an heir stands with one leaver.
-struct HeirDealing: Sendable {
+struct IncomingHandover: Sendable {
     struct Place: Hashable, Sendable {
-        var session: LeavingSession
+        var session: HandoverSession
         var count: UInt64
     }
 
-    var session: LeavingSession?
+    var session: HandoverSession?
     /// The next offer that counts.
     var next: UInt64 = 0
     /// On the way to the disk, of this session and of former ones.
     var pending: [Place: Receipt] = [:]
 
-    func begun(_ session: LeavingSession) -> HeirDealing {
-        HeirDealing(session: session, next: 0, pending: pending)
+    func begun(_ session: HandoverSession) -> IncomingHandover {
+        IncomingHandover(session: session, next: 0, pending: pending)
     }
 }
 
 /// A testament of which not all parts have come.
-struct IncomingTestament: Sendable {
+struct IncomingReceipts: Sendable {
     enum Step {
-        case kept
+        case acknowledge
         case isWhole([Receipt])
     }
 
-    let speaker: NodeID
+    let source: NodeID
     let number: UInt64
     private(set) var nextPart: UInt32 = 0
     private(set) var receipts: [Receipt] = []
     private(set) var isWhole = false
 
-    init(speaker: NodeID, number: UInt64) {
-        self.speaker = speaker
+    init(source: NodeID, number: UInt64) {
+        self.source = source
         self.number = number
     }
 
     /// Nil: out of turn.
-    mutating func take(_ testament: LeavingFrame.Testament, from node: NodeID) -> Step? {
-        guard node == speaker, testament.number == number, !isWhole else { return nil }
-        if testament.part + 1 == nextPart { return .kept }
-        guard testament.part == nextPart else { return nil }
+    mutating func take(_ receiptBatch: HandoverFrame.ReceiptBatch, from node: NodeID) -> Step? {
+        guard node == source, receiptBatch.number == number, !isWhole else { return nil }
+        if receiptBatch.part + 1 == nextPart { return .acknowledge }
+        guard receiptBatch.part == nextPart else { return nil }
         nextPart += 1
-        receipts += testament.receipts
-        guard testament.isLast else { return .kept }
+        receipts += receiptBatch.receipts
+        guard receiptBatch.isLast else { return .acknowledge }
         isWhole = true
         return .isWhole(receipts)
     }

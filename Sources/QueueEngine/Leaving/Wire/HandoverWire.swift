@@ -11,11 +11,11 @@ package protocol EnvelopeCoding: Sendable {
 /// The wire form of what leavers and heirs say (`Proto/leaving.proto`).
 ///
 /// What comes from the wire is bounded before it is read: by the size of the frame, and then by number.
-package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
-    let limits: LeavingLimits
+package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
+    let limits: HandoverLimits
     let envelopes: Envelopes
 
-    package init(limits: LeavingLimits, envelopes: Envelopes) {
+    package init(limits: HandoverLimits, envelopes: Envelopes) {
         self.limits = limits
         self.envelopes = envelopes
     }
@@ -33,7 +33,7 @@ package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
         }
     }
 
-    package func decode(_ octets: [UInt8]) throws(Malformed) -> LeavingFrame {
+    package func decode(_ octets: [UInt8]) throws(Malformed) -> HandoverFrame {
         guard octets.count <= limits.frameOctets else { throw .tooLarge(octets: octets.count) }
         guard let wire = try? Chappe_Leaving_LeavingBody(serializedBytes: octets), let body = wire.body,
             let frame = frame(body)
@@ -41,7 +41,7 @@ package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
         return frame
     }
 
-    package func encode(_ frame: LeavingFrame) -> [UInt8] {
+    package func encode(_ frame: HandoverFrame) -> [UInt8] {
         var wire = Chappe_Leaving_LeavingBody()
         wire.body = body(frame)
         do {
@@ -53,75 +53,78 @@ package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
 
     // MARK: Reading
 
-    private func frame(_ body: Chappe_Leaving_LeavingBody.OneOf_Body) -> LeavingFrame? {
+    private func frame(_ body: Chappe_Leaving_LeavingBody.OneOf_Body) -> HandoverFrame? {
         switch body {
         case .open(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject) else { return nil }
-            return .open(subject, LeavingSession(wire.session), settled: wire.settled)
+            guard let subject = HandoverFrame.Subject(wire.subject) else { return nil }
+            return .open(subject, HandoverSession(wire.session), settled: wire.settled)
         case .probe(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject),
+            guard let subject = HandoverFrame.Subject(wire.subject),
                 wire.ranges.count <= limits.rangesPerProbe, let ranges = wire.ranges.all(IDRange.init)
             else { return nil }
             return .probe(
-                subject, LeavingSession(wire.session), nonce: wire.session.nonce, number: wire.number, ranges)
+                subject, HandoverSession(wire.session), nonce: wire.session.nonce, number: wire.number, ranges
+            )
         case .offer(let wire): return offer(wire)
         case .piece(let wire):
             guard let id = QueueID(octets: wire.id) else { return nil }
             return .piece(
-                LeavingFrame.Piece(
-                    session: LeavingSession(wire.session), nonce: wire.session.nonce, count: wire.count,
+                HandoverFrame.Piece(
+                    session: HandoverSession(wire.session), nonce: wire.session.nonce, count: wire.count,
                     id: id, number: wire.number, octets: [UInt8](wire.octets)))
         case .testament(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject),
-                wire.receipts.count <= limits.testamentReceipts,
+            guard let subject = HandoverFrame.Subject(wire.subject),
+                wire.receipts.count <= limits.receiptsPerBatch,
                 let receipts = wire.receipts.all(Receipt.init)
             else { return nil }
-            return .testament(
-                LeavingFrame.Testament(
+            return .receiptBatch(
+                HandoverFrame.ReceiptBatch(
                     subject: subject, number: wire.number, part: wire.part, isLast: wire.isLast,
                     receipts: receipts))
         case .opened(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject) else { return nil }
+            guard let subject = HandoverFrame.Subject(wire.subject) else { return nil }
             return .opened(
-                subject, LeavingSession(wire.session), nonce: wire.session.nonce, isTaking: wire.isTaking,
-                knows: wire.knows)
+                subject, HandoverSession(wire.session), nonce: wire.session.nonce, isAccepting: wire.isTaking,
+                hasReceipts: wire.knows)
         case .found(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject),
+            guard let subject = HandoverFrame.Subject(wire.subject),
                 wire.answers.count <= limits.rangesPerProbe,
                 wire.answers.allSatisfy({ $0.receipts.count <= limits.listedReceipts }),
                 let answers = wire.answers.all(RangeAnswer.init)
             else { return nil }
             return .found(
-                subject, LeavingSession(wire.session), nonce: wire.session.nonce, number: wire.number, answers
+                subject, HandoverSession(wire.session), nonce: wire.session.nonce, number: wire.number,
+                answers
             )
         case .answers(let wire):
             guard wire.answers.count <= limits.answersPerFrame,
                 let answers = wire.answers.all(OfferAnswer.init)
             else { return nil }
-            return .answers(LeavingSession(wire.session), nonce: wire.session.nonce, answers)
+            return .answers(HandoverSession(wire.session), nonce: wire.session.nonce, answers)
         case .fetch(let wire):
             return .fetch(
-                LeavingSession(wire.session), nonce: wire.session.nonce, count: wire.count, piece: wire.piece)
-        case .ended(let wire): return .ended(LeavingSession(wire.session), nonce: wire.session.nonce)
+                HandoverSession(wire.session), nonce: wire.session.nonce, count: wire.count, piece: wire.piece
+            )
+        case .ended(let wire): return .ended(HandoverSession(wire.session), nonce: wire.session.nonce)
         case .testamentKept(let wire):
-            guard let subject = LeavingFrame.Subject(wire.subject) else { return nil }
-            return .testamentKept(subject, number: wire.number, part: wire.part)
+            guard let subject = HandoverFrame.Subject(wire.subject) else { return nil }
+            return .receiptBatchStored(subject, number: wire.number, part: wire.part)
         }
     }
 
     /// An envelope that cannot be read leaves an offer without one: the heir says so, and the message stays.
-    private func offer(_ wire: Chappe_Leaving_Offer) -> LeavingFrame? {
+    private func offer(_ wire: Chappe_Leaving_Offer) -> HandoverFrame? {
         guard let id = QueueID(octets: wire.id) else { return nil }
         return .offer(
-            LeavingFrame.Offer(
-                session: LeavingSession(wire.session), nonce: wire.session.nonce, count: wire.count, id: id,
+            HandoverFrame.Offer(
+                session: HandoverSession(wire.session), nonce: wire.session.nonce, count: wire.count, id: id,
                 epoch: wire.epoch, envelope: envelopes.envelope([UInt8](wire.envelope), id: id),
                 content: wire.content.map { [UInt8]($0) }))
     }
 
     // MARK: Writing
 
-    private func body(_ frame: LeavingFrame) -> Chappe_Leaving_LeavingBody.OneOf_Body {
+    private func body(_ frame: HandoverFrame) -> Chappe_Leaving_LeavingBody.OneOf_Body {
         switch frame {
         case .open(let subject, let session, let settled):
             return .open(
@@ -157,22 +160,22 @@ package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
                     $0.number = piece.number
                     $0.octets = data(piece.octets)
                 })
-        case .testament(let testament):
+        case .receiptBatch(let receiptBatch):
             return .testament(
                 .with {
-                    $0.subject = testament.subject.wire
-                    $0.number = testament.number
-                    $0.part = testament.part
-                    $0.isLast = testament.isLast
-                    $0.receipts = testament.receipts.map(\.wire)
+                    $0.subject = receiptBatch.subject.wire
+                    $0.number = receiptBatch.number
+                    $0.part = receiptBatch.part
+                    $0.isLast = receiptBatch.isLast
+                    $0.receipts = receiptBatch.receipts.map(\.wire)
                 })
-        case .opened(let subject, let session, let nonce, let isTaking, let knows):
+        case .opened(let subject, let session, let nonce, let isAccepting, let hasReceipts):
             return .opened(
                 .with {
                     $0.subject = subject.wire
                     $0.session = session.wire(nonce: nonce)
-                    $0.isTaking = isTaking
-                    $0.knows = knows
+                    $0.isTaking = isAccepting
+                    $0.knows = hasReceipts
                 })
         case .found(let subject, let session, let nonce, let number, let answers):
             return .found(
@@ -197,7 +200,7 @@ package struct LeavingWire<Envelopes: EnvelopeCoding>: Sendable {
                 })
         case .ended(let session, let nonce):
             return .ended(.with { $0.session = session.wire(nonce: nonce) })
-        case .testamentKept(let subject, let number, let part):
+        case .receiptBatchStored(let subject, let number, let part):
             return .testamentKept(
                 .with {
                     $0.subject = subject.wire

@@ -8,23 +8,23 @@ package import MailValues
 /// all is confirmed: while the leaving lasts, each message lies on two disks.
 ///
 /// The same machine settles the marks that an earlier life left behind where nobody wants to leave any more.
-package struct Leaver: Sendable {
+package struct LeavingNode: Sendable {
     package enum Phase: Sendable, Equatable {
         /// Nobody leaves; marks of an earlier leaving are settled.
         case staying
         case stoppingIntake
-        case giving
+        case sending
         /// Everything is taken, as far as was heard: the heirs are asked once more, all ids together.
         case confirming
         /// Receipts that this node gave as an heir go to who answers for them from now on.
-        case bequeathing
+        case transferringReceipts
         /// All is done; it is being written.
-        case signing
+        case finishing
         case left
     }
 
     let me: NodeID
-    let limits: LeavingLimits
+    let limits: HandoverLimits
     package internal(set) var phase: Phase = .staying
     /// Durable. Raised at the first need in each life and with each leaving: no session and no mark of an earlier one is mistaken
     /// for one of now.
@@ -32,26 +32,26 @@ package struct Leaver: Sendable {
     var epochState = EpochState.old
     enum EpochState: Sendable { case old, writing, written }
 
-    var heirs: [NodeID: HeirTerms] = [:]
-    var queue = LeavingQueue()
+    var receivers: [NodeID: ReceiverState] = [:]
+    var queue = HandoverQueue()
     var isQueueRead = false
     /// Ids whose mark is on its way to the disk, and their octets.
     var marking: [QueueID: Int] = [:]
     /// Of those, what bore no mark before.
-    var held: [QueueID: Message] = [:]
+    var firstMarks: [QueueID: Message] = [:]
     var marksUnderWay = 0
     /// Surely not taken, and nobody knows whose mark they bear on the disk.
-    var unsure: Set<QueueID> = []
+    var uncertain: Set<QueueID> = []
     /// Ends of marks on their way to the disk.
     var unmarking: Set<QueueID> = []
     /// Of those, what the store did not do.
-    var unended: [QueueID] = []
-    var unremoved: [QueueID] = []
-    var bequest = Bequest()
-    package internal(set) var counters = LeavingCounters()
+    var failedUnmarks: [QueueID] = []
+    var failedRemovals: [QueueID] = []
+    var receiptTransfer = ReceiptTransfer()
+    package internal(set) var counters = HandoverCounters()
 
     /// - Parameter epoch: as the store has it; 0 if it has none.
-    package init(me: NodeID, epoch: UInt64, limits: LeavingLimits = LeavingLimits()) {
+    package init(me: NodeID, epoch: UInt64, limits: HandoverLimits = HandoverLimits()) {
         self.me = me
         self.epoch = epoch
         self.limits = limits
@@ -101,28 +101,14 @@ package struct Leaver: Sendable {
         /// The marks are gone: the messages are this node's again, or their records are removed.
         case unmarked([QueueID])
         case unmarkFailed([QueueID])
-        case member(NodeID, Standing)
-        case frame(LeavingFrame, from: NodeID)
+        case member(NodeID, MemberAvailability)
+        case frame(HandoverFrame, from: NodeID)
         /// What this node has receipted as an heir, now that it takes no more; asked for while `needsReceipts`.
-        case receipts([LeavingFrame.Subject: Bequest.Book])
+        case receipts([HandoverFrame.Subject: ReceiptTransfer.Group])
         case leftWritten
         /// A write of the epoch, or of the end, failed.
         case writeFailed
         case tick
-    }
-
-    package enum Standing: Sendable, Equatable {
-        case alive
-        /// There, and drained: it answers for what it has, and is given more only where nobody else takes any.
-        case drained
-        /// Dead or cut off, as far as is known: it may come back.
-        case silent
-        /// It has left in order.
-        case left
-        /// The operator's word that it is dead for good.
-        case evicted
-
-        package var isThere: Bool { self == .alive || self == .drained }
     }
 
     package enum Action: Sendable, Equatable {
@@ -139,13 +125,13 @@ package struct Leaver: Sendable {
         case unmark([QueueID])
         /// Another node has them: the records go.
         case remove([QueueID])
-        case send(LeavingFrame, to: NodeID)
+        case send(HandoverFrame, to: NodeID)
         case writeLeft
         /// Every message has an owner that acknowledged it durably.
         case left
     }
 
-    package var needsReceipts: Bool { phase == .bequeathing && !bequest.isTold }
+    package var needsReceipts: Bool { phase == .transferringReceipts && !receiptTransfer.isLoaded }
 
     /// One step.
     package mutating func handle(_ event: Event, now: Uptime, _ actions: inout [Action]) {
@@ -156,39 +142,40 @@ package struct Leaver: Sendable {
         case (.leave, _): break
         case (.stay, _): stay(&actions)
         case (.intakeStopped, .stoppingIntake):
-            phase = .giving
+            phase = .sending
             actions.append(.readQueue)
         case (.intakeStopped, _): break
-        case (.queue(let messages), .giving): for message in messages { add(message) }
-        case (.queueRead, .giving): isQueueRead = true
+        case (.queue(let messages), .sending): for message in messages { add(message) }
+        case (.queueRead, .sending): isQueueRead = true
         case (.queue, _), (.queueRead, _): break
-        case (.arrived(let message), .giving), (.arrived(let message), .confirming),
-            (.arrived(let message), .bequeathing):
+        case (.arrived(let message), .sending), (.arrived(let message), .confirming),
+            (.arrived(let message), .transferringReceipts):
             add(message)
-            phase = .giving
+            phase = .sending
         case (.arrived, _): break
         case (.epochWritten, _): epochState = .written
-        case (.marked(let heir, let ids, let busy, let gone), _):
-            marked(heir, ids, busy: busy, gone: gone, now: now)
-        case (.markFailed(let heir, let ids), _): markFailed(heir, ids, now: now)
+        case (.marked(let receiver, let ids, let busy, let gone), _):
+            marked(receiver, ids, busy: busy, gone: gone, now: now)
+        case (.markFailed(let receiver, let ids), _): markFailed(receiver, ids, now: now)
         case (.unmarked(let ids), _): unmarked(ids)
         case (.unmarkFailed(let ids), _): unmarkFailed(ids)
-        case (.member(let node, let standing), _): member(node, is: standing)
+        case (.member(let node, let status), _): member(node, is: status)
         case (.frame(let frame, let node), _): receive(frame, from: node, now: now, &actions)
-        case (.receipts(let books), .bequeathing): bequest = Bequest(books)
+        case (.receipts(let receiptSets), .transferringReceipts):
+            receiptTransfer = ReceiptTransfer(receiptSets)
         case (.receipts, _): break
-        case (.leftWritten, .signing):
+        case (.leftWritten, .finishing):
             phase = .left
             actions.append(.left)
             return
         case (.leftWritten, _): break
-        case (.writeFailed, .signing): phase = .confirming
+        case (.writeFailed, .finishing): phase = .confirming
         case (.writeFailed, _): if epochState == .writing { epochState = .old }
         case (.tick, _):
             queue.wake(now: now)
-            retryEnds(&actions)
+            retryFailedWrites(&actions)
         }
-        goOn(now: now, &actions)
+        advance(now: now, &actions)
     }
 
     private mutating func begin(_ actions: inout [Action]) {
@@ -196,15 +183,15 @@ package struct Leaver: Sendable {
         // What the last leaving marked is older than what this one will.
         epochState = .old
         isQueueRead = false
-        queue = LeavingQueue()
+        queue = HandoverQueue()
         actions += [.closeToOffers(true), .stopIntake]
     }
 
     private mutating func stay(_ actions: inout [Action]) {
         guard phase != .staying else { return }
         phase = .staying
-        queue = LeavingQueue()
-        bequest = Bequest()
+        queue = HandoverQueue()
+        receiptTransfer = ReceiptTransfer()
         actions += [.closeToOffers(false), .resumeIntake]
     }
 
@@ -214,38 +201,40 @@ package struct Leaver: Sendable {
     }
 
     private func isKnown(_ id: QueueID) -> Bool {
-        marking[id] != nil || unmarking.contains(id) || heirs.values.contains { $0.marks[id] != nil }
+        marking[id] != nil || unmarking.contains(id) || receivers.values.contains { $0.marks[id] != nil }
     }
 
     private mutating func find(_ marks: [FoundMark]) {
         for found in marks where !isKnown(found.message.id) {
-            heirs[found.mark.node, default: HeirTerms()].add(
-                found.message, epoch: found.mark.epoch, standing: .unknown)
+            receivers[found.mark.node, default: ReceiverState()].add(
+                found.message, epoch: found.mark.epoch, status: .unknown)
             epoch = max(epoch, found.mark.epoch)
         }
     }
 
-    private mutating func member(_ node: NodeID, is standing: Standing) {
+    private mutating func member(_ node: NodeID, is status: MemberAvailability) {
         guard node != me else { return }
-        heirs[node, default: HeirTerms()].standing = standing
-        switch standing {
+        receivers[node, default: ReceiverState()].status = status
+        switch status {
         case .alive, .drained: break
-        case .silent: heirs[node]?.breakOff()
-        case .left: heirs[node]?.breakOff()
+        case .silent: receivers[node]?.closeSession()
+        case .left: receivers[node]?.closeSession()
         case .evicted:
             // It is dead, on the operator's word: what it had is here still. It may have delivered some of it.
-            heirs[node]?.breakOff()
-            counters.possibleDuplicates += heirs[node]?.disown() ?? 0
+            receivers[node]?.closeSession()
+            counters.possibleDuplicates += receivers[node]?.reclaimAll() ?? 0
         }
         // Whoever answered in the place of another.
-        if !standing.isThere {
-            for heir in heirs.keys where heirs[heir]?.link.peer == node { heirs[heir]?.breakOff() }
+        if !status.isReachable {
+            for receiver in receivers.keys where receivers[receiver]?.link.peer == node {
+                receivers[receiver]?.closeSession()
+            }
         }
     }
 }
 
 /// What an operator wants to know of a leaving.
-package struct LeavingCounters: Sendable, Equatable {
+package struct HandoverCounters: Sendable, Equatable {
     /// Offers that heirs took.
     package var taken = 0
     package var refused = 0

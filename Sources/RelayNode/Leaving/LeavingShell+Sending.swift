@@ -3,7 +3,7 @@ import MailValues
 import QueueEngine
 
 extension LeavingShell {
-    func perform(_ action: Leaver.Action) {
+    func perform(_ action: LeavingNode.Action) {
         switch action {
         case .stopIntake: begin(.stopIntake)
         case .resumeIntake: begin(.resumeIntake)
@@ -12,7 +12,7 @@ extension LeavingShell {
         case .mark(let ids, let mark, let isAgain): self.mark(ids, mark, isAgain: isAgain)
         case .unmark(let ids): unmark(ids)
         case .remove(let ids): remove(ids)
-        case .writeLeft: begin(.lookLast)
+        case .writeLeft: begin(.finalScan)
         case .left: seams.hasLeft()
         case .send, .closeToOffers: preconditionFailure("who joins both machines keeps this to himself")
         }
@@ -28,9 +28,9 @@ extension LeavingShell {
         while !Task.isCancelled, !dispatcher.isRebuilt { try? await Task.sleep(for: .milliseconds(50)) }
         while !Task.isCancelled {
             do throws(StoreError) {
-                try readUnmarked { self.inbox.put(.event(.leaver(.queue($0)))) }
+                try readUnmarked { self.inbox.put(.event(.leavingNode(.queue($0)))) }
                 guard !Task.isCancelled else { return }
-                return inbox.put(.event(.leaver(.queueRead)))
+                return inbox.put(.event(.leavingNode(.queueRead)))
             } catch {
                 // Until it can be read nothing ends; an operator sees the store's own alarm.
                 try? await Task.sleep(for: .seconds(1))
@@ -39,24 +39,24 @@ extension LeavingShell {
     }
 
     /// † Everything else is said to be given away: the disk is asked, and it alone knows.
-    nonisolated func lookLast() async {
-        var messages: [Leaver.Message] = []
+    nonisolated func finalScan() async {
+        var messages: [LeavingNode.Message] = []
         do throws(StoreError) {
             try readUnmarked { messages += $0 }
             // Cut short, it has not seen all.
             guard !Task.isCancelled else { return }
-            inbox.put(.lookedLast(messages, obstacle: nil))
+            inbox.put(.finalScanDone(messages, obstacle: nil))
         } catch {
             try? await Task.sleep(for: .seconds(1))
-            inbox.put(.lookedLast(nil, obstacle: "the queue cannot be read: \(error.words)"))
+            inbox.put(.finalScanDone(nil, obstacle: "the queue cannot be read: \(error.words)"))
         }
     }
 
-    private nonisolated func readUnmarked(_ body: ([Leaver.Message]) -> Void) throws(StoreError) {
-        var portion: [Leaver.Message] = []
+    private nonisolated func readUnmarked(_ body: ([LeavingNode.Message]) -> Void) throws(StoreError) {
+        var portion: [LeavingNode.Message] = []
         try store.scan { envelope in
             guard envelope.offered == nil, envelope.isWaiting else { return true }
-            portion.append(Leaver.Message(envelope))
+            portion.append(LeavingNode.Message(envelope))
             if portion.count == Self.portion {
                 body(portion)
                 portion.removeAll(keepingCapacity: true)
@@ -66,19 +66,19 @@ extension LeavingShell {
         body(portion)
     }
 
-    func lookedLast(_ messages: [Leaver.Message]?, _ obstacle: String?) {
-        guard phase == .signing else { return }
+    func finalScanDone(_ messages: [LeavingNode.Message]?, _ obstacle: String?) {
+        guard phase == .finishing else { return }
         self.obstacle = obstacle
         if messages?.isEmpty == true { return commit([LeavingNotes.left()], .left) }
         // Reports that were written meanwhile, or what was thought to be gone: all goes on with them.
-        handle(.leaver(.writeFailed))
-        for message in messages ?? [] { handle(.leaver(.arrived(message))) }
+        handle(.leavingNode(.writeFailed))
+        for message in messages ?? [] { handle(.leavingNode(.arrived(message))) }
     }
 
     // MARK: Marks
 
     private func mark(_ ids: [QueueID], _ mark: Envelope.Handover, isAgain: Bool) {
-        var marking = LeavingWrite.Marking(heir: mark.node, ids: ids)
+        var marking = LeavingWrite.Marking(receiver: mark.node, ids: ids)
         var candidates = ids
         if !isAgain {
             let relinquished = dispatcher.relinquish(ids)
@@ -110,28 +110,29 @@ extension LeavingShell {
 
     func marked(_ marking: LeavingWrite.Marking, isDone: Bool) {
         if isDone {
-            handle(.leaver(.marked(marking.heir, marking.fit, busy: marking.busy, gone: marking.gone)))
+            handle(
+                .leavingNode(.marked(marking.receiver, marking.fit, busy: marking.busy, gone: marking.gone)))
         } else {
             // What bore no mark is offered nobody yet: it is this node's, whatever is on the disk.
             for envelope in marking.former { dispatcher.arrived(envelope, content: []) }
-            handle(.leaver(.markFailed(marking.heir, marking.ids)))
+            handle(.leavingNode(.markFailed(marking.receiver, marking.ids)))
         }
     }
 
     private func unmark(_ ids: [QueueID]) {
-        guard var envelopes = read(ids) else { return handle(.leaver(.unmarkFailed(ids))) }
+        guard var envelopes = read(ids) else { return handle(.leavingNode(.unmarkFailed(ids))) }
         for index in envelopes.indices { envelopes[index].offered = nil }
         commit(envelopes.map { .amend($0) }, .unmark(ids, envelopes))
     }
 
     func unmarked(_ ids: [QueueID], _ envelopes: [Envelope], isDone: Bool) {
-        guard isDone else { return handle(.leaver(.unmarkFailed(ids))) }
+        guard isDone else { return handle(.leavingNode(.unmarkFailed(ids))) }
         for envelope in envelopes { dispatcher.arrived(envelope, content: []) }
-        handle(.leaver(.unmarked(ids)))
+        handle(.leavingNode(.unmarked(ids)))
     }
 
     private func remove(_ ids: [QueueID]) {
-        guard let envelopes = read(ids) else { return handle(.leaver(.unmarkFailed(ids))) }
+        guard let envelopes = read(ids) else { return handle(.leavingNode(.unmarkFailed(ids))) }
         commit(
             envelopes.map {
                 .remove($0.id, chunkCount: $0.chunkCount, recipientCount: $0.recipients.count)
@@ -155,10 +156,10 @@ extension LeavingShell {
     // MARK: What goes with a frame
 
     /// Puts the octets of mail in, which the machine never sees.
-    func filled(_ frame: LeavingFrame, for heir: NodeID) -> LeavingFrame {
+    func filled(_ frame: HandoverFrame, for receiver: NodeID) -> HandoverFrame {
         switch frame {
         case .offer(var offer):
-            do throws(StoreError) { try fill(&offer, for: heir) } catch {
+            do throws(StoreError) { try fill(&offer, for: receiver) } catch {
                 // Without them the heir says that it is damaged, and the message stays.
                 obstacle = "\(offer.id) cannot be read: \(error.words)"
                 offer.envelope = nil
@@ -168,15 +169,15 @@ extension LeavingShell {
             // Empty, the heir refuses it, and the message stays.
             piece.octets = ((try? store.contentPiece(piece.id, number: piece.number)) ?? nil) ?? []
             return .piece(piece)
-        case .open, .probe, .testament, .opened, .found, .answers, .fetch, .ended, .testamentKept:
+        case .open, .probe, .receiptBatch, .opened, .found, .answers, .fetch, .ended, .receiptBatchStored:
             return frame
         }
     }
 
-    private func fill(_ offer: inout LeavingFrame.Offer, for heir: NodeID) throws(StoreError) {
+    private func fill(_ offer: inout HandoverFrame.Offer, for receiver: NodeID) throws(StoreError) {
         guard let envelope = try store.envelope(offer.id) else { return }
         // † What does not bear this heir's mark on the disk is not given to it, whatever anybody believes.
-        guard envelope.offered == Envelope.Handover(heir, epoch: offer.epoch) else { return }
+        guard envelope.offered == Envelope.Handover(receiver, epoch: offer.epoch) else { return }
         if envelope.chunkCount == 0 {
             guard let octets = try store.contentPiece(offer.id, number: 0) else {
                 throw .damaged(detail: "its content is missing")

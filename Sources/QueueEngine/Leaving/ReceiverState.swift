@@ -1,20 +1,20 @@
 import MailValues
 
 /// How a leaver stands with one heir: what bears its mark, and the session with it.
-struct HeirTerms: Sendable {
-    var standing = Leaver.Standing.silent
+struct ReceiverState: Sendable {
+    var status = MemberAvailability.silent
     /// Of the last session in this epoch.
     var round: UInt32 = 0
     var link = Link.closed
     /// Offers are welcome, as it said last.
-    var isTaking = false
+    var isAccepting = false
     /// Everything that bears this heir's mark.
     private(set) var marks: [QueueID: Mark] = [:]
     /// Marked, surely not taken, and to be offered; first in, first out.
     private(set) var ready: [QueueID] = []
     private var readyDone = 0
     /// Refused for a while.
-    private(set) var resting: [(id: QueueID, until: Uptime)] = []
+    private(set) var deferred: [(id: QueueID, until: Uptime)] = []
     /// Have rested: another heir may have them, if there is one.
     private(set) var displaced: [QueueID] = []
     private(set) var outstanding: [UInt64: QueueID] = [:]
@@ -29,7 +29,7 @@ struct HeirTerms: Sendable {
     var isConfirmed = false
 
     struct Mark: Sendable {
-        enum Standing: Sendable, Equatable {
+        enum Status: Sendable, Equatable {
             /// Perhaps taken: only the heir can tell.
             case unknown
             /// Surely not taken, nor can it be but by a new offer.
@@ -41,27 +41,27 @@ struct HeirTerms: Sendable {
             /// Surely not taken; the mark of another heir, or the end of the mark, is on its way to the disk.
             case moving
             /// Taken, and the record is being removed.
-            case ending
+            case removing
         }
         var due: Timestamp
         var octets: Int
         var epoch: UInt64
-        var standing: Standing
+        var status: Status
     }
 
     enum Link: Sendable {
         case closed
-        case opening(LeavingSession, peer: NodeID, asked: Uptime)
-        case comparing(LeavingSession, peer: NodeID, nonce: UInt64, ReceiptComparison, asked: Uptime)
+        case opening(HandoverSession, peer: NodeID, asked: Uptime)
+        case comparing(HandoverSession, peer: NodeID, nonce: UInt64, ReceiptComparison, asked: Uptime)
         case open(Open)
 
         struct Open: Sendable {
-            var session: LeavingSession
+            var session: HandoverSession
             var peer: NodeID
             var nonce: UInt64
             var nextCount: UInt64 = 0
-            var heard: Uptime
-            var restsUntil: Uptime?
+            var lastReply: Uptime
+            var pausedUntil: Uptime?
         }
 
         var peer: NodeID? {
@@ -74,7 +74,7 @@ struct HeirTerms: Sendable {
     }
 
     /// Surely not taken, whether they rest or not.
-    var freeCount: Int { readyCount + resting.count + displaced.count }
+    var freeCount: Int { readyCount + deferred.count + displaced.count }
     var readyCount: Int { ready.count - readyDone }
     /// Messages that take up its window, or are about to.
     var load: Int { outstanding.count + freeCount + markingCount }
@@ -84,64 +84,64 @@ struct HeirTerms: Sendable {
     var oldestEpoch: UInt64? { marks.values.lazy.map(\.epoch).min() }
 
     /// It has said that it takes nothing now.
-    func isResting(now: Uptime) -> Bool {
+    func isPaused(now: Uptime) -> Bool {
         guard case .open(let open) = link else { return false }
-        return !isTaking || open.restsUntil.map { $0 > now } ?? false
+        return !isAccepting || open.pausedUntil.map { $0 > now } ?? false
     }
 
     // MARK: Marks
 
-    mutating func add(_ message: Leaver.Message, epoch: UInt64, standing: Mark.Standing) {
+    mutating func add(_ message: LeavingNode.Message, epoch: UInt64, status: Mark.Status) {
         precondition(marks[message.id] == nil, "a message bears one mark")
         marks[message.id] = Mark(
-            due: message.due, octets: message.octets, epoch: epoch, standing: .unknown)
+            due: message.due, octets: message.octets, epoch: epoch, status: .unknown)
         unknownCount += 1
         isConfirmed = false
-        if standing == .free { free(message.id) }
+        if status == .free { free(message.id) }
     }
 
-    mutating func remove(_ id: QueueID) -> Leaver.Message? {
+    mutating func remove(_ id: QueueID) -> LeavingNode.Message? {
         guard let mark = marks[id] else { return nil }
-        leave(mark.standing)
-        if case .free = mark.standing { drop(id) }
+        leave(mark.status)
+        if case .free = mark.status { drop(id) }
         marks[id] = nil
-        return Leaver.Message(id, due: mark.due, octets: mark.octets)
+        return LeavingNode.Message(id, due: mark.due, octets: mark.octets)
     }
 
     /// Another standing; `ready` and the window follow.
-    mutating func set(_ id: QueueID, _ standing: Mark.Standing) {
-        guard let old = marks[id]?.standing, old != standing else { return }
+    mutating func set(_ id: QueueID, _ status: Mark.Status) {
+        guard let old = marks[id]?.status, old != status else { return }
         leave(old)
         if case .free = old { drop(id) }
         if case .offered(let count) = old {
             outstanding[count] = nil
             openOctets -= marks[id]?.octets ?? 0
         }
-        marks[id]?.standing = standing
-        switch standing {
+        marks[id]?.status = status
+        switch status {
         case .unknown: unknownCount += 1
         case .free: ready.append(id)
         case .offered(let count):
             outstanding[count] = id
             openOctets += marks[id]?.octets ?? 0
         case .taken: takenCount += 1
-        case .moving, .ending: movingCount += 1
+        case .moving, .removing: movingCount += 1
         }
     }
 
     mutating func free(_ id: QueueID) { set(id, .free) }
 
     /// Refused for now: it is offered again later.
-    mutating func rest(_ id: QueueID, until: Uptime) {
+    mutating func postpone(_ id: QueueID, until: Uptime) {
         set(id, .free)
         drop(id)
-        resting.append((id, until))
+        deferred.append((id, until))
     }
 
     mutating func wake(now: Uptime) {
-        guard resting.contains(where: { $0.until <= now }) else { return }
-        displaced += resting.filter { $0.until <= now }.map(\.id)
-        resting.removeAll { $0.until <= now }
+        guard deferred.contains(where: { $0.until <= now }) else { return }
+        displaced += deferred.filter { $0.until <= now }.map(\.id)
+        deferred.removeAll { $0.until <= now }
     }
 
     /// Nobody else is there: they are offered here again.
@@ -163,19 +163,19 @@ struct HeirTerms: Sendable {
     func someDisplaced(_ limit: Int) -> [QueueID] { Array(displaced.prefix(limit)) }
 
     func someTaken(_ limit: Int) -> [QueueID] {
-        Array(marks.lazy.filter { $0.value.standing == .taken }.map(\.key).prefix(limit))
+        Array(marks.lazy.filter { $0.value.status == .taken }.map(\.key).prefix(limit))
     }
 
     /// Some that are free, and rest or not.
     func someFree(_ limit: Int) -> [QueueID] {
-        Array((displaced + ready[readyDone...].prefix(limit) + resting.map(\.id)).prefix(limit))
+        Array((displaced + ready[readyDone...].prefix(limit) + deferred.map(\.id)).prefix(limit))
     }
 
-    private mutating func leave(_ standing: Mark.Standing) {
-        switch standing {
+    private mutating func leave(_ status: Mark.Status) {
+        switch status {
         case .unknown: unknownCount -= 1
         case .taken: takenCount -= 1
-        case .moving, .ending: movingCount -= 1
+        case .moving, .removing: movingCount -= 1
         case .free, .offered: break
         }
     }
@@ -190,7 +190,7 @@ struct HeirTerms: Sendable {
         } else if let place = ready[readyDone...].firstIndex(of: id) {
             ready.remove(at: place)
         } else {
-            resting.removeAll { $0.id == id }
+            deferred.removeAll { $0.id == id }
             displaced.removeAll { $0 == id }
         }
     }
@@ -198,32 +198,32 @@ struct HeirTerms: Sendable {
     // MARK: The link
 
     /// Nothing is under way any more; what was offered may have been taken.
-    mutating func breakOff() {
+    mutating func closeSession() {
         link = .closed
         for id in Array(outstanding.values) { set(id, .unknown) }
         isConfirmed = false
     }
 
     /// Nothing is the heir's any more. Returns of how many messages that is not sure.
-    mutating func disown() -> Int {
-        var doubtful = 0
+    mutating func reclaimAll() -> Int {
+        var uncertain = 0
         for (id, mark) in marks {
-            switch mark.standing {
+            switch mark.status {
             case .unknown, .offered, .taken:
-                doubtful += 1
+                uncertain += 1
                 free(id)
-            case .free, .moving, .ending: break
+            case .free, .moving, .removing: break
             }
         }
-        return doubtful
+        return uncertain
     }
 
     /// All marks as the receipts that answer them.
     var receipts: [Receipt] {
         marks.compactMap { id, mark in
-            switch mark.standing {
+            switch mark.status {
             case .moving: nil
-            case .unknown, .free, .offered, .taken, .ending: Receipt(id, epoch: mark.epoch)
+            case .unknown, .free, .offered, .taken, .removing: Receipt(id, epoch: mark.epoch)
             }
         }
     }

@@ -9,7 +9,7 @@ extension LeavingShell {
     /// Notes that are removed in one commit.
     private static let forgottenAtOnce = 4_096
 
-    func perform(_ action: Heir.Action) {
+    func perform(_ action: HandoverReceiver.Action) {
         switch action {
         case .adopt(let adoption): gather(adoption)
         case .writeChunk(let id, let number, let octets): writeChunk(id, number, octets)
@@ -19,14 +19,14 @@ extension LeavingShell {
                 // What is not forgotten now is forgotten with the next session.
                 commit(part.map { LeavingNotes.forget($0, subject) }, .forgotten)
             }
-        case .keepTestament(let subject, let number, let receipts): keep(subject, number, receipts)
+        case .storeTransfer(let subject, let number, let receipts): keep(subject, number, receipts)
         case .send: preconditionFailure("who joins both machines sends for them")
         }
     }
 
     // MARK: Taking over
 
-    private func gather(_ adoption: Heir.Adoption) {
+    private func gather(_ adoption: HandoverReceiver.Adoption) {
         let id = adoption.receipt.id
         // † Never over a record of ours: it may be on its way to somebody else.
         guard !adopting.contains(id), hasNoRecord(id) else { return answer(adoption, .busy) }
@@ -44,7 +44,7 @@ extension LeavingShell {
         var changes: [QueueChange] = []
         changes.reserveCapacity(adoptions.count * 3)
         for adoption in adoptions {
-            let subject = LeavingFrame.Subject(leaver: adoption.leaver, heir: me)
+            let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: me)
             changes.append(.accept(NewMessage(envelope: adoption.envelope, content: adoption.content)))
             changes.append(LeavingNotes.receipt(adoption.receipt, subject))
             changes.append(
@@ -55,16 +55,16 @@ extension LeavingShell {
         adoptionOctets = 0
     }
 
-    private func line(_ adoption: Heir.Adoption, now: Timestamp) -> [UInt8] {
+    private func line(_ adoption: HandoverReceiver.Adoption, now: Timestamp) -> [UInt8] {
         var event = Event(.handover, at: now, message: adoption.receipt.id)
-        event.add("node", .text(adoption.leaver.description))
+        event.add("node", .text(adoption.leavingNode.description))
         event.add("from", .text(adoption.envelope.reversePath.description))
         return event.encoded()
     }
 
-    func adopted(_ adoptions: [Heir.Adoption], isDone: Bool) {
+    func adopted(_ adoptions: [HandoverReceiver.Adoption], isDone: Bool) {
         guard isDone else {
-            doubtful += adoptions.map {
+            uncertain += adoptions.map {
                 var rest = $0
                 rest.content = []
                 return rest
@@ -72,22 +72,22 @@ extension LeavingShell {
             return
         }
         for adoption in adoptions { schedule(adoption.envelope, content: adoption.content) }
-        var answers: [Dealing: [OfferAnswer]] = [:]
+        var answers: [SessionKey: [OfferAnswer]] = [:]
         for adoption in adoptions {
             adopting.remove(adoption.receipt.id)
-            answers[Dealing(adoption.leaver, adoption.session), default: []].append(
+            answers[SessionKey(adoption.leavingNode, adoption.session), default: []].append(
                 OfferAnswer(adoption.count, .taken))
         }
-        for (dealing, answers) in answers {
-            handle(.heir(.adopted(dealing.leaver, dealing.session, answers)))
+        for (handover, answers) in answers {
+            handle(.receiver(.adopted(handover.leavingNode, handover.session, answers)))
         }
     }
 
-    private struct Dealing: Hashable {
-        var leaver: NodeID
-        var session: LeavingSession
-        init(_ leaver: NodeID, _ session: LeavingSession) {
-            self.leaver = leaver
+    private struct SessionKey: Hashable {
+        var leavingNode: NodeID
+        var session: HandoverSession
+        init(_ leavingNode: NodeID, _ session: HandoverSession) {
+            self.leavingNode = leavingNode
             self.session = session
         }
     }
@@ -96,30 +96,32 @@ extension LeavingShell {
     private func schedule(_ envelope: Envelope, content: [[UInt8]]) {
         dispatcher.arrived(envelope, content: content)
         guard phase != .staying else { return }
-        handle(.leaver(.arrived(Leaver.Message(envelope))))
+        handle(.leavingNode(.arrived(LeavingNode.Message(envelope))))
     }
 
     /// † Of a failed write only the disk can tell, once it is certain: until then nothing is answered.
-    func resolveDoubts() {
-        guard !doubtful.isEmpty, store.isCertain else { return }
-        let asked = doubtful
-        doubtful = []
+    func resolveUncertainWrites() {
+        guard !uncertain.isEmpty, store.isCertain else { return }
+        let asked = uncertain
+        uncertain = []
         for adoption in asked {
             let id = adoption.receipt.id
-            let subject = LeavingFrame.Subject(leaver: adoption.leaver, heir: me)
+            let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: me)
             do throws(StoreError) {
                 let isTaken = try LeavingNotes.receipt(id, subject, in: store) == adoption.receipt.epoch
                 if isTaken, let envelope = try store.envelope(id) { schedule(envelope, content: []) }
                 adopting.remove(id)
                 answer(adoption, isTaken ? .taken : .full)
             } catch {
-                doubtful.append(adoption)
+                uncertain.append(adoption)
             }
         }
     }
 
-    private func answer(_ adoption: Heir.Adoption, _ outcome: OfferAnswer.Outcome) {
-        handle(.heir(.adopted(adoption.leaver, adoption.session, [OfferAnswer(adoption.count, outcome)])))
+    private func answer(_ adoption: HandoverReceiver.Adoption, _ outcome: OfferAnswer.Outcome) {
+        handle(
+            .receiver(
+                .adopted(adoption.leavingNode, adoption.session, [OfferAnswer(adoption.count, outcome)])))
     }
 
     /// False where that cannot be read either.
@@ -131,11 +133,11 @@ extension LeavingShell {
 
     private func writeChunk(_ id: QueueID, _ number: UInt32, _ octets: [UInt8]) {
         guard !octets.isEmpty, store.intakeRefusal == nil, !adopting.contains(id), hasNoRecord(id) else {
-            return handle(.heir(.chunkWritten(id, number: number, isDone: false)))
+            return handle(.receiver(.chunkWritten(id, number: number, isDone: false)))
         }
         // Chunks are put once: a second one under the same key would rise again when the first is taken back.
-        if doubtfulChunks.contains(id), (try? store.contentPiece(id, number: number)) == octets {
-            return handle(.heir(.chunkWritten(id, number: number, isDone: true)))
+        if uncertainChunks.contains(id), (try? store.contentPiece(id, number: number)) == octets {
+            return handle(.receiver(.chunkWritten(id, number: number, isDone: true)))
         }
         store.writeChunk(id, number: number, octets: [octets], lane: inbox) { [inbox] in
             inbox.put(.written(.chunk(id, number: number), $0))
@@ -143,24 +145,24 @@ extension LeavingShell {
     }
 
     func chunkWritten(_ id: QueueID, _ number: UInt32, isDone: Bool) {
-        if !isDone { doubtfulChunks.insert(id) }
-        handle(.heir(.chunkWritten(id, number: number, isDone: isDone)))
+        if !isDone { uncertainChunks.insert(id) }
+        handle(.receiver(.chunkWritten(id, number: number, isDone: isDone)))
     }
 
     // MARK: Testaments
 
     /// All receipts of a subject in one write, in place of what was known before.
-    private func keep(_ subject: LeavingFrame.Subject, _ number: UInt64, _ receipts: [Receipt]) {
-        var changes = [LeavingNotes.testament(subject, number: number)]
+    private func keep(_ subject: HandoverFrame.Subject, _ number: UInt64, _ receipts: [Receipt]) {
+        var changes = [LeavingNotes.transfer(subject, number: number)]
         do throws(StoreError) {
             let new = Set(receipts.map(\.id))
             for id in try LeavingNotes.receipts(subject, in: store) where !new.contains(id) {
                 changes.append(LeavingNotes.forget(id, subject))
             }
         } catch {
-            return handle(.heir(.testamentStored(subject, number: number, isDone: false)))
+            return handle(.receiver(.transferStored(subject, number: number, isDone: false)))
         }
         changes += receipts.map { LeavingNotes.receipt($0, subject) }
-        commit(changes, .testament(subject, number: number))
+        commit(changes, .receiptBatch(subject, number: number))
     }
 }

@@ -5,7 +5,7 @@ package import MailValues
 /// † Leaver and heir each give half of its name: the leaver a number that it never uses twice, the heir a nonce of its
 /// own life. An offer counts in its session alone, so that whatever is still on its way from before can be
 /// taken no more (`cluster/models/leaving.pml`, twins NO_NUMBER, NO_NONCE and OLD_WELCOME).
-package struct LeavingSession: Hashable, Comparable, Sendable {
+package struct HandoverSession: Hashable, Comparable, Sendable {
     /// Durable, raised at each start of the leaver and with each leaving.
     package var epoch: UInt64
     /// Counts the sessions of that epoch with this heir.
@@ -16,54 +16,56 @@ package struct LeavingSession: Hashable, Comparable, Sendable {
         self.round = round
     }
 
-    package static func < (left: LeavingSession, right: LeavingSession) -> Bool {
+    package static func < (left: HandoverSession, right: HandoverSession) -> Bool {
         left.epoch == right.epoch ? left.round < right.round : left.epoch < right.epoch
     }
 }
 
 /// What is said between a leaving node and its heirs. Octets of mail travel beside an `Offer`, put there by the shell.
-package enum LeavingFrame: Sendable, Equatable {
+package enum HandoverFrame: Sendable, Equatable {
     /// Whose receipts are spoken of: those that `heir` gave to `leaver`. Most often the heir is who is spoken to; of
     /// one that left, its own heir speaks.
     package struct Subject: Hashable, Sendable {
-        package var leaver: NodeID
-        package var heir: NodeID
-        package init(leaver: NodeID, heir: NodeID) {
-            self.leaver = leaver
-            self.heir = heir
+        package var leavingNode: NodeID
+        package var receiver: NodeID
+        package init(leavingNode: NodeID, receiver: NodeID) {
+            self.leavingNode = leavingNode
+            self.receiver = receiver
         }
 
         /// Stands for all that an heir has receipted: the last word of its testament, without receipts of its own.
-        package static func end(of heir: NodeID) -> Subject { Subject(leaver: heir, heir: heir) }
-        var isEnd: Bool { leaver == heir }
+        package static func end(of receiver: NodeID) -> Subject {
+            Subject(leavingNode: receiver, receiver: receiver)
+        }
+        var isEnd: Bool { leavingNode == receiver }
     }
 
     // From the leaver.
 
     /// A session begins. No mark of epoch `settled` or older to this heir is left, so its receipts may go.
-    case open(Subject, LeavingSession, settled: UInt64)
+    case open(Subject, HandoverSession, settled: UInt64)
     /// What receipts there are in these ranges; `number` pairs question and answer.
-    case probe(Subject, LeavingSession, nonce: UInt64, number: UInt32, [IDRange])
+    case probe(Subject, HandoverSession, nonce: UInt64, number: UInt32, [IDRange])
     /// One message, the `count`th of the session.
     case offer(Offer)
     /// A piece of a large message that the heir fetched.
     case piece(Piece)
     /// All receipts of a subject, in parts: the speaker leaves, and the hearer answers for it from then on.
-    case testament(Testament)
+    case receiptBatch(ReceiptBatch)
 
     // From the heir.
 
     /// The session is open. `isTaking`: offers are welcome. `knows` is false where the speaker cannot answer for the heir.
-    case opened(Subject, LeavingSession, nonce: UInt64, isTaking: Bool, knows: Bool)
-    case found(Subject, LeavingSession, nonce: UInt64, number: UInt32, [RangeAnswer])
-    case answers(LeavingSession, nonce: UInt64, [OfferAnswer])
-    case fetch(LeavingSession, nonce: UInt64, count: UInt64, piece: UInt32)
+    case opened(Subject, HandoverSession, nonce: UInt64, isAccepting: Bool, hasReceipts: Bool)
+    case found(Subject, HandoverSession, nonce: UInt64, number: UInt32, [RangeAnswer])
+    case answers(HandoverSession, nonce: UInt64, [OfferAnswer])
+    case fetch(HandoverSession, nonce: UInt64, count: UInt64, piece: UInt32)
     /// That session is not one of this life, or no longer.
-    case ended(LeavingSession, nonce: UInt64)
-    case testamentKept(Subject, number: UInt64, part: UInt32)
+    case ended(HandoverSession, nonce: UInt64)
+    case receiptBatchStored(Subject, number: UInt64, part: UInt32)
 
     package struct Offer: Sendable, Equatable {
-        package var session: LeavingSession
+        package var session: HandoverSession
         package var nonce: UInt64
         package var count: UInt64
         package var id: QueueID
@@ -75,7 +77,7 @@ package enum LeavingFrame: Sendable, Equatable {
         package var content: [[UInt8]]
 
         package init(
-            session: LeavingSession, nonce: UInt64, count: UInt64, id: QueueID, epoch: UInt64,
+            session: HandoverSession, nonce: UInt64, count: UInt64, id: QueueID, epoch: UInt64,
             envelope: Envelope? = nil, content: [[UInt8]] = []
         ) {
             self.session = session
@@ -89,7 +91,7 @@ package enum LeavingFrame: Sendable, Equatable {
     }
 
     package struct Piece: Sendable, Equatable {
-        package var session: LeavingSession
+        package var session: HandoverSession
         package var nonce: UInt64
         package var count: UInt64
         package var id: QueueID
@@ -97,7 +99,7 @@ package enum LeavingFrame: Sendable, Equatable {
         package var octets: [UInt8]
 
         package init(
-            session: LeavingSession, nonce: UInt64, count: UInt64, id: QueueID, number: UInt32,
+            session: HandoverSession, nonce: UInt64, count: UInt64, id: QueueID, number: UInt32,
             octets: [UInt8] = []
         ) {
             self.session = session
@@ -109,7 +111,7 @@ package enum LeavingFrame: Sendable, Equatable {
         }
     }
 
-    package struct Testament: Sendable, Equatable {
+    package struct ReceiptBatch: Sendable, Equatable {
         /// The receipts of the speaker, or of one that left them to the speaker.
         package var subject: Subject
         /// The leaving of the subject's heir: a higher number replaces a lower one.

@@ -14,23 +14,23 @@ extension Array {
     }
 }
 
-extension LeavingFrame.Subject {
+extension HandoverFrame.Subject {
     init?(_ wire: Chappe_Leaving_Subject) {
-        guard let leaver = NodeID(octets: wire.leaver), let heir = NodeID(octets: wire.heir) else {
+        guard let leavingNode = NodeID(octets: wire.leaver), let receiver = NodeID(octets: wire.heir) else {
             return nil
         }
-        self.init(leaver: leaver, heir: heir)
+        self.init(leavingNode: leavingNode, receiver: receiver)
     }
 
     var wire: Chappe_Leaving_Subject {
         .with {
-            $0.leaver = data(leaver.octets)
-            $0.heir = data(heir.octets)
+            $0.leaver = data(leavingNode.octets)
+            $0.heir = data(receiver.octets)
         }
     }
 }
 
-extension LeavingSession {
+extension HandoverSession {
     init(_ wire: Chappe_Leaving_Session) { self.init(epoch: wire.epoch, round: wire.round) }
 
     func wire(nonce: UInt64) -> Chappe_Leaving_Session {

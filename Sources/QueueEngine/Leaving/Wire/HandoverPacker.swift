@@ -2,13 +2,13 @@ import SwiftProtobuf
 
 /// Packs what is said to one peer into frames of the link, so that many messages share one; what is longer than a frame goes in
 /// parts.
-package struct LeavingPacker: Sendable {
+package struct HandoverPacker: Sendable {
     private let limit: Int
     private var pack = Chappe_Leaving_Pack()
     private var octets = 0
     private var cutCount: UInt64 = 0
 
-    package init(limits: LeavingLimits) { limit = limits.packOctets }
+    package init(limits: HandoverLimits) { limit = limits.packOctets }
 
     package var isEmpty: Bool { octets == 0 }
 
@@ -50,11 +50,11 @@ package struct LeavingPacker: Sendable {
 /// Takes apart what one peer packed.
 ///
 /// A body of which a part is missing is lost, as a frame may be: who waits for it says so again.
-package struct LeavingUnpacker: Sendable {
+package struct HandoverUnpacker: Sendable {
     private let limit: Int
     private var parts: (number: UInt64, size: Int, octets: [UInt8])?
 
-    package init(limits: LeavingLimits) { limit = limits.frameOctets }
+    package init(limits: HandoverLimits) { limit = limits.frameOctets }
 
     /// The bodies that are whole now; nil: it is no pack.
     package mutating func take(_ octets: [UInt8]) -> [[UInt8]]? {

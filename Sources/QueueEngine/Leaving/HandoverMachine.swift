@@ -1,0 +1,94 @@
+package import MailValues
+
+/// Both sides of leaving in one node: it may leave, and take over from others, at the same time or not.
+package struct HandoverMachine: Sendable {
+    private let me: NodeID
+    package private(set) var leavingNode: LeavingNode
+    package private(set) var receiver: HandoverReceiver
+
+    /// - Parameters:
+    ///   - epoch: of the last leaving, as the store has it.
+    ///   - nonce: drawn for this life.
+    package init(me: NodeID, epoch: UInt64, nonce: UInt64, limits: HandoverLimits = HandoverLimits()) {
+        self.me = me
+        leavingNode = LeavingNode(me: me, epoch: epoch, limits: limits)
+        receiver = HandoverReceiver(me: me, nonce: nonce, limits: limits)
+    }
+
+    package enum Event: Sendable, Equatable {
+        case leavingNode(LeavingNode.Event)
+        case receiver(HandoverReceiver.Event)
+        case frame(HandoverFrame, from: NodeID)
+        case member(NodeID, MemberAvailability)
+        case tick
+    }
+
+    package enum Action: Sendable, Equatable {
+        case leavingNode(LeavingNode.Action)
+        case receiver(HandoverReceiver.Action)
+        case send(HandoverFrame, to: NodeID)
+    }
+
+    package mutating func handle(_ event: Event, now: Uptime, _ actions: inout [Action]) {
+        var leavingActions: [LeavingNode.Action] = []
+        var receiverActions: [HandoverReceiver.Action] = []
+        switch event {
+        case .leavingNode(let event): leavingNode.handle(event, now: now, &leavingActions)
+        case .receiver(let event): receiver.handle(event, now: now, &receiverActions)
+        case .frame(let frame, let node):
+            if frame.isForReceiver {
+                receiver.handle(.frame(frame, from: node), now: now, &receiverActions)
+            } else {
+                leavingNode.handle(.frame(frame, from: node), now: now, &leavingActions)
+            }
+        case .member(let node, let status):
+            leavingNode.handle(.member(node, status), now: now, &leavingActions)
+            if status == .left { receiver.handle(.left(node), now: now, &receiverActions) }
+        case .tick:
+            leavingNode.handle(.tick, now: now, &leavingActions)
+            receiver.handle(.tick, now: now, &receiverActions)
+        }
+        for case .closeToOffers(let isClosed) in leavingActions {
+            receiver.handle(.close(isClosed), now: now, &receiverActions)
+        }
+        if leavingNode.needsReceipts, let receiptSets = receiver.exportReceipts() {
+            leavingNode.handle(.receipts(receiptSets), now: now, &leavingActions)
+        }
+        for action in leavingActions {
+            switch action {
+            case .send(let frame, let node): send(frame, to: node, now: now, &actions)
+            case .closeToOffers: break
+            case .stopIntake, .resumeIntake, .readQueue, .writeEpoch, .mark, .unmark, .remove, .writeLeft,
+                .left:
+                actions.append(.leavingNode(action))
+            }
+        }
+        for action in receiverActions {
+            switch action {
+            case .send(let frame, let node): send(frame, to: node, now: now, &actions)
+            case .adopt, .writeChunk, .forget, .storeTransfer: actions.append(.receiver(action))
+            }
+        }
+    }
+
+    /// A node that answers for another which left may have to ask itself.
+    private mutating func send(
+        _ frame: HandoverFrame, to node: NodeID, now: Uptime, _ actions: inout [Action]
+    ) {
+        if node == me {
+            handle(.frame(frame, from: me), now: now, &actions)
+        } else {
+            actions.append(.send(frame, to: node))
+        }
+    }
+}
+
+extension HandoverFrame {
+    /// Whom it concerns: the hearer as an heir, or as one that leaves.
+    var isForReceiver: Bool {
+        switch self {
+        case .open, .probe, .offer, .piece, .receiptBatch: true
+        case .opened, .found, .answers, .fetch, .ended, .receiptBatchStored: false
+        }
+    }
+}

@@ -1,0 +1,4 @@
+/// The name under which the cluster service refers to `MemberAvailability`.
+package enum Leaver {
+    package typealias Standing = MemberAvailability
+}

@@ -1,0 +1,245 @@
+import MailValues
+
+extension LeavingNode {
+    // MARK: What heirs say
+
+    mutating func receive(
+        _ frame: HandoverFrame, from node: NodeID, now: Uptime, _ actions: inout [Action]
+    ) {
+        switch frame {
+        case .opened(let subject, let session, let nonce, let isAccepting, let hasReceipts):
+            guard subject.leavingNode == me else { return }
+            opened(
+                subject.receiver, by: node, session, nonce: nonce, isAccepting: isAccepting,
+                hasReceipts: hasReceipts, now: now)
+        case .found(let subject, let session, let nonce, let number, let answers):
+            guard subject.leavingNode == me else { return }
+            found(subject.receiver, session, nonce: nonce, number: number, answers, now: now)
+        case .answers(let session, let nonce, let answers):
+            answered(node, session, nonce: nonce, answers, now: now)
+        case .fetch(let session, let nonce, let count, let piece):
+            fetch(node, session, nonce: nonce, count: count, piece: piece, now: now, &actions)
+        case .ended(let session, let nonce): ended(node, session, nonce: nonce)
+        case .receiptBatchStored(let subject, let number, let part):
+            receiptTransfer.acknowledge(
+                subject, by: node, number: number, part: part, own: epoch, limits: limits)
+        case .open, .probe, .offer, .piece, .receiptBatch: break
+        }
+    }
+
+    private mutating func opened(
+        _ receiver: NodeID, by node: NodeID, _ session: HandoverSession, nonce: UInt64, isAccepting: Bool,
+        hasReceipts: Bool, now: Uptime
+    ) {
+        guard case .opening(session, node, _) = receivers[receiver]?.link, let state = receivers[receiver]
+        else { return }
+        // Another may know: it is asked when patience ends.
+        guard hasReceipts else { return }
+        receivers[receiver]?.isAccepting = isAccepting && node == receiver
+        let isSure = state.takenCount + state.unknownCount == 0
+        if isSure {
+            receivers[receiver]?.isConfirmed = state.marks.isEmpty
+            receivers[receiver]?.link = .open(
+                ReceiverState.Link.Open(session: session, peer: node, nonce: nonce, lastReply: now))
+        } else {
+            receivers[receiver]?.link = .comparing(
+                session, peer: node, nonce: nonce, ReceiptComparison(state.receipts), asked: .longAgo)
+        }
+    }
+
+    private mutating func found(
+        _ receiver: NodeID, _ session: HandoverSession, nonce: UInt64, number: UInt32,
+        _ answers: [RangeAnswer],
+        now: Uptime
+    ) {
+        guard
+            case .comparing(session, let peer, nonce, var comparison, _) = receivers[receiver]?.link,
+            comparison.take(answers, to: number, limits: limits)
+        else { return }
+        guard comparison.isOver else {
+            receivers[receiver]?.link = .comparing(
+                session, peer: peer, nonce: nonce, comparison, asked: .longAgo)
+            return
+        }
+        let missing = Set(comparison.missing.map(\.id))
+        for (id, mark) in receivers[receiver]?.marks ?? [:] {
+            switch mark.status {
+            case .unknown, .taken, .offered, .free:
+                receivers[receiver]?.set(id, missing.contains(id) ? .free : .taken)
+            case .moving, .removing: break
+            }
+        }
+        receivers[receiver]?.isConfirmed = missing.isEmpty
+        receivers[receiver]?.link = .open(
+            ReceiverState.Link.Open(session: session, peer: peer, nonce: nonce, lastReply: now))
+    }
+
+    /// The heir began another life: what was under way may have been taken before that.
+    private mutating func ended(_ node: NodeID, _ session: HandoverSession, nonce: UInt64) {
+        for receiver in receivers.keys {
+            switch receivers[receiver]?.link {
+            case .comparing(session, node, nonce, _, _): receivers[receiver]?.closeSession()
+            case .open(let open) where open.session == session && open.peer == node && open.nonce == nonce:
+                receivers[receiver]?.closeSession()
+            case .closed, .opening, .comparing, .open, nil: break
+            }
+        }
+    }
+
+    private mutating func answered(
+        _ receiver: NodeID, _ session: HandoverSession, nonce: UInt64, _ answers: [OfferAnswer], now: Uptime
+    ) {
+        guard case .open(var open) = receivers[receiver]?.link, open.session == session, open.nonce == nonce
+        else { return }
+        open.lastReply = now
+        for answer in answers {
+            guard let id = receivers[receiver]?.outstanding[answer.count] else { continue }
+            switch answer.outcome {
+            case .taken:
+                receivers[receiver]?.set(id, .taken)
+                counters.taken += 1
+                continue
+            case .missed: receivers[receiver]?.free(id)
+            case .full:
+                receivers[receiver]?.free(id)
+                open.pausedUntil = now + limits.delayWhenFull
+            case .closed:
+                receivers[receiver]?.free(id)
+                receivers[receiver]?.isAccepting = false
+            case .busy: receivers[receiver]?.postpone(id, until: now + limits.delayWhenBusy)
+            case .damaged: receivers[receiver]?.postpone(id, until: now + limits.delayWhenFull)
+            }
+            counters.refused += 1
+        }
+        receivers[receiver]?.link = .open(open)
+    }
+
+    private mutating func fetch(
+        _ receiver: NodeID, _ session: HandoverSession, nonce: UInt64, count: UInt64, piece: UInt32,
+        now: Uptime,
+        _ actions: inout [Action]
+    ) {
+        guard case .open(var open) = receivers[receiver]?.link, open.session == session, open.nonce == nonce,
+            let id = receivers[receiver]?.outstanding[count]
+        else { return }
+        open.lastReply = now
+        receivers[receiver]?.link = .open(open)
+        actions.append(
+            .send(
+                .piece(
+                    HandoverFrame.Piece(session: session, nonce: nonce, count: count, id: id, number: piece)),
+                to: receiver))
+    }
+
+    // MARK: What is asked of heirs
+
+    /// Begins the sessions that are wanted, and asks again what was not answered.
+    mutating func keepSessions(now: Uptime, _ actions: inout [Action]) {
+        guard epochState == .written else { return }
+        for receiver in receivers.keys.sorted() {
+            guard let state = receivers[receiver] else { continue }
+            switch state.link {
+            case .closed:
+                guard wantsSession(state), let peer = peer(for: receiver, after: nil) else { continue }
+                open(receiver, peer: peer, now: now, &actions)
+            case .opening(let session, let peer, let asked):
+                guard now - asked >= limits.retryInterval else { continue }
+                let next = self.peer(for: receiver, after: peer) ?? peer
+                if next == peer {
+                    askToOpen(receiver, session, peer: peer, now: now, &actions)
+                } else {
+                    open(receiver, peer: next, now: now, &actions)
+                }
+            case .comparing(let session, let peer, let nonce, var comparison, let asked):
+                guard now - asked >= limits.retryInterval else { continue }
+                let ranges = comparison.question(limits: limits)
+                receivers[receiver]?.link = .comparing(
+                    session, peer: peer, nonce: nonce, comparison, asked: now)
+                actions.append(
+                    .send(
+                        .probe(
+                            subject(receiver), session, nonce: nonce, number: comparison.number, ranges),
+                        to: peer))
+            case .open(let open):
+                guard isOver(open, state, now: now), let peer = peer(for: receiver, after: nil) else {
+                    continue
+                }
+                if !state.outstanding.isEmpty { counters.sessionsRenewed += 1 }
+                receivers[receiver]?.closeSession()
+                self.open(receiver, peer: peer, now: now, &actions)
+            }
+        }
+    }
+
+    private func subject(_ receiver: NodeID) -> HandoverFrame.Subject {
+        HandoverFrame.Subject(leavingNode: me, receiver: receiver)
+    }
+
+    private func wantsSession(_ state: ReceiverState) -> Bool {
+        switch phase {
+        case .staying, .stoppingIntake: !state.marks.isEmpty
+        case .sending: state.status.isReachable || state.unknownCount > 0
+        case .confirming: !state.marks.isEmpty && !state.isConfirmed
+        case .transferringReceipts, .finishing, .left: false
+        }
+    }
+
+    /// Whether a session has served: answers are owed for too long, or all marks are to be compared at the end, or the
+    /// heir took nothing more and may have changed its mind.
+    private func isOver(_ open: ReceiverState.Link.Open, _ state: ReceiverState, now: Uptime) -> Bool {
+        guard state.outstanding.isEmpty else { return now - open.lastReply >= limits.answerTimeout }
+        switch phase {
+        case .confirming: return !state.marks.isEmpty && !state.isConfirmed
+        case .sending: return !state.isAccepting && now - open.lastReply >= limits.answerTimeout
+        case .staying, .stoppingIntake, .transferringReceipts, .finishing, .left: return false
+        }
+    }
+
+    /// Who speaks for an heir: itself; of one that left, whoever of the living it left its receipts to. They are asked in turn.
+    ///
+    /// † Only of one that left: one that is silent may take a message at any moment (`cluster/models/heirs-heir.pml`,
+    /// twin ASKED_TOO_SOON).
+    private func peer(for receiver: NodeID, after last: NodeID?) -> NodeID? {
+        switch receivers[receiver]?.status {
+        case .alive, .drained: return receiver
+        case .left:
+            // Its heir may be this node itself.
+            return next(of: reachableMembers + [me], after: last)
+        case .silent, .evicted, nil: return nil
+        }
+    }
+
+    var reachableMembers: [NodeID] { receivers.keys.filter { receivers[$0]?.status.isReachable == true } }
+
+    /// Who may be given more: of the drained none, while another is there.
+    func isEligible(_ status: MemberAvailability) -> Bool {
+        status == .alive || (status == .drained && !receivers.values.contains { $0.status == .alive })
+    }
+
+    /// Each in turn.
+    func next(of nodes: [NodeID], after last: NodeID?) -> NodeID? {
+        let nodes = nodes.sorted()
+        guard let last else { return nodes.first }
+        return nodes.first { $0 > last } ?? nodes.first
+    }
+
+    private mutating func open(_ receiver: NodeID, peer: NodeID, now: Uptime, _ actions: inout [Action]) {
+        guard let round = receivers[receiver]?.round else { return }
+        receivers[receiver]?.round = round + 1
+        askToOpen(receiver, HandoverSession(epoch: epoch, round: round + 1), peer: peer, now: now, &actions)
+    }
+
+    private mutating func askToOpen(
+        _ receiver: NodeID, _ session: HandoverSession, peer: NodeID, now: Uptime, _ actions: inout [Action]
+    ) {
+        receivers[receiver]?.link = .opening(session, peer: peer, asked: now)
+        // Marks to come are of this epoch: what is older than all of them is settled.
+        let oldest = min(receivers[receiver]?.oldestEpoch ?? epoch, epoch)
+        actions.append(.send(.open(subject(receiver), session, settled: oldest - 1), to: peer))
+    }
+}
+
+extension Uptime {
+    /// Before anything: what was asked then is asked now.
+    static let longAgo = Uptime(milliseconds: .min / 2)
+}

@@ -1,0 +1,116 @@
+import MailValues
+
+/// The receipts that a leaving node has given as an heir, on their way to who answers for it from now on.
+///
+/// † Without them a leaver that has not heard our answer could ask nobody: it would keep its message for ever, or deliver
+/// it a second time (`cluster/models/heirs-heir.pml`, twin NO_TESTAMENT).
+package struct ReceiptTransfer: Sendable {
+    /// All receipts of one subject.
+    package struct Group: Sendable, Equatable {
+        /// The leaving of the subject's heir, when that is over; nil where the heir is the node itself.
+        package var number: UInt64?
+        package var receipts: [Receipt]
+        package init(number: UInt64?, receipts: [Receipt]) {
+            self.number = number
+            self.receipts = receipts
+        }
+    }
+
+    private(set) var isLoaded = false
+    private var receiptSets: [(subject: HandoverFrame.Subject, group: Group)] = []
+    private var next = 0
+    private var part = 0
+    private(set) var keeper: NodeID?
+    private var asked = Uptime.longAgo
+    private var tries = 0
+    /// The one that is chosen gives no answer.
+    var isUnanswered: Bool { tries > 3 }
+
+    init() {}
+
+    init(_ receiptSets: [HandoverFrame.Subject: Group]) {
+        isLoaded = true
+        // † The word that nothing else follows comes last: before it, what was not told is not known.
+        self.receiptSets = receiptSets.filter { !$0.value.receipts.isEmpty || $0.key.isEnd }.map { ($0, $1) }
+            .sorted {
+                if $0.subject.isEnd != $1.subject.isEnd { return $1.subject.isEnd }
+                return ($0.subject.leavingNode, $0.subject.receiver) < (
+                    $1.subject.leavingNode, $1.subject.receiver
+                )
+            }
+    }
+
+    var isOver: Bool { isLoaded && next == receiptSets.count }
+
+    /// Another is to answer: it gets all. So does the same one, where it gave no answer: it may have forgotten what it heard.
+    mutating func choose(_ node: NodeID?) {
+        guard node != keeper || isUnanswered else { return }
+        keeper = node
+        tries = 0
+        next = 0
+        part = 0
+        asked = .longAgo
+        skipKeepersOwn()
+    }
+
+    /// † A node that left and came back answers for its own receipts, and takes no other node's word about them. Told of them all the
+    /// same, it gave no answer, and the leaving never ended.
+    private mutating func skipKeepersOwn() {
+        while next < receiptSets.count, receiptSets[next].subject.receiver == keeper { next += 1 }
+    }
+
+    /// The part to be sent now, if it was not sent lately.
+    mutating func part(
+        number: UInt64, now: Uptime, limits: HandoverLimits
+    ) -> HandoverFrame.ReceiptBatch? {
+        guard isLoaded, next < receiptSets.count, now - asked >= limits.retryInterval else { return nil }
+        asked = now
+        tries += 1
+        let (subject, group) = receiptSets[next]
+        let start = part * limits.receiptsPerBatch
+        let end = min(start + limits.receiptsPerBatch, group.receipts.count)
+        return HandoverFrame.ReceiptBatch(
+            subject: subject, number: group.number ?? number, part: UInt32(part),
+            isLast: end == group.receipts.count, receipts: Array(group.receipts[start..<end]))
+    }
+
+    mutating func acknowledge(
+        _ subject: HandoverFrame.Subject, by node: NodeID, number: UInt64, part: UInt32, own: UInt64,
+        limits: HandoverLimits
+    ) {
+        guard node == keeper, next < receiptSets.count, receiptSets[next].subject == subject,
+            part == self.part,
+            number == receiptSets[next].group.number ?? own
+        else { return }
+        asked = .longAgo
+        tries = 0
+        self.part += 1
+        if self.part * limits.receiptsPerBatch >= receiptSets[next].group.receipts.count {
+            next += 1
+            self.part = 0
+            skipKeepersOwn()
+        }
+    }
+}
+
+extension LeavingNode {
+    /// Tells one that stays what this node has taken from others. The last of all has nobody to tell, and nobody who asks.
+    mutating func transferReceipts(now: Uptime, _ actions: inout [Action]) {
+        guard receiptTransfer.isLoaded else { return }
+        if let keeper = receiptTransfer.keeper, receivers[keeper]?.status.isReachable != true {
+            receiptTransfer.choose(nil)
+        }
+        if receiptTransfer.keeper == nil || receiptTransfer.isUnanswered {
+            receiptTransfer.choose(next(of: reachableMembers, after: receiptTransfer.keeper))
+        }
+        let isLast = receivers.values.allSatisfy { $0.status == .left || $0.status == .evicted }
+        if receiptTransfer.isOver || isLast {
+            phase = .finishing
+            actions.append(.writeLeft)
+        } else if let keeper = receiptTransfer.keeper,
+            let part = receiptTransfer.part(number: epoch, now: now, limits: limits)
+        {
+            actions.append(.send(.receiptBatch(part), to: keeper))
+        }
+    }
+}
