@@ -187,7 +187,7 @@ extension ClusterTests {
                 try node.start()
                 try node.waitForAdmin()
                 try Self.expectBarred(node, "has left its cluster")
-                #expect(try node.chappe("status").output.contains("`chappe join-cmd` prints on a member"))
+                #expect(try node.chappe("status").output.contains("`chappe join-cmd` on a member"))
                 #expect(try node.chappe("members", "--no-headers").output.hasPrefix("DL  "))
                 #expect(try node.chappe("queue", "ls", "--no-headers").output.isEmpty)
                 let again = try node.chappe("leave")

@@ -3,7 +3,7 @@ import QueueEngine
 import QueueStorage
 import Testing
 
-@Suite("What leavers and heirs say, as octets") struct LeavingWireTests {
+@Suite("The wire format of handover frames") struct LeavingWireTests {
     private static let wire = HandoverWire(limits: HandoverLimits(), envelopes: StoredEnvelopeCoding())
     private static let subject = HandoverFrame.Subject(leavingNode: Sample.node(1), receiver: Sample.node(2))
     private static let session = HandoverSession(epoch: .max, round: .max)

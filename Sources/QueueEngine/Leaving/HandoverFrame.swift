@@ -1,14 +1,14 @@
 package import MailValues
 
-/// A leaver's dealings with one heir, from one agreement about what is open to the next.
+/// Identifies a session between a leaving node and one receiver.
 ///
-/// † Leaver and heir each give half of its name: the leaver a number that it never uses twice, the heir a nonce of its
-/// own life. An offer counts in its session alone, so that whatever is still on its way from before can be
-/// taken no more (`cluster/models/leaving.pml`, twins NO_NUMBER, NO_NONCE and OLD_WELCOME).
+/// † The leaving node never uses this number twice, and the receiver adds a nonce that changes at each start.
+/// An offer is valid only in its session, so a delayed offer from an earlier session is never accepted
+/// (`cluster/models/leaving.pml`, variants NO_NUMBER, NO_NONCE and OLD_WELCOME).
 package struct HandoverSession: Hashable, Comparable, Sendable {
-    /// Durable, raised at each start of the leaver and with each leaving.
+    /// Stored on disk. It increases with each leave, and after a restart of the leaving node.
     package var epoch: UInt64
-    /// Counts the sessions of that epoch with this heir.
+    /// Counts the sessions with this receiver within the epoch.
     package var round: UInt32
 
     package init(epoch: UInt64, round: UInt32) {
@@ -21,10 +21,12 @@ package struct HandoverSession: Hashable, Comparable, Sendable {
     }
 }
 
-/// What is said between a leaving node and its heirs. Octets of mail travel beside an `Offer`, put there by the shell.
+/// A protocol message between a leaving node and a receiver. The shell adds the mail to offers and pieces.
 package enum HandoverFrame: Sendable, Equatable {
-    /// Whose receipts are spoken of: those that `heir` gave to `leaver`. Most often the heir is who is spoken to; of
-    /// one that left, its own heir speaks.
+    /// Names a set of receipts: those that `receiver` issued to `leavingNode`.
+    ///
+    /// Frames about it normally go to the receiver. If the receiver has left, they go to the keeper of its
+    /// receipts.
     package struct Subject: Hashable, Sendable {
         package var leavingNode: NodeID
         package var receiver: NodeID
@@ -33,34 +35,35 @@ package enum HandoverFrame: Sendable, Equatable {
             self.receiver = receiver
         }
 
-        /// Stands for all that an heir has receipted: the last word of its testament, without receipts of its own.
+        /// The end marker of a receipt transfer: all receipts of `receiver` have been sent.
         package static func end(of receiver: NodeID) -> Subject {
             Subject(leavingNode: receiver, receiver: receiver)
         }
         var isEnd: Bool { leavingNode == receiver }
     }
 
-    // From the leaver.
+    // From the leaving node.
 
-    /// A session begins. No mark of epoch `settled` or older to this heir is left, so its receipts may go.
+    /// Opens a session. No mark for this receiver has epoch `settled` or older, so it may delete those
+    /// receipts.
     case open(Subject, HandoverSession, settled: UInt64)
-    /// What receipts there are in these ranges; `number` pairs question and answer.
+    /// Asks which receipts exist in these ranges. `number` pairs request and reply.
     case probe(Subject, HandoverSession, nonce: UInt64, number: UInt32, [IDRange])
     /// One message, the `count`th of the session.
     case offer(Offer)
-    /// A piece of a large message that the heir fetched.
+    /// A piece of a large message, in reply to `fetch`.
     case piece(Piece)
-    /// All receipts of a subject, in parts: the speaker leaves, and the hearer answers for it from then on.
+    /// Part of a subject's receipts, from a receiver that leaves to the member that will keep them.
     case receiptBatch(ReceiptBatch)
 
-    // From the heir.
+    // From the receiver.
 
-    /// The session is open. `isTaking`: offers are welcome. `knows` is false where the speaker cannot answer for the heir.
+    /// The session is open. `hasReceipts` is false if this member cannot answer for the subject's receiver.
     case opened(Subject, HandoverSession, nonce: UInt64, isAccepting: Bool, hasReceipts: Bool)
     case found(Subject, HandoverSession, nonce: UInt64, number: UInt32, [RangeAnswer])
     case answers(HandoverSession, nonce: UInt64, [OfferAnswer])
     case fetch(HandoverSession, nonce: UInt64, count: UInt64, piece: UInt32)
-    /// That session is not one of this life, or no longer.
+    /// The receiver has no such session: it has restarted, or a newer session has replaced it.
     case ended(HandoverSession, nonce: UInt64)
     case receiptBatchStored(Subject, number: UInt64, part: UInt32)
 
@@ -69,11 +72,11 @@ package enum HandoverFrame: Sendable, Equatable {
         package var nonce: UInt64
         package var count: UInt64
         package var id: QueueID
-        /// Of the mark.
+        /// The epoch of the mark.
         package var epoch: UInt64
-        /// The message as it stands; the machine of the leaver leaves it out, the shell puts it in.
+        /// Nil in the machine's action; the shell reads it from the store.
         package var envelope: Envelope?
-        /// The whole content in pieces; empty where it is to be fetched (`envelope.chunkCount`).
+        /// The whole content. Empty if the receiver must fetch it in pieces (`envelope.chunkCount`).
         package var content: [[UInt8]]
 
         package init(
@@ -112,9 +115,9 @@ package enum HandoverFrame: Sendable, Equatable {
     }
 
     package struct ReceiptBatch: Sendable, Equatable {
-        /// The receipts of the speaker, or of one that left them to the speaker.
+        /// The sending node's own receipts, or those that it keeps for a member that has left.
         package var subject: Subject
-        /// The leaving of the subject's heir: a higher number replaces a lower one.
+        /// The epoch in which the subject's receiver left. A higher number replaces a lower one.
         package var number: UInt64
         package var part: UInt32
         package var isLast: Bool
@@ -130,11 +133,11 @@ package enum HandoverFrame: Sendable, Equatable {
     }
 }
 
-/// An heir has taken a message: durable with the message itself, and beyond its delivery.
+/// Records that a receiver has stored a message. It is written with the message and kept after delivery.
 package struct Receipt: Hashable, Comparable, Sendable {
     package var id: QueueID
-    /// Of the leaver's mark. A message may come back and be given away again: then a receipt of the former time is no
-    /// answer (`cluster/models/returning.pml`, twin NO_EPOCH).
+    /// The epoch of the mark. A message can return and be handed over again; the earlier receipt must not
+    /// count then (`cluster/models/returning.pml`, variant NO_EPOCH).
     package var epoch: UInt64
 
     @inlinable
@@ -149,20 +152,20 @@ package struct Receipt: Hashable, Comparable, Sendable {
     }
 }
 
-/// What became of one offer.
+/// The reply to one offer.
 package struct OfferAnswer: Sendable, Equatable {
     package enum Outcome: UInt8, Sendable, CaseIterable {
-        /// It is the heir's: on its disk, and answered for.
+        /// The receiver has stored the message and is responsible for it.
         case taken = 0
-        /// No room.
+        /// The receiver's store accepts no mail.
         case full = 1
-        /// The heir leaves too.
+        /// The receiver accepts no offers, for example because it is leaving too.
         case closed = 2
-        /// The heir has a record of this message that is not settled yet.
+        /// The receiver still has a record of this message.
         case busy = 3
-        /// The offer never came; what came after it did.
+        /// The offer was lost: a later one arrived first.
         case missed = 4
-        /// It could not be read.
+        /// The offer could not be read.
         case damaged = 5
     }
     package var count: UInt64

@@ -1,38 +1,38 @@
-/// What a leaving may cost either side at a time, and how long it waits.
+/// Size limits and timeouts of a handover, for both sides.
 package struct HandoverLimits: Sendable, Equatable {
-    /// Messages offered to one heir and not yet answered.
+    /// Unanswered offers per receiver.
     package var windowMessages = 2_048
-    /// Their octets; one message always may, whatever its size.
+    /// Total size of those messages. A single message may be larger.
     package var windowOctets = 16 << 20
     /// Messages marked in one write.
     package var markBatch = 256
-    /// Writes of marks under way at a time, for all heirs: the next gathers while one is on its way to the disk.
+    /// Concurrent writes of marks, for all receivers together.
     package var marksUnderWay = 4
     /// Ranges in one probe.
     package var rangesPerProbe = 128
-    /// Receipts listed for one range; more are split.
+    /// Receipts listed for one range. A range with more is split.
     package var listedReceipts = 64
     /// Parts that a range is split into.
     package var rangeFanOut = 16
-    /// Receipts in one part of a testament.
+    /// Receipts in one frame of a receipt transfer.
     package var receiptsPerBatch = 4_096
-    /// Large messages that an heir fetches from one leaver at a time.
+    /// Large messages that a receiver fetches from one leaving node at a time.
     package var fetches = 4
     /// Answers in one frame.
     package var answersPerFrame = 1_024
-    /// Octets of one frame of the link, into which many of ours are packed.
+    /// Size of one transport frame, which holds several handover frames.
     package var packOctets = 512 << 10
-    /// Octets of one of our frames: a message in one piece with all its recipients, or one piece of it.
+    /// Size of one handover frame: a small message with its envelope, or one piece of a large message.
     package var frameOctets = 8 << 20
 
-    /// A question that was not answered is asked again.
+    /// Time after which an unanswered request is repeated.
     package var retryInterval: Duration = .seconds(3)
-    /// An heir that owes answers and says nothing: the session is begun anew.
+    /// If offers stay unanswered for this long, the node opens a new session.
     package var answerTimeout: Duration = .seconds(10)
-    /// An heir that has no room is asked again after this.
+    /// Pause before a full receiver gets offers again.
     package var delayWhenFull: Duration = .seconds(5)
-    /// What could not be offered now, since it is being attempted, is looked at again after this; so is what an heir has in
-    /// hand already.
+    /// Pause before a message is tried again that was being delivered, or that the receiver answered with
+    /// `busy`.
     package var delayWhenBusy: Duration = .milliseconds(500)
 
     package init() {}

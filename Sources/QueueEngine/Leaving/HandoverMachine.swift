@@ -1,14 +1,13 @@
 package import MailValues
 
-/// Both sides of leaving in one node: it may leave, and take over from others, at the same time or not.
+/// Both sides of the handover in one node, which can leave and can receive mail from others.
 package struct HandoverMachine: Sendable {
     private let me: NodeID
     package private(set) var leavingNode: LeavingNode
     package private(set) var receiver: HandoverReceiver
 
-    /// - Parameters:
-    ///   - epoch: of the last leaving, as the store has it.
-    ///   - nonce: drawn for this life.
+    /// - Parameter epoch: The stored epoch of the last leave.
+    /// - Parameter nonce: A random number, new at each start.
     package init(me: NodeID, epoch: UInt64, nonce: UInt64, limits: HandoverLimits = HandoverLimits()) {
         self.me = me
         leavingNode = LeavingNode(me: me, epoch: epoch, limits: limits)
@@ -71,7 +70,7 @@ package struct HandoverMachine: Sendable {
         }
     }
 
-    /// A node that answers for another which left may have to ask itself.
+    /// If this node keeps the receipts of a member that has left, it may send a request to itself.
     private mutating func send(
         _ frame: HandoverFrame, to node: NodeID, now: Uptime, _ actions: inout [Action]
     ) {
@@ -84,7 +83,7 @@ package struct HandoverMachine: Sendable {
 }
 
 extension HandoverFrame {
-    /// Whom it concerns: the hearer as an heir, or as one that leaves.
+    /// Whether the receiving side handles this frame, rather than the leaving side.
     var isForReceiver: Bool {
         switch self {
         case .open, .probe, .offer, .piece, .receiptBatch: true

@@ -1,11 +1,11 @@
 import MailValues
 
-/// What a leaving node has yet to give away: soonest due first.
+/// The unmarked messages of a leaving node, earliest due first.
 struct HandoverQueue: Sendable {
-    /// In order, latest first, once sorted.
+    /// When sorted, the earliest due is last.
     private var messages: [LeavingNode.Message] = []
     private var isSorted = true
-    /// To be looked at again at this moment: an attempt was in hand.
+    /// Messages that could not be marked, and when to try again.
     private var deferred: [(message: LeavingNode.Message, until: Uptime)] = []
     private var ids: Set<QueueID> = []
 
@@ -19,7 +19,7 @@ struct HandoverQueue: Sendable {
         isSorted = false
     }
 
-    /// The soonest due, at most so many messages and octets, but one at least.
+    /// Removes the earliest due messages, up to both limits. The first may exceed `octets`.
     mutating func take(_ limit: Int, octets: Int) -> [LeavingNode.Message] {
         if !isSorted {
             messages.sort { $0.due == $1.due ? $0.id > $1.id : $0.due > $1.due }

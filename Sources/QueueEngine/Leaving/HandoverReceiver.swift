@@ -1,17 +1,17 @@
 package import MailValues
 
-/// The other side of a leaving: takes messages over from nodes that leave, remembers that it did, and answers for it.
+/// The receiving side of a handover: stores messages from leaving nodes and keeps a receipt for each.
 ///
-/// † It answers `taken` only when message and receipt are on its disk together, and keeps the receipt beyond the
-/// delivery until the leaver has settled it. An offer counts in its session, in this life, and once.
+/// † It answers `taken` only after message and receipt are on disk. It keeps the receipt, also after
+/// delivery, until the leaving node no longer needs it. An offer is valid once, and only in its session.
 package struct HandoverReceiver: Sendable {
     let me: NodeID
-    /// Of this life: drawn at the start, never used twice.
+    /// A random number, new at each start.
     let nonce: UInt64
     let limits: HandoverLimits
-    /// Offers are welcome.
+    /// Whether offers are accepted.
     package internal(set) var isOpen = true
-    /// What was taken has been told to who answers for it from now on: nothing may be added.
+    /// The receipts are being transferred to another member, so none may be added.
     private var hasExportedReceipts = false
     var receiptSets: [HandoverFrame.Subject: ReceiptSet] = [:]
     var handovers: [NodeID: IncomingHandover] = [:]
@@ -26,27 +26,28 @@ package struct HandoverReceiver: Sendable {
     }
 
     package enum Event: Sendable, Equatable {
-        /// Receipts that the store holds, of one subject; `number` for those of another heir.
+        /// The stored receipts of one subject. `number` is set if they were transferred from another
+        /// receiver.
         case found(HandoverFrame.Subject, number: UInt64?, [Receipt])
         case frame(HandoverFrame, from: NodeID)
-        /// What is certain of messages that were to be taken: on the disk, or refused and never to be there.
+        /// The final result of `adopt`: each message is on disk, or certainly is not.
         case adopted(NodeID, HandoverSession, [OfferAnswer])
         case chunkWritten(QueueID, number: UInt32, isDone: Bool)
         case transferStored(HandoverFrame.Subject, number: UInt64, isDone: Bool)
-        /// This node leaves, or stays after all.
+        /// Stop (true) or resume (false) accepting offers.
         case close(Bool)
-        /// It has left in order, and no mark of its is left anywhere.
+        /// That node has completed its leave and needs no receipts any more.
         case left(NodeID)
         case tick
     }
 
     package enum Action: Sendable, Equatable {
         case send(HandoverFrame, to: NodeID)
-        /// Message and receipt in one write, unless this node has a record of that message.
+        /// Store message and receipt in one write, unless this node has a record of the message.
         case adopt(Adoption)
-        /// Unless this node has a record of that message.
+        /// Store the chunk, unless this node has a record of the message.
         case writeChunk(QueueID, number: UInt32, octets: [UInt8])
-        /// The receipts may go.
+        /// Delete these receipts.
         case forget(HandoverFrame.Subject, [QueueID])
         case storeTransfer(HandoverFrame.Subject, number: UInt64, [Receipt])
     }
@@ -57,11 +58,11 @@ package struct HandoverReceiver: Sendable {
         package var count: UInt64
         package var receipt: Receipt
         package var envelope: Envelope
-        /// Empty where the chunks were written ahead.
+        /// Empty if the chunks are already stored.
         package var content: [[UInt8]]
     }
 
-    /// One step.
+    /// Handles one event and appends the resulting actions.
     package mutating func handle(_ event: Event, now: Uptime, _ actions: inout [Action]) {
         switch event {
         case .found(let subject, let number, let receipts):
@@ -108,7 +109,7 @@ package struct HandoverReceiver: Sendable {
         _ actions: inout [Action]
     ) {
         guard subject.receiver == me else {
-            // Of one that left: there is nothing to be opened, only to be answered.
+            // That receiver has left. This node only answers requests about its receipts.
             forget(subject, through: settled, &actions)
             actions.append(
                 .send(
@@ -128,10 +129,10 @@ package struct HandoverReceiver: Sendable {
         answerOpening(subject.leavingNode, &actions)
     }
 
-    /// Whether all that an heir that left had receipted is known here.
+    /// Whether this node has all receipts of a receiver that has left.
     private func hasReceipts(_ receiver: NodeID) -> Bool { receiptSets[.end(of: receiver)]?.number != nil }
 
-    /// † Not while anything of an older session is on its way to the disk: only then is what is not there not taken.
+    /// † Waits for the writes of older sessions. Only after them does a missing receipt mean "not stored".
     private mutating func answerOpening(_ leavingNode: NodeID, _ actions: inout [Action]) {
         guard let handover = handovers[leavingNode], let session = handover.session, handover.pending.isEmpty,
             handover.next == 0
@@ -177,7 +178,8 @@ package struct HandoverReceiver: Sendable {
             actions.append(.send(.ended(offer.session, nonce: offer.nonce), to: leavingNode))
             return
         }
-        // What came before counts once; what never came can come no more.
+        // Repeated offers are ignored. Skipped offers are reported as missed, and ignored if they arrive
+        // later.
         guard offer.count >= handover.next, offer.count - handover.next <= UInt64(limits.windowMessages)
         else {
             return
@@ -192,7 +194,7 @@ package struct HandoverReceiver: Sendable {
         }
     }
 
-    /// Sets out to take a message; nil, or the answer where there is one at once.
+    /// Starts to store a message. Returns the answer if it is known at once.
     private mutating func begin(
         _ offer: HandoverFrame.Offer, from leavingNode: NodeID, now: Uptime, _ actions: inout [Action]
     ) -> OfferAnswer.Outcome? {
@@ -209,7 +211,7 @@ package struct HandoverReceiver: Sendable {
         if partials[offer.id] == nil {
             partials[offer.id] = PartialMessage(envelope)
         }
-        // Begun before, and broken off: it goes on where it was, whoever has the message now.
+        // An interrupted fetch continues where it stopped, whichever node offers the message now.
         guard let partial = partials[offer.id], !partial.isWriting,
             partial.envelope.chunkCount == envelope.chunkCount
         else { return .busy }
@@ -281,13 +283,12 @@ package struct HandoverReceiver: Sendable {
             forget(subject, through: .max, &actions)
             receiptSets[subject] = nil
         }
-        // † The session is remembered: frames that were long on their way must not begin it again.
+        // † The session is kept, so that delayed frames cannot open it again.
     }
 
-    /// † Only when it takes nothing more, and nothing is on its way to the disk (`cluster/models/heirs-heir.pml`, twin
-    /// NOT_CLOSED).
+    /// Returns all receipts for a transfer, or nil if they can still change.
     ///
-    /// Nil: not yet.
+    /// † Offers must be closed and all writes finished (`cluster/models/heirs-heir.pml`, variant NOT_CLOSED).
     mutating func exportReceipts() -> [HandoverFrame.Subject: ReceiptTransfer.Group]? {
         guard !isOpen, handovers.values.allSatisfy(\.pending.isEmpty),
             !incoming.values.contains(where: \.isWhole)
@@ -315,7 +316,7 @@ package struct HandoverReceiver: Sendable {
         let subject = receiptBatch.subject
         let known = receiptSets[subject]?.number ?? 0
         guard receiptBatch.number > known else {
-            // † An older word never replaces a newer one; what is known is kept already.
+            // † An older transfer never replaces a newer one. It is only acknowledged.
             acknowledge(receiptBatch, by: node, &actions)
             return
         }
@@ -344,7 +345,7 @@ package struct HandoverReceiver: Sendable {
     ) {
         guard let whole = incoming[subject], whole.number == number, whole.isWhole else { return }
         incoming[subject] = nil
-        // Not stored: its speaker says it again.
+        // Without an acknowledgement, the source sends the receipts again.
         guard isDone else { return }
         var group = ReceiptSet()
         group.add(whole.receipts)

@@ -1,33 +1,33 @@
 package import MailValues
 
-/// Where the messages of a leaving node are, for who looks at it.
+/// Counts of a leaving node's messages, for progress reports.
 package struct HandoverSummary: Sendable, Equatable {
     package struct Share: Sendable, Equatable {
-        /// Messages that bear the heir's mark, the taken ones among them.
+        /// Messages marked for this receiver, including those that it has stored.
         package var marked = 0
-        /// Messages that it has on its disk.
+        /// Messages that the receiver has stored.
         package var taken = 0
         package init() {}
     }
 
-    /// Messages that bear no mark yet, as far as they were read.
+    /// Messages without a mark, as far as the queue has been read.
     package var unmarked = 0
-    /// Of those, the ones whose first mark is on its way to the disk.
+    /// Of those, the ones whose mark is being written.
     package var beingMarked = 0
     package var receivers: [NodeID: Share] = [:]
     package init() {}
 
     package var taken: Int { receivers.values.reduce(0) { $0 + $1.taken } }
-    /// Messages that are not taken yet.
+    /// Messages that no receiver has stored yet.
     package var left: Int { unmarked - beingMarked + offered }
-    /// Of those, the ones that this node attempts no more.
+    /// Of those, the ones that this node no longer tries to deliver.
     package var offered: Int { beingMarked + receivers.values.reduce(0) { $0 + $1.marked - $1.taken } }
 }
 
 extension LeavingNode {
-    /// What keeps a leaving from going on: somebody must do something, or it waits for ever.
+    /// Why a leave makes no progress. The operator may have to act.
     package enum Obstacle: Sendable, Equatable {
-        /// Nothing else is left to do, and these took messages, or may have: only they can say.
+        /// These receivers do not answer, and only they can confirm which messages they have stored.
         case silent([NodeID])
         case noMemberReachable
         case noSpace

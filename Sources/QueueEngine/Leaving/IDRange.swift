@@ -1,6 +1,6 @@
 package import MailValues
 
-/// A part of the space of ids, and what the asker has there.
+/// A range of queue ids, with a summary of the receipts that the leaving node expects in it.
 package struct IDRange: Sendable, Hashable {
     package var first: QueueID
     package var last: QueueID
@@ -13,10 +13,10 @@ package struct IDRange: Sendable, Hashable {
     }
 }
 
-/// How many receipts a range holds, and a sum over them that differs where they do.
+/// The number of receipts in a range, and their checksum.
 ///
-/// Both sides trust each other with mail, so the sum guards against accidents alone: 128 bits of well-mixed
-/// ids, added, so that a range's sum is the difference of two running ones.
+/// Both sides trust each other with mail, so the checksum only has to detect accidents. It is a sum of
+/// 128-bit hashes, so the checksum of a range is the difference of two prefix sums.
 package struct RangeSummary: Sendable, Hashable {
     package var count: UInt64
     package var high: UInt64
@@ -48,16 +48,16 @@ package struct RangeSummary: Sendable, Hashable {
     }
 }
 
-/// What the asked one has in a range.
+/// The receiver's reply about one range.
 package enum RangeAnswer: Sendable, Equatable {
     case same
-    /// Something else, and too much to list: ask again for parts of it.
+    /// The range differs and has too many receipts to list. Ask for smaller ranges.
     case differs
-    /// All that there is.
+    /// All receipts in the range.
     case receipts([Receipt])
 }
 
-/// A set of receipts in order, with running sums: any range is summed up in two searches.
+/// Sorted receipts with prefix sums. The summary of any range costs two binary searches.
 package struct ReceiptTable: Sendable {
     package let receipts: [Receipt]
     private let sums: [RangeSummary]
@@ -79,13 +79,13 @@ package struct ReceiptTable: Sendable {
         sums[places.upperBound] &- sums[places.lowerBound]
     }
 
-    /// Where the receipts of a range stand.
+    /// The indices of the receipts in a range.
     package func places(from first: QueueID, through last: QueueID) -> Range<Int> {
         let start = place { $0.id >= first }
         return start..<max(start, place { $0.id > last })
     }
 
-    /// What is here in a range of which the asker has what it says.
+    /// Compares a range with this table.
     package func answer(_ range: IDRange, listing limit: Int) -> RangeAnswer {
         let places = places(from: range.first, through: range.last)
         if summary(of: places) == range.summary { return .same }
@@ -93,7 +93,7 @@ package struct ReceiptTable: Sendable {
         return .differs
     }
 
-    /// The place of the first for which the condition holds; from there on it does.
+    /// Binary search for the first receipt that meets the condition. All later ones must meet it too.
     private func place(_ isBehind: (Receipt) -> Bool) -> Int {
         var low = 0
         var high = receipts.count

@@ -1,12 +1,12 @@
 import MailValues
 
 extension LeavingNode {
-    /// Everything that can be done now.
+    /// Starts all work that the current state allows.
     mutating func advance(now: Uptime, _ actions: inout [Action]) {
         if epochState == .old, phase != .staying || receivers.values.contains(where: { !$0.marks.isEmpty }) {
             epoch += 1
             epochState = .writing
-            // Sessions of the former epoch are over.
+            // A new epoch ends all sessions.
             for receiver in receivers.keys {
                 receivers[receiver]?.closeSession()
                 receivers[receiver]?.round = 0
@@ -46,7 +46,7 @@ extension LeavingNode {
 
     // MARK: Offers
 
-    /// Offers what bears an heir's mark, as far as its window goes.
+    /// Offers each receiver the messages marked for it, as far as its window allows.
     private mutating func offer(now: Uptime, _ actions: inout [Action]) {
         for receiver in receivers.keys.sorted() {
             guard case .open(var open) = receivers[receiver]?.link, accepts(receiver, open, now: now) else {
@@ -77,7 +77,7 @@ extension LeavingNode {
         return open.pausedUntil.map { $0 <= now } ?? true
     }
 
-    /// The heirs that have room, least laden first.
+    /// The receivers with space in their window, least loaded first.
     private func capacity(now: Uptime) -> [(receiver: NodeID, messages: Int, octets: Int)] {
         receivers.compactMap { receiver, state in
             guard case .open(let open) = state.link, accepts(receiver, open, now: now) else { return nil }
@@ -90,7 +90,8 @@ extension LeavingNode {
 
     // MARK: Marks
 
-    /// Marks what is due soonest for the heir with most room. Few writes of many marks: each is a sync.
+    /// Marks the earliest due messages for the least loaded receiver, in batches because each write is a
+    /// sync.
     private mutating func mark(now: Uptime, _ actions: inout [Action]) {
         while queue.readyCount > 0, let capacity = capacityToMark(now: now),
             capacity.messages >= min(limits.markBatch / 2, queue.readyCount) || marksUnderWay == 0
@@ -108,7 +109,7 @@ extension LeavingNode {
         }
     }
 
-    /// What bears the mark of an heir that takes nothing now, and was surely not taken by it, gets the mark of another.
+    /// If a receiver accepts nothing now, marks its free messages for another receiver.
     private mutating func moveFree(now: Uptime, _ actions: inout [Action]) {
         while !uncertain.isEmpty, let capacity = capacityToMark(now: now) {
             let ids = Array(uncertain.prefix(min(limits.markBatch, capacity.messages)))
@@ -171,10 +172,10 @@ extension LeavingNode {
         for id in gone { _ = endMarking(id, for: receiver) }
     }
 
-    /// On the disk is the new mark, or the old one, or none.
+    /// After a failed write, the disk holds the new mark, the old mark or none.
     ///
-    /// † Offered to an heir is only what surely bears its mark on the disk. A message that had none is this node's still:
-    /// a mark for an heir that was never offered it is no harm. One that bore another's mark rests until a mark is sure.
+    /// † A message is offered only if its mark is certainly on disk. One that had no mark stays with this
+    /// node: a mark without an offer does no harm. One that had another mark waits for a successful write.
     mutating func markFailed(_ receiver: NodeID, _ ids: [QueueID], now: Uptime) {
         marksUnderWay -= 1
         for id in ids {
@@ -189,7 +190,7 @@ extension LeavingNode {
         }
     }
 
-    /// The heir whose mark is being replaced, or ended.
+    /// The receiver whose mark is being replaced or removed.
     private func former(_ id: QueueID) -> NodeID? {
         receivers.first { $0.value.marks[id]?.status == .moving }?.key
     }
@@ -202,9 +203,9 @@ extension LeavingNode {
         return former(id).flatMap { receivers[$0]?.remove(id) }
     }
 
-    // MARK: Staying after all
+    // MARK: Removing marks
 
-    /// What was not taken is ours again; what was taken is somebody else's.
+    /// After a cancelled leave: unmarks the free messages, and deletes those that a receiver has stored.
     private mutating func settle(_ actions: inout [Action]) {
         if !uncertain.isEmpty {
             unmarking.formUnion(uncertain)
@@ -233,7 +234,7 @@ extension LeavingNode {
         for id in ids where unmarking.remove(id) != nil {
             for receiver in receivers.keys where receivers[receiver]?.marks[id] != nil {
                 let wasFreed = receivers[receiver]?.marks[id]?.status == .moving
-                // Called to leave again meanwhile: the portions of the queue may have been read before.
+                // The scan of the queue skipped this message while it was marked.
                 if let message = receivers[receiver]?.remove(id), wasFreed, phase == .sending {
                     queue.add(message)
                 }
@@ -241,7 +242,7 @@ extension LeavingNode {
         }
     }
 
-    /// Whether the mark is on the disk is not known: it is neither this node's nor to be offered, until that is.
+    /// The mark may still be on disk. The message is neither delivered nor offered until a retry succeeds.
     mutating func unmarkFailed(_ ids: [QueueID]) {
         for id in ids where unmarking.contains(id) {
             let isTaken = receivers.values.contains { $0.marks[id]?.status == .removing }
@@ -249,7 +250,7 @@ extension LeavingNode {
         }
     }
 
-    /// Offers the store again what it refused.
+    /// Repeats the writes that failed.
     mutating func retryFailedWrites(_ actions: inout [Action]) {
         if !failedUnmarks.isEmpty { actions.append(.unmark(failedUnmarks)) }
         if !failedRemovals.isEmpty { actions.append(.remove(failedRemovals)) }

@@ -1,7 +1,7 @@
 import MailValues
 
 extension LeavingNode {
-    // MARK: What heirs say
+    // MARK: Replies from receivers
 
     mutating func receive(
         _ frame: HandoverFrame, from node: NodeID, now: Uptime, _ actions: inout [Action]
@@ -33,7 +33,7 @@ extension LeavingNode {
     ) {
         guard case .opening(session, node, _) = receivers[receiver]?.link, let state = receivers[receiver]
         else { return }
-        // Another may know: it is asked when patience ends.
+        // The next member is asked after `retryInterval`.
         guard hasReceipts else { return }
         receivers[receiver]?.isAccepting = isAccepting && node == receiver
         let isSure = state.takenCount + state.unknownCount == 0
@@ -74,7 +74,7 @@ extension LeavingNode {
             ReceiverState.Link.Open(session: session, peer: peer, nonce: nonce, lastReply: now))
     }
 
-    /// The heir began another life: what was under way may have been taken before that.
+    /// The receiver has restarted. It may have stored unanswered offers before that.
     private mutating func ended(_ node: NodeID, _ session: HandoverSession, nonce: UInt64) {
         for receiver in receivers.keys {
             switch receivers[receiver]?.link {
@@ -131,9 +131,9 @@ extension LeavingNode {
                 to: receiver))
     }
 
-    // MARK: What is asked of heirs
+    // MARK: Requests to receivers
 
-    /// Begins the sessions that are wanted, and asks again what was not answered.
+    /// Opens the sessions that are needed, and repeats unanswered requests.
     mutating func keepSessions(now: Uptime, _ actions: inout [Action]) {
         guard epochState == .written else { return }
         for receiver in receivers.keys.sorted() {
@@ -184,8 +184,8 @@ extension LeavingNode {
         }
     }
 
-    /// Whether a session has served: answers are owed for too long, or all marks are to be compared at the end, or the
-    /// heir took nothing more and may have changed its mind.
+    /// Whether a new session is needed: answers are overdue, the final comparison is due, or a receiver that
+    /// refused offers should be asked again.
     private func isOver(_ open: ReceiverState.Link.Open, _ state: ReceiverState, now: Uptime) -> Bool {
         guard state.outstanding.isEmpty else { return now - open.lastReply >= limits.answerTimeout }
         switch phase {
@@ -195,15 +195,15 @@ extension LeavingNode {
         }
     }
 
-    /// Who speaks for an heir: itself; of one that left, whoever of the living it left its receipts to. They are asked in turn.
+    /// The member to ask about a receiver's receipts. If the receiver has left, the others are tried in turn.
     ///
-    /// † Only of one that left: one that is silent may take a message at any moment (`cluster/models/heirs-heir.pml`,
-    /// twin ASKED_TOO_SOON).
+    /// † No other member answers for a silent receiver, which may still store a message
+    /// (`cluster/models/heirs-heir.pml`, variant ASKED_TOO_SOON).
     private func peer(for receiver: NodeID, after last: NodeID?) -> NodeID? {
         switch receivers[receiver]?.status {
         case .alive, .drained: return receiver
         case .left:
-            // Its heir may be this node itself.
+            // This node itself may be the keeper.
             return next(of: reachableMembers + [me], after: last)
         case .silent, .evicted, nil: return nil
         }
@@ -211,12 +211,12 @@ extension LeavingNode {
 
     var reachableMembers: [NodeID] { receivers.keys.filter { receivers[$0]?.status.isReachable == true } }
 
-    /// Who may be given more: of the drained none, while another is there.
+    /// Whether a member may get more messages. A drained one may only if no member is alive.
     func isEligible(_ status: MemberAvailability) -> Bool {
         status == .alive || (status == .drained && !receivers.values.contains { $0.status == .alive })
     }
 
-    /// Each in turn.
+    /// Round robin in the order of ids.
     func next(of nodes: [NodeID], after last: NodeID?) -> NodeID? {
         let nodes = nodes.sorted()
         guard let last else { return nodes.first }
@@ -233,13 +233,13 @@ extension LeavingNode {
         _ receiver: NodeID, _ session: HandoverSession, peer: NodeID, now: Uptime, _ actions: inout [Action]
     ) {
         receivers[receiver]?.link = .opening(session, peer: peer, asked: now)
-        // Marks to come are of this epoch: what is older than all of them is settled.
+        // New marks get the current epoch, so receipts older than the oldest mark are no longer needed.
         let oldest = min(receivers[receiver]?.oldestEpoch ?? epoch, epoch)
         actions.append(.send(.open(subject(receiver), session, settled: oldest - 1), to: peer))
     }
 }
 
 extension Uptime {
-    /// Before anything: what was asked then is asked now.
+    /// Earlier than any real time: a request with this time stamp is due at once.
     static let longAgo = Uptime(milliseconds: .min / 2)
 }

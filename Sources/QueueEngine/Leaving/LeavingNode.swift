@@ -1,24 +1,24 @@
 package import MailValues
 
-/// A leaving node's side: gives every queued message to another node, and ends only when all have an owner.
+/// The sending side of a handover: moves every queued message to another node.
 ///
-/// A message is at every instant in one place: it waits, its mark is on the way to the disk, or it bears the mark of one
-/// heir. † Only what the heir says, or the heir's heir, or the operator's word that the heir is dead, ends a mark;
-/// silence never does (`cluster/models/`). What was taken keeps its mark and its octets here until
-/// all is confirmed: while the leaving lasts, each message lies on two disks.
+/// Before a message is offered it gets a *mark* on disk that names the receiver, and this node stops
+/// delivering it. † Only three things release a mark: the receiver's reply, a reply from the keeper of its
+/// receipts, or its eviction. A timeout never does (`cluster/models/`). A message that was handed over also
+/// stays in this store, so it is on two disks until the leave ends.
 ///
-/// The same machine settles the marks that an earlier life left behind where nobody wants to leave any more.
+/// The machine also resolves the marks that remain from a cancelled or interrupted leave.
 package struct LeavingNode: Sendable {
     package enum Phase: Sendable, Equatable {
-        /// Nobody leaves; marks of an earlier leaving are settled.
+        /// No leave is running. Marks of an earlier leave are resolved.
         case staying
         case stoppingIntake
         case sending
-        /// Everything is taken, as far as was heard: the heirs are asked once more, all ids together.
+        /// All offers were accepted. The marks are compared with each receiver's receipts once more.
         case confirming
-        /// Receipts that this node gave as an heir go to who answers for them from now on.
+        /// The receipts that this node issued as a receiver go to another member.
         case transferringReceipts
-        /// All is done; it is being written.
+        /// The shell scans the queue a last time and records that the node has left.
         case finishing
         case left
     }
@@ -26,8 +26,8 @@ package struct LeavingNode: Sendable {
     let me: NodeID
     let limits: HandoverLimits
     package internal(set) var phase: Phase = .staying
-    /// Durable. Raised at the first need in each life and with each leaving: no session and no mark of an earlier one is mistaken
-    /// for one of now.
+    /// Stored on disk. It increases with each leave and at its first use after a start, so that old sessions
+    /// and marks are never mistaken for current ones.
     var epoch: UInt64
     var epochState = EpochState.old
     enum EpochState: Sendable { case old, writing, written }
@@ -35,22 +35,22 @@ package struct LeavingNode: Sendable {
     var receivers: [NodeID: ReceiverState] = [:]
     var queue = HandoverQueue()
     var isQueueRead = false
-    /// Ids whose mark is on its way to the disk, and their octets.
+    /// Messages whose mark is being written, with their sizes.
     var marking: [QueueID: Int] = [:]
-    /// Of those, what bore no mark before.
+    /// Of those, the ones that had no mark before.
     var firstMarks: [QueueID: Message] = [:]
     var marksUnderWay = 0
-    /// Surely not taken, and nobody knows whose mark they bear on the disk.
+    /// Free messages whose mark on disk is unknown after a failed write.
     var uncertain: Set<QueueID> = []
-    /// Ends of marks on their way to the disk.
+    /// Messages that are being unmarked or deleted.
     var unmarking: Set<QueueID> = []
-    /// Of those, what the store did not do.
+    /// Of those, the ones whose write failed.
     var failedUnmarks: [QueueID] = []
     var failedRemovals: [QueueID] = []
     var receiptTransfer = ReceiptTransfer()
     package internal(set) var counters = HandoverCounters()
 
-    /// - Parameter epoch: as the store has it; 0 if it has none.
+    /// - Parameter epoch: The stored epoch, or 0.
     package init(me: NodeID, epoch: UInt64, limits: HandoverLimits = HandoverLimits()) {
         self.me = me
         self.epoch = epoch
@@ -60,7 +60,7 @@ package struct LeavingNode: Sendable {
     /// A message of this node's queue.
     package struct Message: Sendable, Equatable {
         package var id: QueueID
-        /// When it would be attempted next.
+        /// The time of its next delivery attempt.
         package var due: Timestamp
         package var octets: Int
         package init(_ id: QueueID, due: Timestamp, octets: Int) {
@@ -70,7 +70,7 @@ package struct LeavingNode: Sendable {
         }
     }
 
-    /// A mark as a start finds it.
+    /// A mark found in the store at the start.
     package struct FoundMark: Sendable, Equatable {
         package var message: Message
         package var mark: Envelope.Handover
@@ -81,59 +81,61 @@ package struct LeavingNode: Sendable {
     }
 
     package enum Event: Sendable, Equatable {
-        /// Marks that the store holds; before anything else.
+        /// The marks in the store. This must be the first event.
         case found([FoundMark])
         case leave
-        /// Thought better of it.
+        /// The operator cancels the leave.
         case stay
-        /// No transaction is under way, and none begins.
+        /// No transaction is running, and none can begin.
         case intakeStopped
-        /// What the queue holds and bears no mark, in portions.
+        /// A batch of the queue's unmarked messages.
         case queue([Message])
         case queueRead
-        /// A message came into the queue: a report, or what an heir's duty brought before it was closed.
+        /// A new message is queued: a delivery report, or one that this node was still receiving from
+        /// another.
         case arrived(Message)
         case epochWritten
-        /// The marks are on the disk. `busy` ones were left alone because an attempt is in hand; others not named are gone.
+        /// The marks are on disk, except for messages being delivered (`busy`) or no longer queued (`gone`).
         case marked(NodeID, [QueueID], busy: [QueueID], gone: [QueueID])
         /// The marks may or may not be on the disk.
         case markFailed(NodeID, [QueueID])
-        /// The marks are gone: the messages are this node's again, or their records are removed.
+        /// `unmark` or `remove` has succeeded.
         case unmarked([QueueID])
         case unmarkFailed([QueueID])
         case member(NodeID, MemberAvailability)
         case frame(HandoverFrame, from: NodeID)
-        /// What this node has receipted as an heir, now that it takes no more; asked for while `needsReceipts`.
+        /// This node's receipts as a receiver. Expected while `needsReceipts` is true.
         case receipts([HandoverFrame.Subject: ReceiptTransfer.Group])
         case leftWritten
-        /// A write of the epoch, or of the end, failed.
+        /// `writeEpoch` or `writeLeft` has failed.
         case writeFailed
         case tick
     }
 
     package enum Action: Sendable, Equatable {
-        /// Ready = false, then no new transaction; `intakeStopped` when the last one is over.
+        /// Report "not ready" and refuse new transactions. Send `intakeStopped` after the last one.
         case stopIntake
         case resumeIntake
-        /// Take offers of others no more, or again.
+        /// Stop (true) or resume (false) accepting offers from other nodes.
         case closeToOffers(Bool)
         case readQueue
         case writeEpoch(UInt64)
-        /// Marks, durably, whatever is not being attempted; from then on nobody attempts it. `isAgain`: these bear the mark of another heir.
+        /// Stop delivering these messages and mark them on disk. `isAgain`: they have another receiver's
+        /// mark.
         case mark([QueueID], Envelope.Handover, isAgain: Bool)
-        /// Ends marks: the messages are attempted here again.
+        /// Remove the marks, and deliver the messages from this node again.
         case unmark([QueueID])
-        /// Another node has them: the records go.
+        /// Delete the messages, because another node has stored them.
         case remove([QueueID])
         case send(HandoverFrame, to: NodeID)
         case writeLeft
-        /// Every message has an owner that acknowledged it durably.
+        /// The leave is complete: another node has stored every message.
         case left
     }
 
     package var needsReceipts: Bool { phase == .transferringReceipts && !receiptTransfer.isLoaded }
 
-    /// One step.
+    /// Handles one event and appends the resulting actions.
     package mutating func handle(_ event: Event, now: Uptime, _ actions: inout [Action]) {
         switch (event, phase) {
         case (_, .left): return
@@ -180,7 +182,7 @@ package struct LeavingNode: Sendable {
 
     private mutating func begin(_ actions: inout [Action]) {
         phase = .stoppingIntake
-        // What the last leaving marked is older than what this one will.
+        // Each leave has its own epoch.
         epochState = .old
         isQueueRead = false
         queue = HandoverQueue()
@@ -220,11 +222,11 @@ package struct LeavingNode: Sendable {
         case .silent: receivers[node]?.closeSession()
         case .left: receivers[node]?.closeSession()
         case .evicted:
-            // It is dead, on the operator's word: what it had is here still. It may have delivered some of it.
+            // This node still has a copy of each message, but the receiver may have delivered some.
             receivers[node]?.closeSession()
             counters.possibleDuplicates += receivers[node]?.reclaimAll() ?? 0
         }
-        // Whoever answered in the place of another.
+        // Also close the sessions in which it answered for a member that has left.
         if !status.isReachable {
             for receiver in receivers.keys where receivers[receiver]?.link.peer == node {
                 receivers[receiver]?.closeSession()
@@ -233,14 +235,14 @@ package struct LeavingNode: Sendable {
     }
 }
 
-/// What an operator wants to know of a leaving.
+/// Counters of the sending side since the start.
 package struct HandoverCounters: Sendable, Equatable {
-    /// Offers that heirs took.
+    /// Offers that receivers accepted.
     package var taken = 0
     package var refused = 0
-    /// Sessions begun anew because of silence.
+    /// Sessions replaced after `answerTimeout`.
     package var sessionsRenewed = 0
-    /// Messages of heirs that an operator declared dead, which may have delivered them.
+    /// Messages taken back from evicted receivers, which may have delivered them.
     package var possibleDuplicates = 0
     package init() {}
 }

@@ -1,9 +1,9 @@
 import MailValues
 
-/// A large message that an heir fetches piece by piece, each written as it comes.
+/// A large message that a receiver fetches and stores piece by piece.
 ///
-/// What was fetched stays when the session ends, whether or not the message comes again: chunks are written once,
-/// and the next start sweeps those without an envelope.
+/// Stored pieces stay when the session ends, because a chunk is written only once. The next start deletes
+/// chunks that have no envelope.
 struct PartialMessage: Sendable {
     struct Offer: Sendable {
         let leavingNode: NodeID
@@ -20,13 +20,13 @@ struct PartialMessage: Sendable {
     }
 
     private(set) var envelope: Envelope
-    /// † What it is fetched for. Refused, or of an ended session: nothing, and nothing may come of it.
+    /// † Nil after a refusal or the end of the session. The message must not be adopted then.
     private(set) var offer: Offer?
-    /// Offered, and not asked for yet: others are being fetched.
+    /// The fetch waits for other fetches to finish.
     var isWaiting = false
-    /// The next piece to be fetched or, while `isWriting`, the one on its way to the disk.
+    /// The next piece to fetch or, while `isWriting`, the one being written.
     var next: UInt32 = 0
-    /// A piece, or all of it, is on its way to the disk.
+    /// A piece or the envelope is being written.
     var isWriting = false
     var asked = Uptime.longAgo
 
@@ -50,13 +50,13 @@ struct PartialMessage: Sendable {
 
     mutating func endOffer() { offer = nil }
 
-    /// All pieces are there, and the message itself is on its way to the disk.
+    /// All pieces are stored, and the envelope is being written.
     var isBeingAdopted: Bool { isWriting && next == envelope.chunkCount }
 }
 
 extension HandoverReceiver {
-    /// Begins to fetch what was offered first, as far as places are free. The rest of what a leaver offers waits here, within
-    /// its window: answered *busy*, it would come again and again.
+    /// Starts fetches in the order of the offers, up to the limit. The rest wait here, bounded by the window:
+    /// if they were answered with `busy`, they would be offered again and again.
     mutating func fetchWaiting(from leavingNode: NodeID, now: Uptime, _ actions: inout [Action]) {
         let offered = partials.filter { $0.value.offer?.leavingNode == leavingNode }
         let waiting = offered.filter(\.value.isWaiting)
@@ -69,7 +69,7 @@ extension HandoverReceiver {
         }
     }
 
-    /// † Its own node leaves: what is not whole yet is not taken any more, or it would be after the testament.
+    /// † Refuses incomplete messages when this node leaves. Their receipts would miss the receipt transfer.
     mutating func giveUpFetching(_ actions: inout [Action]) {
         for (id, partial) in partials.sorted(by: { $0.key < $1.key }) where !partial.isBeingAdopted {
             guard let offer = partial.offer else { continue }
@@ -78,11 +78,11 @@ extension HandoverReceiver {
         }
     }
 
-    /// Asks for the next piece, or takes the message where all have come.
+    /// Requests the next piece, or adopts the message if it is complete.
     mutating func fetch(_ id: QueueID, now: Uptime, _ actions: inout [Action]) {
         guard let partial = partials[id], let offer = partial.offer else { return }
         guard partial.next < partial.envelope.chunkCount else {
-            // Until it is taken the pieces stay.
+            // The entry stays until the adoption has succeeded.
             partials[id]?.isWriting = true
             adopt(
                 offer.leavingNode, offer.session, offer.count, offer.receipt, partial.envelope, [], &actions)

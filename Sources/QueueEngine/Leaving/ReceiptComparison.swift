@@ -1,18 +1,17 @@
 import MailValues
 
-/// Finds out which of our receipts the other side has, by ever smaller ranges: equal sets cost one question,
-/// few differences a few.
+/// Finds which of the expected receipts a receiver has, by comparing ever smaller ranges.
 ///
-/// Only one question is under way at a time, and each is bounded; so is each answer, since the asked one lists at
-/// most `LeavingLimits.listedReceipts` for a range.
+/// Equal sets cost one request. One request is open at a time. Requests and replies are bounded by
+/// `HandoverLimits.rangesPerProbe` and `listedReceipts`.
 struct ReceiptComparison: Sendable {
     private let table: ReceiptTable
-    /// Ranges yet to be asked about, as places in the table and the ids between which they lie.
+    /// Ranges still to compare.
     private var open: [Part]
     private var asked: [Part] = []
-    /// Pairs answers with questions.
+    /// Pairs replies with requests.
     private(set) var number: UInt32 = 0
-    /// Ours that the other side has not got.
+    /// Expected receipts that the receiver does not have.
     private(set) var missing: [Receipt] = []
 
     private struct Part {
@@ -31,7 +30,7 @@ struct ReceiptComparison: Sendable {
 
     var isOver: Bool { open.isEmpty && asked.isEmpty }
 
-    /// The next question, or the last one again, if it was not answered.
+    /// The next request, or the last one if it is unanswered.
     mutating func question(limits: HandoverLimits) -> [IDRange] {
         if asked.isEmpty {
             number &+= 1
@@ -41,7 +40,7 @@ struct ReceiptComparison: Sendable {
         return asked.map { IDRange($0.first, $0.last, table.summary(of: $0.places)) }
     }
 
-    /// Takes the answer to question `number`. False: it is none, and nothing changed.
+    /// Applies the reply to request `number`. Returns false if it does not match the open request.
     mutating func take(_ answers: [RangeAnswer], to number: UInt32, limits: HandoverLimits) -> Bool {
         guard number == self.number, !asked.isEmpty, answers.count == asked.count else { return false }
         for (part, answer) in zip(asked, answers) {
@@ -58,14 +57,14 @@ struct ReceiptComparison: Sendable {
         return true
     }
 
-    /// Into parts of equal size. One id is never split: nobody has more than one receipt of it to list.
+    /// Splits a range into parts of equal size. A single id is never split, since it has at most one receipt.
     private mutating func split(_ part: Part, limits: HandoverLimits) {
         let count = part.places.count
         let step = max(1, (count + limits.rangeFanOut - 1) / limits.rangeFanOut)
         var start = part.places.lowerBound
         while start < part.places.upperBound {
             let end = min(start + step, part.places.upperBound)
-            // From our own first id to our own last: what the other side has between two parts is none of ours.
+            // The gaps between parts hold none of our ids and need no comparison.
             open.append(
                 Part(places: start..<end, first: table.receipts[start].id, last: table.receipts[end - 1].id))
             start = end

@@ -2,7 +2,7 @@ import MailValues
 
 /// The receipts of one subject.
 struct ReceiptSet: Sendable {
-    /// Of a testament: the leaving of the heir who gave them, and 0 for receipts of our own. Nil: there was none.
+    /// The epoch in which the issuing receiver left. 0 or nil if the receipts were not transferred.
     var number: UInt64?
     private var epochs: [QueueID: UInt64] = [:]
     private var table: ReceiptTable?
@@ -19,7 +19,7 @@ struct ReceiptSet: Sendable {
         table = nil
     }
 
-    /// Everything of an epoch up to this one.
+    /// Removes the receipts of this epoch and older ones, and returns their ids.
     mutating func remove(through epoch: UInt64) -> [QueueID] {
         let ids = epochs.filter { $0.value <= epoch }.map(\.key)
         guard !ids.isEmpty else { return [] }
@@ -28,7 +28,7 @@ struct ReceiptSet: Sendable {
         return ids
     }
 
-    /// In order and summed up, made anew only when something changed.
+    /// The sorted table, cached until the set changes.
     mutating func tabulated() -> ReceiptTable {
         if let table { return table }
         let made = ReceiptTable(receipts)
@@ -37,7 +37,7 @@ struct ReceiptSet: Sendable {
     }
 }
 
-/// How an heir stands with one leaver.
+/// A receiver's state for one leaving node.
 struct IncomingHandover: Sendable {
     struct Place: Hashable, Sendable {
         var session: HandoverSession
@@ -45,9 +45,9 @@ struct IncomingHandover: Sendable {
     }
 
     var session: HandoverSession?
-    /// The next offer that counts.
+    /// The lowest offer number that is still valid.
     var next: UInt64 = 0
-    /// On the way to the disk, of this session and of former ones.
+    /// Adoptions being written, from this session and earlier ones.
     var pending: [Place: Receipt] = [:]
 
     func begun(_ session: HandoverSession) -> IncomingHandover {
@@ -55,7 +55,7 @@ struct IncomingHandover: Sendable {
     }
 }
 
-/// A testament of which not all parts have come.
+/// Collects the batches of one subject's receipts.
 struct IncomingReceipts: Sendable {
     enum Step {
         case acknowledge
@@ -73,7 +73,7 @@ struct IncomingReceipts: Sendable {
         self.number = number
     }
 
-    /// Nil: out of turn.
+    /// Returns nil for a batch that is out of order.
     mutating func take(_ receiptBatch: HandoverFrame.ReceiptBatch, from node: NodeID) -> Step? {
         guard node == source, receiptBatch.number == number, !isWhole else { return nil }
         if receiptBatch.part + 1 == nextPart { return .acknowledge }

@@ -1,13 +1,14 @@
 import MailValues
 
-/// The receipts that a leaving node has given as an heir, on their way to who answers for it from now on.
+/// Sends the receipts that a leaving node issued as a receiver to a *keeper*, which answers for it
+/// afterwards.
 ///
-/// † Without them a leaver that has not heard our answer could ask nobody: it would keep its message for ever, or deliver
-/// it a second time (`cluster/models/heirs-heir.pml`, twin NO_TESTAMENT).
+/// † Otherwise a node that missed our answer could ask nobody. It would keep its message for ever, or deliver
+/// it a second time (`cluster/models/heirs-heir.pml`, variant NO_TESTAMENT).
 package struct ReceiptTransfer: Sendable {
     /// All receipts of one subject.
     package struct Group: Sendable, Equatable {
-        /// The leaving of the subject's heir, when that is over; nil where the heir is the node itself.
+        /// The epoch in which the subject's receiver left. Nil for this node's own receipts.
         package var number: UInt64?
         package var receipts: [Receipt]
         package init(number: UInt64?, receipts: [Receipt]) {
@@ -23,14 +24,14 @@ package struct ReceiptTransfer: Sendable {
     private(set) var keeper: NodeID?
     private var asked = Uptime.longAgo
     private var tries = 0
-    /// The one that is chosen gives no answer.
+    /// The keeper has ignored several tries.
     var isUnanswered: Bool { tries > 3 }
 
     init() {}
 
     init(_ receiptSets: [HandoverFrame.Subject: Group]) {
         isLoaded = true
-        // † The word that nothing else follows comes last: before it, what was not told is not known.
+        // † End markers go last. Only after them does a missing receipt mean "not stored".
         self.receiptSets = receiptSets.filter { !$0.value.receipts.isEmpty || $0.key.isEnd }.map { ($0, $1) }
             .sorted {
                 if $0.subject.isEnd != $1.subject.isEnd { return $1.subject.isEnd }
@@ -42,7 +43,8 @@ package struct ReceiptTransfer: Sendable {
 
     var isOver: Bool { isLoaded && next == receiptSets.count }
 
-    /// Another is to answer: it gets all. So does the same one, where it gave no answer: it may have forgotten what it heard.
+    /// Restarts the transfer for a new keeper, or for one that did not answer and may have lost earlier
+    /// batches.
     mutating func choose(_ node: NodeID?) {
         guard node != keeper || isUnanswered else { return }
         keeper = node
@@ -53,13 +55,13 @@ package struct ReceiptTransfer: Sendable {
         skipKeepersOwn()
     }
 
-    /// † A node that left and came back answers for its own receipts, and takes no other node's word about them. Told of them all the
-    /// same, it gave no answer, and the leaving never ended.
+    /// † A member that left and joined again has its own receipts and does not acknowledge copies of them.
+    /// Sending them would block the leave.
     private mutating func skipKeepersOwn() {
         while next < receiptSets.count, receiptSets[next].subject.receiver == keeper { next += 1 }
     }
 
-    /// The part to be sent now, if it was not sent lately.
+    /// The batch to send now, unless it was sent recently.
     mutating func part(
         number: UInt64, now: Uptime, limits: HandoverLimits
     ) -> HandoverFrame.ReceiptBatch? {
@@ -94,7 +96,8 @@ package struct ReceiptTransfer: Sendable {
 }
 
 extension LeavingNode {
-    /// Tells one that stays what this node has taken from others. The last of all has nobody to tell, and nobody who asks.
+    /// Sends this node's receipts to a keeper. The last member skips this, since no node remains to ask for
+    /// them.
     mutating func transferReceipts(now: Uptime, _ actions: inout [Action]) {
         guard receiptTransfer.isLoaded else { return }
         if let keeper = receiptTransfer.keeper, receivers[keeper]?.status.isReachable != true {

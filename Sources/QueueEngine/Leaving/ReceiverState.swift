@@ -1,46 +1,46 @@
 import MailValues
 
-/// How a leaver stands with one heir: what bears its mark, and the session with it.
+/// A leaving node's state for one receiver: the marks and the session.
 struct ReceiverState: Sendable {
     var status = MemberAvailability.silent
-    /// Of the last session in this epoch.
+    /// The number of the last session in this epoch.
     var round: UInt32 = 0
     var link = Link.closed
-    /// Offers are welcome, as it said last.
+    /// Whether the receiver last reported that it accepts offers.
     var isAccepting = false
-    /// Everything that bears this heir's mark.
+    /// All messages marked for this receiver.
     private(set) var marks: [QueueID: Mark] = [:]
-    /// Marked, surely not taken, and to be offered; first in, first out.
+    /// Free messages to offer, first in, first out.
     private(set) var ready: [QueueID] = []
     private var readyDone = 0
-    /// Refused for a while.
+    /// Refused messages, and when to try again.
     private(set) var deferred: [(id: QueueID, until: Uptime)] = []
-    /// Have rested: another heir may have them, if there is one.
+    /// Refused messages whose pause is over. They go to another receiver if there is one.
     private(set) var displaced: [QueueID] = []
     private(set) var outstanding: [UInt64: QueueID] = [:]
     private(set) var openOctets = 0
-    /// Octets and number of messages whose mark for this heir is on its way to the disk.
+    /// Number and size of the messages whose mark for this receiver is being written.
     var markingCount = 0
     var markingOctets = 0
     private(set) var takenCount = 0
     private(set) var unknownCount = 0
     private(set) var movingCount = 0
-    /// Its receipts were found to be all of its marks, after the last of them.
+    /// A comparison has found a receipt for every current mark.
     var isConfirmed = false
 
     struct Mark: Sendable {
         enum Status: Sendable, Equatable {
-            /// Perhaps taken: only the heir can tell.
+            /// The receiver may have stored the message.
             case unknown
-            /// Surely not taken, nor can it be but by a new offer.
+            /// The receiver does not have the message, or was evicted. The mark may be changed.
             case free
-            /// Offered in the session under way.
+            /// Offered in the current session.
             case offered(count: UInt64)
-            /// The heir has it on its disk.
+            /// The receiver has stored the message.
             case taken
-            /// Surely not taken; the mark of another heir, or the end of the mark, is on its way to the disk.
+            /// It was free, and the mark is being replaced or removed.
             case moving
-            /// Taken, and the record is being removed.
+            /// It was taken, and the local copy is being deleted.
             case removing
         }
         var due: Timestamp
@@ -73,17 +73,17 @@ struct ReceiverState: Sendable {
         }
     }
 
-    /// Surely not taken, whether they rest or not.
+    /// Free messages, including deferred ones.
     var freeCount: Int { readyCount + deferred.count + displaced.count }
     var readyCount: Int { ready.count - readyDone }
-    /// Messages that take up its window, or are about to.
+    /// Messages that use the window, or are about to.
     var load: Int { outstanding.count + freeCount + markingCount }
     var loadOctets: Int { openOctets + markingOctets }
-    /// Every mark is one of a message that it has.
+    /// The receiver has stored every message marked for it.
     var isSettled: Bool { takenCount == marks.count && markingCount == 0 }
     var oldestEpoch: UInt64? { marks.values.lazy.map(\.epoch).min() }
 
-    /// It has said that it takes nothing now.
+    /// The receiver has reported that it is full or closed.
     func isPaused(now: Uptime) -> Bool {
         guard case .open(let open) = link else { return false }
         return !isAccepting || open.pausedUntil.map { $0 > now } ?? false
@@ -92,7 +92,7 @@ struct ReceiverState: Sendable {
     // MARK: Marks
 
     mutating func add(_ message: LeavingNode.Message, epoch: UInt64, status: Mark.Status) {
-        precondition(marks[message.id] == nil, "a message bears one mark")
+        precondition(marks[message.id] == nil, "a message has only one mark")
         marks[message.id] = Mark(
             due: message.due, octets: message.octets, epoch: epoch, status: .unknown)
         unknownCount += 1
@@ -108,7 +108,7 @@ struct ReceiverState: Sendable {
         return LeavingNode.Message(id, due: mark.due, octets: mark.octets)
     }
 
-    /// Another standing; `ready` and the window follow.
+    /// Changes a mark's status, and updates the lists and counts.
     mutating func set(_ id: QueueID, _ status: Mark.Status) {
         guard let old = marks[id]?.status, old != status else { return }
         leave(old)
@@ -131,7 +131,7 @@ struct ReceiverState: Sendable {
 
     mutating func free(_ id: QueueID) { set(id, .free) }
 
-    /// Refused for now: it is offered again later.
+    /// Schedules a refused message for a later offer.
     mutating func postpone(_ id: QueueID, until: Uptime) {
         set(id, .free)
         drop(id)
@@ -144,13 +144,13 @@ struct ReceiverState: Sendable {
         deferred.removeAll { $0.until <= now }
     }
 
-    /// Nobody else is there: they are offered here again.
+    /// Offers displaced messages to this receiver again, because no other is available.
     mutating func stay() {
         ready += displaced
         displaced = []
     }
 
-    /// The next to be offered, if it fits.
+    /// The next message to offer, if it fits in the window.
     func nextReady(windowMessages: Int, windowOctets: Int) -> QueueID? {
         guard readyDone < ready.count, outstanding.count < windowMessages else { return nil }
         let id = ready[readyDone]
@@ -166,7 +166,7 @@ struct ReceiverState: Sendable {
         Array(marks.lazy.filter { $0.value.status == .taken }.map(\.key).prefix(limit))
     }
 
-    /// Some that are free, and rest or not.
+    /// Up to `limit` free messages, including deferred ones.
     func someFree(_ limit: Int) -> [QueueID] {
         Array((displaced + ready[readyDone...].prefix(limit) + deferred.map(\.id)).prefix(limit))
     }
@@ -197,14 +197,14 @@ struct ReceiverState: Sendable {
 
     // MARK: The link
 
-    /// Nothing is under way any more; what was offered may have been taken.
+    /// Ends the session. The receiver may have stored unanswered offers.
     mutating func closeSession() {
         link = .closed
         for id in Array(outstanding.values) { set(id, .unknown) }
         isConfirmed = false
     }
 
-    /// Nothing is the heir's any more. Returns of how many messages that is not sure.
+    /// Frees all marks. Returns how many of the messages the receiver had stored, or may have.
     mutating func reclaimAll() -> Int {
         var uncertain = 0
         for (id, mark) in marks {
@@ -218,7 +218,7 @@ struct ReceiverState: Sendable {
         return uncertain
     }
 
-    /// All marks as the receipts that answer them.
+    /// The receipts that would confirm the marks.
     var receipts: [Receipt] {
         marks.compactMap { id, mark in
             switch mark.status {

@@ -1,7 +1,6 @@
 import Dispatch
 
-/// A thread for the shell of leaving alone: it reads messages from the disk, one after another, and nobody else is to wait
-/// for that.
+/// The shell's own serial queue, so that its disk reads block no other task.
 final class LeavingExecutor: SerialExecutor {
     private let queue = DispatchQueue(label: "leaving")
 

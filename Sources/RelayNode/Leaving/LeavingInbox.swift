@@ -2,17 +2,17 @@ import MailValues
 import QueueEngine
 import Synchronization
 
-/// What waits for the shell of leaving: handed over under one short lock, from any thread.
+/// The shell's input queue. Any thread may add to it.
 ///
-/// It is the lane of the store's answers too: all that they do is to put themselves in here.
+/// It is also the lane for the store's completions, which only add an input.
 final class LeavingInbox: Lane {
     enum Input: Sendable {
         case event(HandoverMachine.Event)
         case frame([UInt8], from: NodeID)
-        /// Whether offers of others are welcome, as the house wants it.
+        /// Whether the node's state allows it to accept offers.
         case open(Bool)
         case written(LeavingWrite, Result<Void, StoreError>)
-        /// What bears no mark although all seems to be given away; nil: it could not be read.
+        /// The unmarked messages that the final scan found. Nil if the scan failed.
         case finalScanDone([LeavingNode.Message]?, obstacle: String?)
     }
 
@@ -22,12 +22,12 @@ final class LeavingInbox: Lane {
         var droppedFrames = 0
     }
 
-    /// Octets of frames that wait; beyond it they are dropped and counted, as on a bad link.
+    /// Total size of waiting frames. Further frames are dropped and counted.
     private static let frameOctetsMost = 64 << 20
 
     private let state = Mutex(State())
     private let signal: AsyncStream<Void>.Continuation
-    /// Yields when there is something; ends with `close`.
+    /// Yields when there is input. `close` ends it.
     let signals: AsyncStream<Void>
 
     init() {
@@ -66,7 +66,7 @@ final class LeavingInbox: Lane {
     func run(_ job: @escaping @Sendable () -> Void) { job() }
 }
 
-/// A write on its way to the disk, with what is to be known when it is answered.
+/// A pending write, with the data needed when it completes.
 enum LeavingWrite: Sendable {
     case epoch
     case left
@@ -80,11 +80,11 @@ enum LeavingWrite: Sendable {
 
     struct Marking: Sendable {
         var receiver: NodeID
-        /// All that were to be marked.
+        /// All messages that were to be marked.
         var ids: [QueueID]
         var busy: [QueueID] = []
         var gone: [QueueID] = []
-        /// As they were, for those that were taken out of the schedule for it.
+        /// The original envelopes of the messages that were removed from the schedule.
         var former: [Envelope] = []
         var fit: [QueueID] = []
     }

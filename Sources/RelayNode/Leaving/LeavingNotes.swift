@@ -1,12 +1,12 @@
 import MailValues
 import QueueEngine
 
-/// What both sides of a leaving must still know after a restart: notes beside the queue.
+/// The handover state that survives a restart, stored as notes beside the queue.
 ///
-/// A receipt is written with the message that it answers for, in one commit.
+/// A receipt is written in the same commit as its message.
 enum LeavingNotes {
     struct Content: Sendable {
-        /// Of the last leaving; 0: none was ever begun, and no message bears a mark.
+        /// The epoch of the last leave. If 0, no leave was ever started and no message has a mark.
         var epoch: UInt64 = 0
         var hasLeft = false
         var receipts: [HandoverFrame.Subject: [Receipt]] = [:]
@@ -22,7 +22,7 @@ enum LeavingNotes {
 
     // MARK: Reading
 
-    /// Waits for the disk.
+    /// Blocks while it reads the disk.
     static func load(from store: any QueueStore) throws(StoreError) -> Content {
         var content = Content()
         var damaged: [UInt8]?
@@ -35,12 +35,12 @@ enum LeavingNotes {
         }
         if let damaged {
             throw .damaged(
-                detail: "a note of leaving: \(String(decoding: damaged.prefix(24), as: UTF8.self))")
+                detail: "handover record: \(String(decoding: damaged.prefix(24), as: UTF8.self))")
         }
         return content
     }
 
-    /// False: damaged. A kind that a later version wrote is left alone.
+    /// Returns false if the note is damaged. Notes of a later version are ignored.
     private static func take(_ key: [UInt8], _ value: [UInt8], into content: inout Content) -> Bool {
         if key == leftKey {
             content.hasLeft = true
@@ -65,7 +65,7 @@ enum LeavingNotes {
         return true
     }
 
-    /// The epoch of the receipt that this node gave for a message; nil: it gave none.
+    /// The epoch of this node's receipt for a message, if there is one.
     static func receipt(
         _ id: QueueID, _ subject: HandoverFrame.Subject, in store: any QueueStore
     ) throws(StoreError) -> UInt64? {

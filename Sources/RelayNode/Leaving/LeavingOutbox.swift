@@ -1,14 +1,14 @@
 import MailValues
 import QueueEngine
 
-/// Frames for the others, packed, and kept until the links take them.
+/// Packs outgoing frames, and buffers them while a link is full.
 struct LeavingOutbox {
     private let limits: HandoverLimits
     private var packers: [NodeID: HandoverPacker] = [:]
-    /// Packs that found no room on a link, oldest first.
+    /// Packs that a full link refused, oldest first.
     private var waiting: [NodeID: (packs: [[UInt8]], octets: Int)] = [:]
 
-    /// Octets that wait for one member; what comes beyond is lost, and said again by who misses it.
+    /// Buffer size per member. Further packs are dropped, and the protocol repeats them.
     private static let waitingOctetsMost = 32 << 20
 
     init(limits: HandoverLimits) { self.limits = limits }
@@ -19,7 +19,7 @@ struct LeavingOutbox {
         for pack in full { put(pack, to: node, send) }
     }
 
-    /// Sends whatever is packed, and what waited before.
+    /// Sends the buffered packs, then the partly filled ones.
     mutating func flush(_ send: ([UInt8], NodeID) -> Bool) {
         for node in waiting.keys {
             guard var packs = waiting[node]?.packs[...] else { continue }
@@ -34,7 +34,7 @@ struct LeavingOutbox {
         }
     }
 
-    /// The member is not there: nothing of it is of use later.
+    /// Drops everything for a member that is no longer reachable.
     mutating func forget(_ node: NodeID) {
         packers[node] = nil
         waiting[node] = nil

@@ -1,32 +1,32 @@
 package import MailValues
 package import QueueEngine
 
-/// How a leaving stands, for `chappe leave` and `status`.
+/// The progress of a leave, for `chappe leave` and `chappe status`.
 package struct LeavingProgress: Sendable, Equatable {
     package var phase: LeavingNode.Phase = .staying
-    /// Messages of this node that no other has yet, as far as the queue was read; marks of an earlier leaving among
-    /// them.
+    /// Messages that no receiver has stored yet, as far as the queue has been read. Includes marks of an
+    /// earlier leave.
     package var messagesLeft = 0
-    /// Of those, the ones that were offered to an heir, or are about to be, so that this node does not attempt them.
+    /// Of those, the marked ones, which this node does not try to deliver.
     package var offered = 0
-    /// Messages that an heir has acknowledged.
+    /// Messages that a receiver has acknowledged.
     package var handedOver = 0
-    /// Recipients that were served here since it began.
+    /// Recipients delivered from this node since the leave began.
     package var delivered = 0
-    /// Recipients whose mail was returned here since it began.
+    /// Recipients bounced by this node since the leave began.
     package var bounced = 0
     package var receivers: [NodeID: HandoverSummary.Share] = [:]
-    /// Messages of heirs that an operator declared dead, which may have delivered them.
+    /// Messages taken back from evicted receivers, which may have delivered them.
     package var possibleDuplicates = 0
-    /// Messages taken over from others since the start.
+    /// Messages received from other nodes since the start.
     package var takenOver = 0
-    /// For whom or what it waits.
+    /// What the leave needs from other members before it can continue.
     package var waitsFor: LeavingNode.Obstacle?
-    /// What of the disk keeps it from going on, for people.
+    /// A store error that blocks the leave, as text for the operator.
     package var obstacle: String?
 
     package init() {}
 
-    /// Nobody knows yet where it ends.
+    /// A leave has started, and is neither complete nor cancelled.
     package var isUnderWay: Bool { phase != .staying && phase != .left }
 }

@@ -4,7 +4,7 @@ import QueueEngine
 import Telemetry
 
 extension LeavingShell {
-    /// Octets of messages that go in one commit.
+    /// Total size of the messages in one commit.
     private static let commitOctets = 2 << 20
     /// Notes that are removed in one commit.
     private static let forgottenAtOnce = 4_096
@@ -16,11 +16,11 @@ extension LeavingShell {
         case .forget(let subject, let ids):
             for start in stride(from: 0, to: ids.count, by: Self.forgottenAtOnce) {
                 let part = ids[start..<min(start + Self.forgottenAtOnce, ids.count)]
-                // What is not forgotten now is forgotten with the next session.
+                // A failure is harmless: the receipts are loaded and deleted again after a restart.
                 commit(part.map { LeavingNotes.forget($0, subject) }, .forgotten)
             }
         case .storeTransfer(let subject, let number, let receipts): keep(subject, number, receipts)
-        case .send: preconditionFailure("who joins both machines sends for them")
+        case .send: preconditionFailure("HandoverMachine handles this action")
         }
     }
 
@@ -28,7 +28,7 @@ extension LeavingShell {
 
     private func gather(_ adoption: HandoverReceiver.Adoption) {
         let id = adoption.receipt.id
-        // † Never over a record of ours: it may be on its way to somebody else.
+        // † Never overwrite a local record. It may be marked for another node.
         guard !adopting.contains(id), hasNoRecord(id) else { return answer(adoption, .busy) }
         guard store.intakeRefusal == nil else { return answer(adoption, .full) }
         adopting.insert(id)
@@ -37,7 +37,7 @@ extension LeavingShell {
         if adoptionOctets >= Self.commitOctets { adoptGathered() }
     }
 
-    /// Message, receipt and history in one write, for all at once.
+    /// Writes the gathered messages, their receipts and their ledger lines in one commit.
     func adoptGathered() {
         guard !adoptions.isEmpty else { return }
         let now = WallClock.now()
@@ -92,14 +92,14 @@ extension LeavingShell {
         }
     }
 
-    /// It is this node's: before anybody hears of it.
+    /// Schedules an adopted message, before the leaving node gets the answer.
     private func schedule(_ envelope: Envelope, content: [[UInt8]]) {
         dispatcher.arrived(envelope, content: content)
         guard phase != .staying else { return }
         handle(.leavingNode(.arrived(LeavingNode.Message(envelope))))
     }
 
-    /// † Of a failed write only the disk can tell, once it is certain: until then nothing is answered.
+    /// † A failed write may still have reached the disk. The answer waits until the store can tell.
     func resolveUncertainWrites() {
         guard !uncertain.isEmpty, store.isCertain else { return }
         let asked = uncertain
@@ -124,7 +124,7 @@ extension LeavingShell {
                 .adopted(adoption.leavingNode, adoption.session, [OfferAnswer(adoption.count, outcome)])))
     }
 
-    /// False where that cannot be read either.
+    /// Also false if the store cannot be read.
     private func hasNoRecord(_ id: QueueID) -> Bool {
         do throws(StoreError) { return try store.envelope(id) == nil } catch { return false }
     }
@@ -135,7 +135,7 @@ extension LeavingShell {
         guard !octets.isEmpty, store.intakeRefusal == nil, !adopting.contains(id), hasNoRecord(id) else {
             return handle(.receiver(.chunkWritten(id, number: number, isDone: false)))
         }
-        // Chunks are put once: a second one under the same key would rise again when the first is taken back.
+        // A chunk is written once. A second copy under the same key would reappear when the first is deleted.
         if uncertainChunks.contains(id), (try? store.contentPiece(id, number: number)) == octets {
             return handle(.receiver(.chunkWritten(id, number: number, isDone: true)))
         }
@@ -149,9 +149,9 @@ extension LeavingShell {
         handle(.receiver(.chunkWritten(id, number: number, isDone: isDone)))
     }
 
-    // MARK: Testaments
+    // MARK: Transferred receipts
 
-    /// All receipts of a subject in one write, in place of what was known before.
+    /// Replaces all receipts of a subject in one write.
     private func keep(_ subject: HandoverFrame.Subject, _ number: UInt64, _ receipts: [Receipt]) {
         var changes = [LeavingNotes.transfer(subject, number: number)]
         do throws(StoreError) {

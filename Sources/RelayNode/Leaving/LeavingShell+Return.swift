@@ -4,11 +4,11 @@ extension LeavingShell {
     /// Messages that are removed in one commit.
     private static let removedAtOnce = 256
 
-    /// Makes the store of a node that has left fit for a new membership: what was given away goes. Nothing else may use the
-    /// store meanwhile. Nil: done.
+    /// Prepares the store of a node that has left for a new membership, by deleting the messages it handed
+    /// over.
     ///
-    /// Receipts stay, since a leaver that comes back late may ask this node too; so does the number of the last leaving,
-    /// that no later one bears.
+    /// Nothing else may use the store meanwhile. Receipts stay, because another node may still ask for them.
+    /// The epoch stays, so that it is not used again. Returns nil on success.
     package static func forgetLeaving(in store: any QueueStore) async -> StoreError? {
         do throws(StoreError) {
             let found = try LeavingNotes.load(from: store)
@@ -26,15 +26,17 @@ extension LeavingShell {
                 let part = Array(given[start..<min(start + removedAtOnce, given.count)])
                 if let error = await commit(part, to: store) { return error }
             }
-            // Last: broken off before, it begins again.
+            // This comes last, so that an interrupted run is repeated.
             return await commit([LeavingNotes.left(false)], to: store)
         } catch {
             return error
         }
     }
 
-    /// Ends every mark without asking who was offered the message: it may have it, so the caller has the queue held first. Nothing else
-    /// may use the store's marks meanwhile. Nil: done.
+    /// Removes every mark without asking the receivers. Returns nil on success.
+    ///
+    /// A receiver may have the messages, so the caller must hold the queue first. Nothing else may use the
+    /// marks meanwhile.
     package static func takeBackMarks(in store: any QueueStore) async -> StoreError? {
         do throws(StoreError) {
             var marked: [QueueChange] = []

@@ -14,7 +14,7 @@ extension LeavingShell {
         case .remove(let ids): remove(ids)
         case .writeLeft: begin(.finalScan)
         case .left: seams.hasLeft()
-        case .send, .closeToOffers: preconditionFailure("who joins both machines keeps this to himself")
+        case .send, .closeToOffers: preconditionFailure("HandoverMachine handles these actions")
         }
     }
 
@@ -22,9 +22,9 @@ extension LeavingShell {
 
     private static let portion = 1_024
 
-    /// What the queue holds and bears no mark, in portions; ends with `queueRead`.
+    /// Reports the unmarked messages in batches, then `queueRead`.
     nonisolated func readQueue() async {
-        // Before all is scheduled, what the schedule does not know is not gone.
+        // Until the schedule is rebuilt, a message that is missing from it would be mistaken for delivered.
         while !Task.isCancelled, !dispatcher.isRebuilt { try? await Task.sleep(for: .milliseconds(50)) }
         while !Task.isCancelled {
             do throws(StoreError) {
@@ -32,18 +32,18 @@ extension LeavingShell {
                 guard !Task.isCancelled else { return }
                 return inbox.put(.event(.leavingNode(.queueRead)))
             } catch {
-                // Until it can be read nothing ends; an operator sees the store's own alarm.
+                // The leave waits until the queue is readable. The store raises its own alert.
                 try? await Task.sleep(for: .seconds(1))
             }
         }
     }
 
-    /// † Everything else is said to be given away: the disk is asked, and it alone knows.
+    /// † Checks on disk that no unmarked message remains before the node leaves.
     nonisolated func finalScan() async {
         var messages: [LeavingNode.Message] = []
         do throws(StoreError) {
             try readUnmarked { messages += $0 }
-            // Cut short, it has not seen all.
+            // A cancelled scan is incomplete.
             guard !Task.isCancelled else { return }
             inbox.put(.finalScanDone(messages, obstacle: nil))
         } catch {
@@ -70,7 +70,7 @@ extension LeavingShell {
         guard phase == .finishing else { return }
         self.obstacle = obstacle
         if messages?.isEmpty == true { return commit([LeavingNotes.left()], .left) }
-        // Reports that were written meanwhile, or what was thought to be gone: all goes on with them.
+        // The handover continues with what the scan found, such as new delivery reports.
         handle(.leavingNode(.writeFailed))
         for message in messages ?? [] { handle(.leavingNode(.arrived(message))) }
     }
@@ -99,7 +99,7 @@ extension LeavingShell {
                 envelope.offered = mark
                 changes.append(.amend(envelope))
             } catch {
-                // Damaged, it is attempted here no more than given away; the last look finds it again.
+                // A damaged message is neither delivered nor handed over. The final scan finds it again.
                 obstacle = "\(id) cannot be read: \(error.words)"
                 marking.busy.append(id)
             }
@@ -113,7 +113,7 @@ extension LeavingShell {
             handle(
                 .leavingNode(.marked(marking.receiver, marking.fit, busy: marking.busy, gone: marking.gone)))
         } else {
-            // What bore no mark is offered nobody yet: it is this node's, whatever is on the disk.
+            // These were never offered, so this node may deliver them whatever mark is on disk.
             for envelope in marking.former { dispatcher.arrived(envelope, content: []) }
             handle(.leavingNode(.markFailed(marking.receiver, marking.ids)))
         }
@@ -139,7 +139,7 @@ extension LeavingShell {
             }, .remove(ids))
     }
 
-    /// Those that are there; nil: something could not be read.
+    /// The envelopes that exist, or nil if one cannot be read.
     private func read(_ ids: [QueueID]) -> [Envelope]? {
         var envelopes: [Envelope] = []
         for id in ids {
@@ -153,20 +153,20 @@ extension LeavingShell {
         return envelopes
     }
 
-    // MARK: What goes with a frame
+    // MARK: Frame content
 
-    /// Puts the octets of mail in, which the machine never sees.
+    /// Adds envelope and content, which the machine does not handle.
     func filled(_ frame: HandoverFrame, for receiver: NodeID) -> HandoverFrame {
         switch frame {
         case .offer(var offer):
             do throws(StoreError) { try fill(&offer, for: receiver) } catch {
-                // Without them the heir says that it is damaged, and the message stays.
+                // The receiver answers `damaged`, and the message stays here.
                 obstacle = "\(offer.id) cannot be read: \(error.words)"
                 offer.envelope = nil
             }
             return .offer(offer)
         case .piece(var piece):
-            // Empty, the heir refuses it, and the message stays.
+            // The receiver refuses an empty piece, and the message stays here.
             piece.octets = ((try? store.contentPiece(piece.id, number: piece.number)) ?? nil) ?? []
             return .piece(piece)
         case .open, .probe, .receiptBatch, .opened, .found, .answers, .fetch, .ended, .receiptBatchStored:
@@ -176,7 +176,7 @@ extension LeavingShell {
 
     private func fill(_ offer: inout HandoverFrame.Offer, for receiver: NodeID) throws(StoreError) {
         guard let envelope = try store.envelope(offer.id) else { return }
-        // † What does not bear this heir's mark on the disk is not given to it, whatever anybody believes.
+        // † A message is sent only if its mark on disk names this receiver.
         guard envelope.offered == Envelope.Handover(receiver, epoch: offer.epoch) else { return }
         if envelope.chunkCount == 0 {
             guard let octets = try store.contentPiece(offer.id, number: 0) else {

@@ -4,19 +4,19 @@ package import QueueEngine
 import QueueStorage
 import Synchronization
 
-/// Carries out what both machines of leaving decide (`Leaver`, `Heir`), on the node's store, schedule and links.
+/// Performs the actions of `HandoverMachine` on the node's store, schedule and links.
 ///
-/// One loop takes what happens in order. It reads messages from the disk on a thread of its own; writes are handed
-/// to the store in batches, and their answers come back through the inbox.
+/// One loop handles all inputs in order and reads messages on its own thread. Writes go to the store in
+/// batches, and their results return through the inbox.
 package actor LeavingShell {
-    /// What it needs of the node.
+    /// What the shell needs from the node.
     package struct Seams: Sendable {
-        /// Hands a frame to the bulk link of a member. False: no room now.
+        /// Sends a frame on a member's bulk link. Returns false if the link is full.
         package var send: @Sendable (_ octets: [UInt8], _ to: NodeID) -> Bool
-        /// Ready = false, listeners closed, transactions in hand finished; returns when none is left.
+        /// Reports "not ready" and closes the listeners. Returns after the last transaction.
         package var stopIntake: @Sendable () async -> Void
         package var resumeIntake: @Sendable () async -> Void
-        /// Everything has an owner that acknowledged it durably.
+        /// Called when other nodes have stored every message.
         package var hasLeft: @Sendable () -> Void
 
         package init(
@@ -32,7 +32,7 @@ package actor LeavingShell {
         }
     }
 
-    /// What the shell does beside its loop, one after another: it waits for something.
+    /// Slow work that runs outside the loop, one job at a time.
     enum Job: Sendable { case stopIntake, resumeIntake, readQueue, finalScan }
 
     let me: NodeID
@@ -56,22 +56,22 @@ package actor LeavingShell {
     private var isHandling = false
     private var unpackers: [NodeID: HandoverUnpacker] = [:]
     private var outbox: LeavingOutbox
-    /// What the dispatcher had done when the leaving began.
+    /// The dispatcher's counters when the leave began.
     private var countersBefore: DeliveryCounters?
     var obstacle: String?
-    /// Messages to be taken, gathered for one commit.
+    /// Received messages, gathered for one commit.
     var adoptions: [HandoverReceiver.Adoption] = []
     var adoptionOctets = 0
-    /// Messages whose adoption is on its way to the disk.
+    /// Received messages that are being written.
     var adopting: Set<QueueID> = []
-    /// Refused by the store: what became of them is found out when it is certain. Without content.
+    /// Adoptions whose write failed and whose result is not yet known. Their content is dropped.
     var uncertain: [HandoverReceiver.Adoption] = []
-    /// Chunks of these may lie on the disk although their writing failed.
+    /// Messages with a chunk that may be on disk although its write failed.
     var uncertainChunks: Set<QueueID> = []
 
-    /// Reads what an earlier life left behind: waits for the disk.
+    /// Loads the stored handover state. Blocks while it reads the disk.
     ///
-    /// The dispatcher attempts no message that bears a mark, whether or not this was called before it reads the store.
+    /// The dispatcher skips marked messages by itself, so it may read the store before or after this.
     package init(
         me: NodeID, store: any QueueStore, dispatcher: Dispatcher, seams: Seams,
         limits: HandoverLimits = HandoverLimits(), tick: Duration = .milliseconds(250)
@@ -90,7 +90,7 @@ package actor LeavingShell {
         if found.hasLeft { progress.phase = .left }
         published = Mutex(progress)
         machine = HandoverMachine(me: me, epoch: found.epoch, nonce: .random(in: 1 ... .max), limits: limits)
-        // Nothing of this node is attempted, and nothing taken, once it has left.
+        // A node that has left neither sends nor receives mail in a handover.
         guard !found.hasLeft else { return }
         for (subject, receipts) in found.receipts {
             events.append(.receiver(.found(subject, number: found.transfers[subject], receipts)))
@@ -98,7 +98,7 @@ package actor LeavingShell {
         for (subject, number) in found.transfers where found.receipts[subject] == nil {
             events.append(.receiver(.found(subject, number: number, [])))
         }
-        // Who never began to leave has no marks, and need not read the queue for them.
+        // A node that never started a leave has no marks, so the scan is skipped.
         if found.epoch > 0 { events.append(.leavingNode(.found(try Self.marks(in: store)))) }
     }
 
@@ -113,9 +113,9 @@ package actor LeavingShell {
         return marks
     }
 
-    // MARK: Telling
+    // MARK: Inputs
 
-    /// A frame of the bulk channel. Never waits; too many are dropped.
+    /// Queues a frame from the bulk channel. Never blocks; drops the frame if the inbox is full.
     package nonisolated func heard(_ octets: [UInt8], from node: NodeID) {
         inbox.put(.frame(octets, from: node))
     }
@@ -127,25 +127,26 @@ package actor LeavingShell {
     /// Whether other nodes may hand their mail over to this one.
     package nonisolated func takesOffers(_ isOpen: Bool) { inbox.put(.open(isOpen)) }
 
-    /// Gives everything away; may be called again after a break.
+    /// Starts the leave. A repeated call has no effect.
     package nonisolated func leave() { inbox.put(.event(.leavingNode(.leave))) }
 
-    /// The operator thought better of it: what nobody took is this node's again.
+    /// Cancels the leave. This node delivers the messages that no receiver has stored.
     package nonisolated func stay() { inbox.put(.event(.leavingNode(.stay))) }
 
-    /// Ends `run`. What is on its way to the disk is answered nobody any more.
+    /// Ends `run`. The results of pending writes are ignored.
     package nonisolated func stop() {
         inbox.close()
         jobsIn.finish()
     }
 
-    // MARK: Asking
+    // MARK: Progress
 
     package nonisolated var progress: LeavingProgress { published.withLock { $0 } }
 
     // MARK: Running
 
-    /// Takes part until `stop`; at once over where an earlier life had left, of which perhaps nobody has heard.
+    /// Runs until `stop`. If the node left before this start, it only reports that again: the members may
+    /// have missed it.
     package func run() async {
         guard progress.phase != .left else { return seams.hasLeft() }
         await withTaskGroup(of: Void.self) { group in
@@ -160,7 +161,7 @@ package actor LeavingShell {
     private nonisolated func keepTime() async {
         while !Task.isCancelled {
             inbox.put(.event(.tick))
-            // A node that stays has little to look after: what others give it tells of itself.
+            // A node that stays needs few ticks, because incoming frames wake the loop.
             let pause = progress.phase == .staying ? tick * 4 : tick
             try? await Task.sleep(for: pause, tolerance: pause / 4)
         }
@@ -204,12 +205,12 @@ package actor LeavingShell {
             handle(event)
         case .frame(let octets, let node):
             for body in unpackers[node, default: HandoverUnpacker(limits: limits)].take(octets) ?? [] {
-                // What a later version says, or nobody: the machine bears that frames are lost.
+                // An unreadable frame is treated like a lost one.
                 guard let frame = try? wire.decode(body) else { continue }
                 handle(.frame(frame, from: node))
             }
         case .open(let isOpen):
-            // Who leaves has closed to offers himself.
+            // A leaving node stays closed to offers.
             if machine.leavingNode.phase == .staying { handle(.receiver(.close(!isOpen))) }
         case .written(let write, let result): written(write, result)
         case .finalScanDone(let messages, let obstacle): finalScanDone(messages, obstacle)
@@ -243,7 +244,7 @@ package actor LeavingShell {
     var now: Uptime { Uptime(milliseconds: (ContinuousClock.now - began).wholeMilliseconds) }
     var phase: LeavingNode.Phase { machine.leavingNode.phase }
 
-    /// One event, and whatever it brings about, in order.
+    /// Handles an event, then the events that its actions cause, in order.
     func handle(_ event: HandoverMachine.Event) {
         events.append(event)
         handleAll()
@@ -273,7 +274,7 @@ package actor LeavingShell {
         }
     }
 
-    /// Gives changes to the store; the answer comes back as an input.
+    /// Commits changes. The result arrives as an input.
     func commit(_ changes: [QueueChange], _ write: LeavingWrite) {
         store.commit(changes, lane: inbox) { [inbox] in inbox.put(.written(write, $0)) }
     }
@@ -296,7 +297,7 @@ package actor LeavingShell {
 }
 
 extension LeavingNode.Message {
-    /// Due when the first of its recipients is.
+    /// A message is due when its earliest recipient is.
     init(_ envelope: Envelope) {
         let waiting = envelope.recipients.lazy.map(\.progress).filter { $0.state == .waiting }
         self.init(

@@ -8,10 +8,10 @@ import Telemetry
 extension RelayNode {
     package func operators() async throws(AdminProblem) -> OperatorList { try await cluster.operators() }
 
-    /// Leaves the cluster by this node's own decision. The queue stays here.
+    /// Leaves the cluster without a handover. The queue stays here.
     ///
-    /// † Where another node or another process may deliver the same messages, they are held first: this node's word alone must not have them
-    /// delivered twice.
+    /// † If another node or process may deliver the same messages, the queue is held first to avoid
+    /// duplicates.
     package func depart(reason: String, by caller: Caller) async throws(AdminProblem) -> DepartureAnswer {
         guard leaving.withLock({ $0 })?.progress.isUnderWay != true else {
             throw AdminProblem(

@@ -7,14 +7,14 @@ import Synchronization
 import Telemetry
 
 extension RelayNode {
-    /// From now on mail may come from other members, and go to them.
+    /// Starts the handover shell, so that this node can leave and can receive mail from members that do.
     func takePart(_ me: NodeID, _ send: @escaping @Sendable ([UInt8], NodeID) -> Bool) async {
         // Two shells on one store would not see each other's writes.
         await endLeaving()
         let seams = LeavingShell.Seams(
             send: send, stopIntake: { [weak self] in await self?.endIntake() },
             resumeIntake: { [weak self] in
-                _ = try? await self?.drain(false, reason: "stays after all", by: "leaving")
+                _ = try? await self?.drain(false, reason: "leave cancelled", by: "leaving")
             },
             hasLeft: { [cluster] in Task { await cluster.left() } })
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { () async in
@@ -28,17 +28,19 @@ extension RelayNode {
             let run = Task { await shell.run() }
             leavingRun.withLock { $0 = run }
         case .failure(let error):
-            NodeLog.say("error: mail can be handed to nobody: \(error.words); run `chappe store verify`")
+            NodeLog.say(
+                "error: this node cannot hand over or receive a queue: \(error.words); run `chappe store verify`"
+            )
         }
     }
 
-    /// Returns once nothing of it is under way.
+    /// Stops the handover shell and waits for it.
     func endLeaving() async {
         leaving.withLock { $0 }?.stop()
         await leavingRun.withLock { $0 }?.value
     }
 
-    /// No new session; returns when the last transaction is over.
+    /// Refuses new sessions. Returns after the last transaction.
     private func endIntake() async {
         _ = try? await drain(true, reason: "leaves the cluster", by: "leaving")
         await server.drain(grace: inForce.withLock { $0.plan.configuration.shutdownGrace })
@@ -65,13 +67,13 @@ extension RelayNode {
                 advice: "`chappe members`; a cluster's last node cannot leave it")
         }
         return AdminProblem(
-            .refused, "no other member takes mail: drained: \(drained.joined(separator: ", "))",
+            .refused, "all other reachable members are drained: \(drained.joined(separator: ", "))",
             advice: "`chappe undrain --node \(first)`")
     }
 
     @discardableResult
     func leave(_ isOn: Bool, reason: String, by who: String) async throws(AdminProblem) -> LeaveProgress {
-        // Of a node that left before it was started anew there is nothing to be done, only to be said.
+        // A node that left before this start has no shell, and only reports its state.
         guard let shell = leaving.withLock({ $0 }) else {
             if let problem = await cluster.leaveObstacle() { throw problem }
             return try await leaveProgress()
@@ -87,7 +89,7 @@ extension RelayNode {
         return try await leaveProgress()
     }
 
-    /// The shell takes its words one after another: who asks at once is told what became of this one.
+    /// Waits until the shell has handled the command, so that the reply shows its effect.
     private func isTaken(_ isOn: Bool, by shell: LeavingShell) async {
         let deadline = ContinuousClock.now + Self.patience
         while case let phase = shell.progress.phase, phase != .left, (phase == .staying) == isOn,
@@ -108,9 +110,9 @@ extension RelayNode {
         }
         if progress.isUnderWay, let problem = await cluster.leaveObstacle() { throw problem }
         var answer = LeaveProgress(LeaveProgress.Phase(progress.phase))
-        // Done is what a command that follows at once builds on: `chappe join`, for instance.
+        // Report `left` only when a following command, such as `chappe join`, can rely on it.
         if answer.phase == .left, !(await cluster.hasLeft) { answer.phase = .signing }
-        // What the queue holds, and not what was read of it so far: it is read anew only once nothing more comes in.
+        // The machine's count is incomplete until intake has stopped and the queue has been read.
         answer.waiting = queuedMessages
         answer.messages = answer.waiting + progress.handedOver
         answer.handedOver = progress.handedOver
@@ -129,18 +131,18 @@ extension RelayNode {
 
     private func words(for obstacle: LeavingNode.Obstacle) async -> String {
         switch obstacle {
-        case .noMemberReachable: return "no other member is there"
-        case .noSpace: return "no other member has room"
+        case .noMemberReachable: return "no other member is reachable; see `chappe members`"
+        case .noSpace: return "the other members are full or accept no mail; run `chappe status` on them"
         case .silent(let nodes):
             var names: [String] = []
             for node in nodes { names.append(await cluster.name(of: node)) }
             return
-                "\(names.joined(separator: ", ")) took messages, or may have, and is silent: start it, "
-                + "or if it is gone for good, `chappe force-leave`"
+                "\(names.joined(separator: ", ")) may have stored messages and does not answer: start it, "
+                + "or run `chappe force-leave` if it is gone for good"
         }
     }
 
-    /// What `status` says of a leaving; nil where there is none.
+    /// The line about a leave in `status`, if any.
     func leavingProblem() async -> NodeStatus.Problem? {
         guard let progress = try? await leaveProgress() else { return nil }
         switch progress.phase {
@@ -149,31 +151,31 @@ extension RelayNode {
             let rest = progress.waiting
             return .init(
                 .degraded,
-                "has left its cluster, and takes no mail"
+                "has left its cluster, and accepts no mail"
                     + (rest == 0
-                        ? "" : "; \(rest) messages that came later wait here, and are delivered from here"),
+                        ? "" : "; \(rest) messages that arrived later are still delivered from here"),
                 advice:
-                    "stop it; or let it in by the line that `chappe join-cmd` prints on a member; or `chappe init`"
+                    "stop the node, join a cluster (`chappe join-cmd` on a member prints the command), or run `chappe init`"
             )
         case .stoppingIntake, .giving, .confirming, .bequeathing, .signing:
             var words =
-                "leaves its cluster: \(progress.waiting) of \(progress.messages) messages are still to be handed over"
-            if let obstacle = progress.obstacle { words += "; it does not go on: \(obstacle)" }
-            return .init(.degraded, words, advice: "`chappe leave` shows how far it is, or `--stay` ends it")
+                "is leaving its cluster: \(progress.waiting) of \(progress.messages) messages are still to be handed over"
+            if let obstacle = progress.obstacle { words += "; blocked: \(obstacle)" }
+            return .init(
+                .degraded, words, advice: "`chappe leave` shows the progress; `chappe leave --stay` cancels")
         }
     }
 
-    /// Messages without another owner: those that this node attempts or holds, and those that it has offered to others and that
-    /// nobody has taken yet.
+    /// Messages that this node is responsible for: scheduled, held, or offered and not yet acknowledged.
     var queuedMessages: Int { dispatcher.status.messages + offeredMessages }
 
-    /// Of those, how many bear the mark of another node.
+    /// Of those, the ones marked for another node.
     var offeredMessages: Int {
         leaving.withLock { $0 }?.progress.offered ?? offeredAtStart.load(ordering: .relaxed)
     }
 
     private static let alone = AdminProblem(
-        .refused, "this node is in no cluster, so there is nobody to leave", advice: "`chappe members`")
+        .refused, "this node is in no cluster, so it cannot leave one", advice: "`chappe members`")
 }
 
 extension LeaveProgress {

@@ -2,7 +2,7 @@ import MailValues
 import QueueEngine
 import QueueStorage
 
-/// What a node of the cluster may send a leaver or an heir: read, and if it reads, taken by the machine and written again.
+/// What a node of the cluster may send a leaving node or a receiver: read, and if it reads, taken by the machine and written again.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzz(_ start: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let wire = HandoverWire(limits: HandoverLimits(), envelopes: StoredEnvelopeCoding())

@@ -4,7 +4,7 @@ import Testing
 @testable import QueueEngine
 
 /// Each state meets each event: nothing traps, nothing is attempted that is not this node's, nothing offered without a mark.
-@Suite("Leaver and heir bear every event in every state") struct HandoverMachineTests {
+@Suite("Both sides of a handover handle every event in every state") struct HandoverMachineTests {
     private static let me = LeavingWorld.node(0)
     private static let other = LeavingWorld.node(1)
     private static let third = LeavingWorld.node(2)
@@ -106,7 +106,7 @@ import Testing
         }
     }
 
-    @Test("an heir whose node leaves too takes nothing more, and answers for what it has")
+    @Test("a receiver whose node leaves too takes nothing more, and answers for what it has")
     func closesAsReceiver() {
         var machine = HandoverMachine(me: Self.me, epoch: 0, nonce: 9)
         var actions: [HandoverMachine.Action] = []
@@ -126,7 +126,8 @@ import Testing
             ])
     }
 
-    @Test("large messages beyond those being fetched wait their turn, and are refused when the heir leaves")
+    @Test(
+        "large messages beyond those being fetched wait their turn, and are refused when the receiver leaves")
     func fetchesInTurn() {
         var limits = HandoverLimits()
         limits.fetches = 2
@@ -166,7 +167,7 @@ import Testing
         #expect(said([.leavingNode(.leave)]).filter { refusals.contains($0) } == refusals)
     }
 
-    @Test("a dead heir's messages are this node's again on the operator's word alone, and counted")
+    @Test("a dead receiver's messages are this node's again on the operator's word alone, and counted")
     func takesBack() {
         var leavingNode = LeavingNode(me: Self.me, epoch: 1)
         var actions: [LeavingNode.Action] = []

@@ -21,7 +21,7 @@ import Testing
         }
     }
 
-    /// Two minutes in which anything may happen, then peace: the leaver must get away, and nothing be lost.
+    /// Two minutes in which anything may happen, then peace: the leaving node must get away, and nothing be lost.
     private static func story(seed: UInt64, nodes: Int) -> LeavingWorld {
         let world = LeavingWorld(seed: seed, nodeCount: nodes)
         fill(world, 0, count: .random(in: 1...60, using: &world.random))
@@ -78,7 +78,7 @@ import Testing
 
     @Test(
         "whatever dies, is lost, repeated or refused: nothing is lost, nobody owns what another owns, and who leaves gets away",
-        // The last holds an heir that died with half a testament in memory.
+        // The last holds a receiver that died with half a receipt transfer in memory.
         arguments: Array(0..<8) + [59])
     func survives(_ part: UInt64) {
         for seed in (part * 50)..<(part * 50 + 50) {
@@ -90,7 +90,7 @@ import Testing
         }
     }
 
-    @Test("who left and came back is one to leave to, again and again", arguments: [0, 20])
+    @Test("a node that left and came back is one to leave to, again and again", arguments: [0, 20])
     func leavesInTurn(_ count: Int) {
         let world = LeavingWorld(seed: 11, nodeCount: 2)
         Self.fill(world, 1, count: count)
@@ -118,7 +118,7 @@ import Testing
     }
 
     @Test(
-        "each write fails once, done all the same or not: nothing is lost, and the leaver gets away",
+        "each write fails once, done all the same or not: nothing is lost, and the leaving node gets away",
         arguments: [true, false])
     func survivesBadWrites(_ isDone: Bool) {
         var number = 1

@@ -8,7 +8,7 @@ import Testing
 @testable import RelayNode
 
 @Suite("A leaving that is broken off", .serialized) struct LeavingBreakTests {
-    /// When somebody's process ends, by what the leaver shows.
+    /// When somebody's process ends, by what the leaving node shows.
     enum Moment: String, Sendable, CaseIterable {
         case marking, sending, nearlyDone, confirming
         func hasCome(_ progress: LeavingProgress) -> Bool {
@@ -26,7 +26,7 @@ import Testing
         var isReceiver: Bool
         var weather: LeavingLink.Weather
         var testDescription: String {
-            "\(isReceiver ? "an heir" : "the leaver") at \(moment), of 1000 frames \(weather.lost) lost"
+            "\(isReceiver ? "a receiver" : "the leaving node") at \(moment), of 1000 frames \(weather.lost) lost"
         }
     }
 
@@ -86,7 +86,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("what an heir has no room for goes to another")
+    @Test("what a receiver has no room for goes to another")
     func goesToAnother() async throws {
         let world = try LeavingWorldOfNodes(3)
         let leavingNode = world.nodes[0]
@@ -136,7 +136,7 @@ import Testing
         await world.fill(leavingNode, 150..<300, due: .zero)
         leavingNode.leave()
         try await world.until("left") { leavingNode.progress.phase == .left }
-        // Heirs go on with what was due.
+        // Receivers go on with what was due.
         let due = world.accepted.values.filter { $0.envelope.hold == nil && $0.number >= 150 }
         try await world.until("delivered") { world.delivered.count == due.count }
         try await world.until("at rest") {
@@ -146,7 +146,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("who stays after all keeps what nobody took, and is rid of the rest")
+    @Test("a node that stays after all keeps what nobody took, and is rid of the rest")
     func stays() async throws {
         let world = try LeavingWorldOfNodes(2)
         let leavingNode = world.nodes[0]
@@ -169,7 +169,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("an heir that leaves in its turn tells another what it took, who answers for it")
+    @Test("a receiver that leaves in its turn tells another what it took, who answers for it")
     func transfersReceipts() async throws {
         let world = try LeavingWorldOfNodes(3)
         let (leavingNode, receiver) = (world.nodes[0], world.nodes[1])
@@ -181,7 +181,7 @@ import Testing
         await leavingNode.stop()
         try world.nodes[2].start()
         receiver.leave()
-        try await world.until("the heir left") { receiver.progress.phase == .left }
+        try await world.until("the receiver left") { receiver.progress.phase == .left }
         await receiver.depart()
         try leavingNode.start()
         try await world.until("left") { leavingNode.progress.phase == .left }

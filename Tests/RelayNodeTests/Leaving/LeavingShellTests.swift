@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test(
-        "who has left attempts nothing, says so again after a start, and can be made fit for another membership"
+        "a node that has left attempts nothing, says so again after a start, and can be made fit for another membership"
     )
     func staysAway() async throws {
         let world = try LeavingWorldOfNodes(2)
@@ -95,7 +95,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("a node in quarantine is no heir, until it is out of it")
+    @Test("a node in quarantine is no receiver, until it is out of it")
     func refusesOffers() async throws {
         let world = try LeavingWorldOfNodes(2)
         let (leavingNode, receiver) = (world.nodes[0], world.nodes[1])
@@ -111,7 +111,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("what was offered and not taken is counted, in this life of the leaver and in the next")
+    @Test("what was offered and not taken is counted, in this life of the leaving node and in the next")
     func countsOffers() async throws {
         let world = try LeavingWorldOfNodes(2)
         let (leavingNode, receiver) = (world.nodes[0], world.nodes[1])
@@ -165,7 +165,7 @@ import Testing
         }
     }
 
-    @Test("who can give to nobody says why")
+    @Test("a node that can give to nobody says why")
     func saysWhy() async throws {
         let world = try LeavingWorldOfNodes(2)
         let leavingNode = world.nodes[0]

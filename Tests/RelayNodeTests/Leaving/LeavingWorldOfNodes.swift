@@ -98,7 +98,7 @@ final class LeavingWorldOfNodes: Sendable {
 
     /// Every message has one owner among the nodes, or was delivered; it is as it was.
     ///
-    /// - Parameter leaver: has left: what lies there bears marks alone, and is no longer its own.
+    /// - Parameter leaving node: has left: what lies there bears marks alone, and is no longer its own.
     func check(leavingNode: HandoverTestNode? = nil) throws {
         var owners: [QueueID: Int] = delivered
         for (id, count) in owners where count > 1 { Issue.record("\(id) was delivered \(count) times") }
@@ -119,7 +119,7 @@ final class LeavingWorldOfNodes: Sendable {
                 try sample.check(envelope, content: node.content(of: envelope))
             }
         }
-        // Offered and not taken yet: it is its leaver's.
+        // Offered and not taken yet: it is its leaving node's.
         for id in marked where owners[id] == nil { owners[id] = 1 }
         for id in accepted.keys where owners[id] != 1 {
             Issue.record("\(id) has \(owners[id] ?? 0) owners")

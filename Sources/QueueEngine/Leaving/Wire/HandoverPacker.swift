@@ -1,7 +1,6 @@
 import SwiftProtobuf
 
-/// Packs what is said to one peer into frames of the link, so that many messages share one; what is longer than a frame goes in
-/// parts.
+/// Packs the handover frames for one peer into transport frames. A body that is too long is split.
 package struct HandoverPacker: Sendable {
     private let limit: Int
     private var pack = Chappe_Leaving_Pack()
@@ -47,16 +46,16 @@ package struct HandoverPacker: Sendable {
     }
 }
 
-/// Takes apart what one peer packed.
+/// Unpacks the transport frames of one peer.
 ///
-/// A body of which a part is missing is lost, as a frame may be: who waits for it says so again.
+/// If a part is missing, the whole body is dropped. The protocol recovers as it does from a lost frame.
 package struct HandoverUnpacker: Sendable {
     private let limit: Int
     private var parts: (number: UInt64, size: Int, octets: [UInt8])?
 
     package init(limits: HandoverLimits) { limit = limits.frameOctets }
 
-    /// The bodies that are whole now; nil: it is no pack.
+    /// Returns the completed bodies, or nil if the frame is malformed.
     package mutating func take(_ octets: [UInt8]) -> [[UInt8]]? {
         guard let pack = try? Chappe_Leaving_Pack(serializedBytes: octets) else { return nil }
         var bodies = pack.bodies.map { [UInt8]($0) }

@@ -2,7 +2,7 @@ import MailValues
 import SwiftProtobuf
 
 extension Array {
-    /// Nil if one of them is nothing.
+    /// Converts all elements. Returns nil if one conversion fails.
     func all<Value>(_ read: (Element) -> Value?) -> [Value]? {
         var values: [Value] = []
         values.reserveCapacity(count)

@@ -1,16 +1,17 @@
 package import MailValues
 import SwiftProtobuf
 
-/// How envelopes become octets and are read back: the store's own form, so that there is one reader of it to be trusted.
+/// Encodes and decodes envelopes. The store's format is used, so that only one parser is needed.
 package protocol EnvelopeCoding: Sendable {
     func octets(of envelope: Envelope) -> [UInt8]
-    /// Nil: not an envelope.
+    /// Returns nil if the octets are malformed.
     func envelope(_ octets: [UInt8], id: QueueID) -> Envelope?
 }
 
-/// The wire form of what leavers and heirs say (`Proto/leaving.proto`).
+/// The wire format of handover frames (`Proto/leaving.proto`).
 ///
-/// What comes from the wire is bounded before it is read: by the size of the frame, and then by number.
+/// The schema calls the leaving node `leaver`, the receiver `heir` and a receipt batch `Testament`. Input is
+/// bounded first by the size of the frame, then by the length of each list.
 package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
     let limits: HandoverLimits
     let envelopes: Envelopes
@@ -22,7 +23,7 @@ package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
 
     package enum Malformed: Error, Equatable, CustomStringConvertible {
         case tooLarge(octets: Int)
-        /// Not what the protocol says; or what a later version says, and this one skips.
+        /// The frame is malformed, or of a kind that only a later version knows.
         case unreadable
 
         package var description: String {
@@ -112,7 +113,8 @@ package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
         }
     }
 
-    /// An envelope that cannot be read leaves an offer without one: the heir says so, and the message stays.
+    /// An unreadable envelope becomes nil. The receiver answers `damaged`, and the leaving node keeps the
+    /// message.
     private func offer(_ wire: Chappe_Leaving_Offer) -> HandoverFrame? {
         guard let id = QueueID(octets: wire.id) else { return nil }
         return .offer(

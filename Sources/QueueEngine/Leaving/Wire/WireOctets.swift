@@ -1,4 +1,4 @@
 internal import FoundationEssentials
 
-/// The octets as generated code wants them.
+/// Converts octets to the type that generated code uses.
 func data(_ octets: [UInt8]) -> Data { Data(octets) }
