@@ -55,6 +55,7 @@ final class TrialNode: Sendable {
         shell = try LeavingShell(
             me: Self.id(number), store: queue, dispatcher: dispatcher,
             seams: LeavingShell.Seams(
+                wallTime: WallClock.now,
                 send: { links.send($0, to: $1, on: .bulk) }, hasLeft: { say("left \(TrialClock.cpu)") }))
         knot.tie(shell)
         say("open \(try dispatcher.rebuild().messages)")

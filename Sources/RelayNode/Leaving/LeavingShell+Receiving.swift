@@ -40,7 +40,7 @@ extension LeavingShell {
     /// Writes the gathered messages, their receipts and their ledger lines in one commit.
     func adoptGathered() {
         guard !adoptions.isEmpty else { return }
-        let now = WallClock.now()
+        let now = seams.wallTime()
         var changes: [QueueChange] = []
         changes.reserveCapacity(adoptions.count * 3)
         for adoption in adoptions {

@@ -48,7 +48,7 @@ extension LeavingShell {
             inbox.put(.finalScanDone(messages, obstacle: nil))
         } catch {
             try? await Task.sleep(for: .seconds(1))
-            inbox.put(.finalScanDone(nil, obstacle: "the queue cannot be read: \(error.words)"))
+            inbox.put(.finalScanDone(nil, obstacle: "the queue cannot be read: \(error)"))
         }
     }
 
@@ -100,7 +100,7 @@ extension LeavingShell {
                 changes.append(.amend(envelope))
             } catch {
                 // A damaged message is neither delivered nor handed over. The final scan finds it again.
-                obstacle = "\(id) cannot be read: \(error.words)"
+                obstacle = "\(id) cannot be read: \(error)"
                 marking.busy.append(id)
             }
         }
@@ -146,7 +146,7 @@ extension LeavingShell {
             do throws(StoreError) {
                 if let envelope = try store.envelope(id) { envelopes.append(envelope) }
             } catch {
-                obstacle = "\(id) cannot be read: \(error.words)"
+                obstacle = "\(id) cannot be read: \(error)"
                 return nil
             }
         }
@@ -161,7 +161,7 @@ extension LeavingShell {
         case .offer(var offer):
             do throws(StoreError) { try fill(&offer, for: receiver) } catch {
                 // The receiver answers `damaged`, and the message stays here.
-                obstacle = "\(offer.id) cannot be read: \(error.words)"
+                obstacle = "\(offer.id) cannot be read: \(error)"
                 offer.envelope = nil
             }
             return .offer(offer)

@@ -11,6 +11,9 @@ import Synchronization
 package actor LeavingShell {
     /// What the shell needs from the node.
     package struct Seams: Sendable {
+        package var wallTime: @Sendable () -> Timestamp
+        /// Runs the scans of the queue, which block on the disk. Nil: the default executor.
+        package var diskExecutor: (any TaskExecutor)?
         /// Sends a frame on a member's bulk link. Returns false if the link is full.
         package var send: @Sendable (_ octets: [UInt8], _ to: NodeID) -> Bool
         /// Reports "not ready" and closes the listeners. Returns after the last transaction.
@@ -20,11 +23,14 @@ package actor LeavingShell {
         package var hasLeft: @Sendable () -> Void
 
         package init(
+            wallTime: @escaping @Sendable () -> Timestamp, diskExecutor: (any TaskExecutor)? = nil,
             send: @escaping @Sendable (_ octets: [UInt8], _ to: NodeID) -> Bool,
             stopIntake: @escaping @Sendable () async -> Void = {},
             resumeIntake: @escaping @Sendable () async -> Void = {},
             hasLeft: @escaping @Sendable () -> Void = {}
         ) {
+            self.wallTime = wallTime
+            self.diskExecutor = diskExecutor
             self.send = send
             self.stopIntake = stopIntake
             self.resumeIntake = resumeIntake
@@ -151,7 +157,7 @@ package actor LeavingShell {
         guard progress.phase != .left else { return seams.hasLeft() }
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await self.keepTime() }
-            group.addTask(executorPreference: DiskExecutor.shared) { await self.work() }
+            group.addTask(executorPreference: seams.diskExecutor) { await self.work() }
             work(on: [])
             for await _ in inbox.signals { work(on: inbox.takeAll()) }
             group.cancelAll()

@@ -12,6 +12,7 @@ extension RelayNode {
         // Two shells on one store would not see each other's writes.
         await endLeaving()
         let seams = LeavingShell.Seams(
+            wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
             send: send, stopIntake: { [weak self] in await self?.endIntake() },
             resumeIntake: { [weak self] in
                 _ = try? await self?.drain(false, reason: "leave cancelled", by: "leaving")

@@ -52,6 +52,7 @@ final class HandoverTestNode: Sendable {
         let shell = try LeavingShell(
             me: id, store: store, dispatcher: dispatcher,
             seams: LeavingShell.Seams(
+                wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
                 send: { world.link.send($0, from: id, to: $1) },
                 hasLeft: { [weak self] in self?.saidLeft.add(1, ordering: .relaxed) }), limits: limits,
             tick: .milliseconds(20))
