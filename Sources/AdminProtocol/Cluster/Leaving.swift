@@ -32,6 +32,8 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
     package var heirs: [Heir]
     /// Why it does not go on; nil: it does.
     package var obstacle: String?
+    /// Messages taken back from evicted receivers since the node started. They may be delivered twice. Nil if none.
+    package var possibleDuplicates: Int?
 
     package init(
         phase: Phase, messages: Int, handedOver: Int, delivered: Int, bounced: Int, waiting: Int,

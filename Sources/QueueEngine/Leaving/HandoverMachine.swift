@@ -58,6 +58,7 @@ package struct HandoverMachine: Sendable {
             case .send(let frame, let node): send(frame, to: node, now: now, &actions)
             case .closeToOffers: break
             case .stopIntake, .resumeIntake, .readQueue, .writeEpoch, .mark, .unmark, .remove, .writeLeft,
+                .warnOfDuplicates,
                 .left:
                 actions.append(.leavingNode(action))
             }

@@ -30,12 +30,17 @@ extension LeavingNode {
         /// These receivers do not answer, and only they can confirm which messages they have stored.
         case silent([NodeID])
         case noMemberReachable
+        /// All other members have left or were evicted. The leave ends when the queue is empty.
+        case lastMember
         case noSpace
     }
 
     package func obstacle(now: Uptime) -> Obstacle? {
-        guard phase == .sending || phase == .confirming else { return nil }
-        guard !reachableMembers.isEmpty else { return .noMemberReachable }
+        guard phase == .sending || phase == .confirming || phase == .transferringReceipts else { return nil }
+        guard !reachableMembers.isEmpty else {
+            return isLastMember && !receivers.isEmpty ? .lastMember : .noMemberReachable
+        }
+        guard phase != .transferringReceipts else { return nil }
         let isMoreToGive =
             !queue.isEmpty || !marking.isEmpty
             || reachableMembers.contains { receivers[$0]?.isSettled == false }

@@ -16,21 +16,22 @@ extension LeavingNode {
         for receiver in receivers.keys where receivers[receiver]?.deferred.isEmpty == false {
             receivers[receiver]?.wake(now: now)
         }
+        // † An eviction can free marks at any time. Leaving with them would lose the messages.
+        if phase == .confirming || phase == .transferringReceipts, !isEverythingTaken { phase = .sending }
         keepSessions(now: now, &actions)
         switch phase {
         case .staying: settle(&actions)
         case .sending:
             offer(now: now, &actions)
             moveFree(now: now, &actions)
+            unmarkStranded(now: now, &actions)
             mark(now: now, &actions)
             if isEverythingTaken {
                 phase = .confirming
                 keepSessions(now: now, &actions)
             }
         case .confirming:
-            if !isEverythingTaken {
-                phase = .sending
-            } else if receivers.values.allSatisfy({ $0.marks.isEmpty || $0.isConfirmed }) {
+            if receivers.values.allSatisfy({ $0.marks.isEmpty || $0.isConfirmed }) {
                 phase = .transferringReceipts
                 receiptTransfer = ReceiptTransfer()
             }
@@ -39,7 +40,8 @@ extension LeavingNode {
         }
     }
 
-    private var isEverythingTaken: Bool {
+    /// Whether every message is stored by a receiver that has not been evicted.
+    package var isEverythingTaken: Bool {
         isQueueRead && queue.isEmpty && marking.isEmpty && unmarking.isEmpty && uncertain.isEmpty
             && receivers.values.allSatisfy(\.isSettled)
     }
@@ -207,19 +209,9 @@ extension LeavingNode {
 
     /// After a cancelled leave: unmarks the free messages, and deletes those that a receiver has stored.
     private mutating func settle(_ actions: inout [Action]) {
-        if !uncertain.isEmpty {
-            unmarking.formUnion(uncertain)
-            actions.append(.unmark(uncertain.sorted()))
-            uncertain = []
-        }
+        unmarkUncertain(&actions)
         for receiver in receivers.keys.sorted() {
-            if receivers[receiver]?.hasFree == true,
-                let free = receivers[receiver]?.someFree(limits.markBatch)
-            {
-                for id in free { receivers[receiver]?.set(id, .moving) }
-                unmarking.formUnion(free)
-                actions.append(.unmark(free))
-            }
+            unmarkFree(of: receiver, &actions)
             if receivers[receiver]?.takenCount != 0,
                 let taken = receivers[receiver]?.someTaken(limits.markBatch)
             {
@@ -228,6 +220,31 @@ extension LeavingNode {
                 actions.append(.remove(taken))
             }
         }
+    }
+
+    /// If no member accepts mail, this node resumes delivery of the free messages of receivers that are gone.
+    private mutating func unmarkStranded(now: Uptime, _ actions: inout [Action]) {
+        guard receivers.keys.allSatisfy({ isStuck($0, now: now) }) else { return }
+        unmarkUncertain(&actions)
+        for receiver in receivers.keys.sorted() where receivers[receiver]?.status.isGone == true {
+            unmarkFree(of: receiver, &actions)
+        }
+    }
+
+    private mutating func unmarkUncertain(_ actions: inout [Action]) {
+        guard !uncertain.isEmpty else { return }
+        unmarking.formUnion(uncertain)
+        actions.append(.unmark(uncertain.sorted()))
+        uncertain = []
+    }
+
+    /// Unmarks one batch. The next event starts the next batch.
+    private mutating func unmarkFree(of receiver: NodeID, _ actions: inout [Action]) {
+        guard receivers[receiver]?.hasFree == true, let free = receivers[receiver]?.someFree(limits.markBatch)
+        else { return }
+        for id in free { receivers[receiver]?.set(id, .moving) }
+        unmarking.formUnion(free)
+        actions.append(.unmark(free))
     }
 
     mutating func unmarked(_ ids: [QueueID]) {

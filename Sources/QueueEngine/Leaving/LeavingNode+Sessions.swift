@@ -209,6 +209,8 @@ extension LeavingNode {
         }
     }
 
+    var isLastMember: Bool { receivers.values.allSatisfy(\.status.isGone) }
+
     var reachableMembers: [NodeID] { receivers.keys.filter { receivers[$0]?.status.isReachable == true } }
 
     /// Whether a member may get more messages. A drained one may only if no member is alive.

@@ -91,6 +91,8 @@ package struct LeavingNode: Sendable {
         /// A batch of the queue's unmarked messages.
         case queue([Message])
         case queueRead
+        /// No unmarked message remains: this node has delivered, bounced or deleted them all.
+        case queueEmptied
         /// A new message is queued: a delivery report, or one that this node was still receiving from
         /// another.
         case arrived(Message)
@@ -128,6 +130,9 @@ package struct LeavingNode: Sendable {
         /// Delete the messages, because another node has stored them.
         case remove([QueueID])
         case send(HandoverFrame, to: NodeID)
+        /// Tell the operator that this many messages were taken back from an evicted receiver.
+        case warnOfDuplicates(Int, receiver: NodeID)
+        /// Scan the queue a last time. If nothing is unmarked and `isEverythingTaken` still holds, record the leave.
         case writeLeft
         /// The leave is complete: another node has stored every message.
         case left
@@ -149,7 +154,8 @@ package struct LeavingNode: Sendable {
         case (.intakeStopped, _): break
         case (.queue(let messages), .sending): for message in messages { add(message) }
         case (.queueRead, .sending): isQueueRead = true
-        case (.queue, _), (.queueRead, _): break
+        case (.queueEmptied, .sending): queue = HandoverQueue()
+        case (.queue, _), (.queueRead, _), (.queueEmptied, _): break
         case (.arrived(let message), .sending), (.arrived(let message), .confirming),
             (.arrived(let message), .transferringReceipts):
             add(message)
@@ -161,7 +167,7 @@ package struct LeavingNode: Sendable {
         case (.markFailed(let receiver, let ids), _): markFailed(receiver, ids, now: now)
         case (.unmarked(let ids), _): unmarked(ids)
         case (.unmarkFailed(let ids), _): unmarkFailed(ids)
-        case (.member(let node, let status), _): member(node, is: status)
+        case (.member(let node, let status), _): member(node, is: status, &actions)
         case (.frame(let frame, let node), _): receive(frame, from: node, now: now, &actions)
         case (.receipts(let receiptSets), .transferringReceipts):
             receiptTransfer = ReceiptTransfer(receiptSets)
@@ -214,7 +220,7 @@ package struct LeavingNode: Sendable {
         }
     }
 
-    private mutating func member(_ node: NodeID, is status: MemberAvailability) {
+    private mutating func member(_ node: NodeID, is status: MemberAvailability, _ actions: inout [Action]) {
         guard node != me else { return }
         receivers[node, default: ReceiverState()].status = status
         switch status {
@@ -224,7 +230,9 @@ package struct LeavingNode: Sendable {
         case .evicted:
             // This node still has a copy of each message, but the receiver may have delivered some.
             receivers[node]?.closeSession()
-            counters.possibleDuplicates += receivers[node]?.reclaimAll() ?? 0
+            let count = receivers[node]?.reclaimAll() ?? 0
+            counters.possibleDuplicates += count
+            if count > 0 { actions.append(.warnOfDuplicates(count, receiver: node)) }
         }
         // Also close the sessions in which it answered for a member that has left.
         if !status.isReachable {

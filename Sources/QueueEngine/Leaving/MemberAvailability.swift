@@ -11,4 +11,6 @@ package enum MemberAvailability: Sendable, Equatable {
     case evicted
 
     package var isReachable: Bool { self == .alive || self == .drained }
+    /// It is no longer a member.
+    var isGone: Bool { self == .left || self == .evicted }
 }

@@ -106,8 +106,7 @@ extension LeavingNode {
         if receiptTransfer.keeper == nil || receiptTransfer.isUnanswered {
             receiptTransfer.choose(next(of: reachableMembers, after: receiptTransfer.keeper))
         }
-        let isLast = receivers.values.allSatisfy { $0.status == .left || $0.status == .evicted }
-        if receiptTransfer.isOver || isLast {
+        if receiptTransfer.isOver || isLastMember {
             phase = .finishing
             actions.append(.writeLeft)
         } else if let keeper = receiptTransfer.keeper,

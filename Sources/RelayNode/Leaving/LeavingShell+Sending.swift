@@ -13,6 +13,7 @@ extension LeavingShell {
         case .unmark(let ids): unmark(ids)
         case .remove(let ids): remove(ids)
         case .writeLeft: begin(.finalScan)
+        case .warnOfDuplicates(let count, let receiver): seams.warnOfDuplicates(count, receiver)
         case .left: seams.hasLeft()
         case .send, .closeToOffers: preconditionFailure("HandoverMachine handles these actions")
         }
@@ -69,7 +70,8 @@ extension LeavingShell {
     func finalScanDone(_ messages: [LeavingNode.Message]?, _ obstacle: String?) {
         guard phase == .finishing else { return }
         self.obstacle = obstacle
-        if messages?.isEmpty == true { return commit([LeavingNotes.left()], .left) }
+        // † A receiver may have been evicted during the scan.
+        if messages?.isEmpty == true, isEverythingTaken { return commit([LeavingNotes.left()], .left) }
         // The handover continues with what the scan found, such as new delivery reports.
         handle(.leavingNode(.writeFailed))
         for message in messages ?? [] { handle(.leavingNode(.arrived(message))) }

@@ -21,13 +21,16 @@ package actor LeavingShell {
         package var resumeIntake: @Sendable () async -> Void
         /// Called when other nodes have stored every message.
         package var hasLeft: @Sendable () -> Void
+        /// Called when messages were taken back from an evicted receiver, which may have delivered them.
+        package var warnOfDuplicates: @Sendable (_ count: Int, _ receiver: NodeID) -> Void
 
         package init(
             wallTime: @escaping @Sendable () -> Timestamp, diskExecutor: (any TaskExecutor)? = nil,
             send: @escaping @Sendable (_ octets: [UInt8], _ to: NodeID) -> Bool,
             stopIntake: @escaping @Sendable () async -> Void = {},
             resumeIntake: @escaping @Sendable () async -> Void = {},
-            hasLeft: @escaping @Sendable () -> Void = {}
+            hasLeft: @escaping @Sendable () -> Void = {},
+            warnOfDuplicates: @escaping @Sendable (Int, NodeID) -> Void = { _, _ in }
         ) {
             self.wallTime = wallTime
             self.diskExecutor = diskExecutor
@@ -35,6 +38,7 @@ package actor LeavingShell {
             self.stopIntake = stopIntake
             self.resumeIntake = resumeIntake
             self.hasLeft = hasLeft
+            self.warnOfDuplicates = warnOfDuplicates
         }
     }
 
@@ -209,6 +213,7 @@ package actor LeavingShell {
                 unpackers[node] = nil
             }
             handle(event)
+            if case .tick = event { checkForEmptyQueue() }
         case .frame(let octets, let node):
             for body in unpackers[node, default: HandoverUnpacker(limits: limits)].take(octets) ?? [] {
                 // An unreadable frame is treated like a lost one.
@@ -221,6 +226,13 @@ package actor LeavingShell {
         case .written(let write, let result): written(write, result)
         case .finalScanDone(let messages, let obstacle): finalScanDone(messages, obstacle)
         }
+    }
+
+    /// The machine learns that a message was delivered when it tries to mark it, and without a receiver it never tries.
+    /// The final scan finds any message that arrives after this check.
+    private func checkForEmptyQueue() {
+        guard phase == .sending, dispatcher.isRebuilt, dispatcher.status.messages == 0 else { return }
+        handle(.leavingNode(.queueEmptied))
     }
 
     private func publish() {
@@ -249,6 +261,7 @@ package actor LeavingShell {
 
     var now: Uptime { Uptime(milliseconds: (ContinuousClock.now - began).wholeMilliseconds) }
     var phase: LeavingNode.Phase { machine.leavingNode.phase }
+    var isEverythingTaken: Bool { machine.leavingNode.isEverythingTaken }
 
     /// Handles an event, then the events that its actions cause, in order.
     func handle(_ event: HandoverMachine.Event) {

@@ -17,7 +17,10 @@ extension RelayNode {
             resumeIntake: { [weak self] in
                 _ = try? await self?.drain(false, reason: "leave cancelled", by: "leaving")
             },
-            hasLeft: { [cluster] in Task { await cluster.left() } })
+            hasLeft: { [cluster] in Task { await cluster.left() } },
+            warnOfDuplicates: { count, receiver in
+                NodeLog.say("warning: node \(receiver.hex.prefix(12)): \(Self.duplicatesWarning(count))")
+            })
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: store, dispatcher: dispatcher, seams: seams)
@@ -119,6 +122,7 @@ extension RelayNode {
         answer.handedOver = progress.handedOver
         answer.delivered = progress.delivered
         answer.bounced = progress.bounced
+        if progress.possibleDuplicates > 0 { answer.possibleDuplicates = progress.possibleDuplicates }
         answer.obstacle = progress.obstacle
         if answer.obstacle == nil, let reason = progress.waitsFor {
             answer.obstacle = await words(for: reason)
@@ -130,9 +134,17 @@ extension RelayNode {
         return answer
     }
 
+    private static func duplicatesWarning(_ count: Int) -> String {
+        "\(count) \(count == 1 ? "message" : "messages") taken back from an evicted receiver may be delivered twice"
+    }
+
     private func words(for obstacle: LeavingNode.Obstacle) async -> String {
         switch obstacle {
         case .noMemberReachable: return "no other member is reachable; see `chappe members`"
+        case .lastMember:
+            return
+                "no other member remains, so this node delivers its queue itself and leaves when it is empty; "
+                + "to end sooner, add a member or run `chappe leave --stay`"
         case .noSpace: return "the other members are full or accept no mail; run `chappe status` on them"
         case .silent(let nodes):
             var names: [String] = []
@@ -161,6 +173,7 @@ extension RelayNode {
         case .stoppingIntake, .giving, .confirming, .bequeathing, .signing:
             var words =
                 "is leaving its cluster: \(progress.waiting) of \(progress.messages) messages are still to be handed over"
+            if let count = progress.possibleDuplicates { words += "; \(Self.duplicatesWarning(count))" }
             if let obstacle = progress.obstacle { words += "; blocked: \(obstacle)" }
             return .init(
                 .degraded, words, advice: "`chappe leave` shows the progress; `chappe leave --stay` cancels")

@@ -36,7 +36,8 @@ import Testing
     static let events: [HandoverMachine.Event] = [
         .leavingNode(.leave), .leavingNode(.stay), .leavingNode(.intakeStopped),
         .leavingNode(.queue([message(1), message(2)])),
-        .leavingNode(.queueRead), .leavingNode(.arrived(message(3))), .leavingNode(.epochWritten),
+        .leavingNode(.queueRead), .leavingNode(.queueEmptied), .leavingNode(.arrived(message(3))),
+        .leavingNode(.epochWritten),
         .leavingNode(.writeFailed),
         .leavingNode(.leftWritten), .leavingNode(.unmarked([id(1), id(7)])),
         .leavingNode(.unmarkFailed([id(1), id(7)])),
@@ -182,7 +183,7 @@ import Testing
         #expect(actions == [.writeEpoch(2)])
         actions = []
         leavingNode.handle(.member(Self.other, .evicted), now: Uptime(milliseconds: 3_600_000), &actions)
-        #expect(actions == [.unmark([Self.id(1)])])
+        #expect(actions == [.warnOfDuplicates(1, receiver: Self.other), .unmark([Self.id(1)])])
         #expect(leavingNode.counters.possibleDuplicates == 1)
     }
 }

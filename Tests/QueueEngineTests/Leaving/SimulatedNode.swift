@@ -255,7 +255,7 @@ final class SimulatedNode {
                     self.world.checkAll()
                 }, then: { [self] in handle(.leavingNode($0 ? .leftWritten : .writeFailed)) })
         case .left: exit()
-        case .resumeIntake, .closeToOffers, .send: break
+        case .resumeIntake, .closeToOffers, .send, .warnOfDuplicates: break
         }
     }
 
