@@ -62,14 +62,20 @@ extension LeavingNode {
             return
         }
         let missing = Set(comparison.missing.map(\.id))
+        var coversAll = true
         for (id, mark) in receivers[receiver]?.marks ?? [:] {
             switch mark.status {
             case .unknown, .taken, .offered, .free:
+                // † A mark written after the comparison began is not in `missing`, but was never offered.
+                guard comparison.covers(Receipt(id, epoch: mark.epoch)) else {
+                    coversAll = false
+                    continue
+                }
                 receivers[receiver]?.set(id, missing.contains(id) ? .free : .taken)
             case .moving, .removing: break
             }
         }
-        receivers[receiver]?.isConfirmed = missing.isEmpty
+        receivers[receiver]?.isConfirmed = missing.isEmpty && coversAll
         receivers[receiver]?.link = .open(
             ReceiverState.Link.Open(session: session, peer: peer, nonce: nonce, lastReply: now))
     }

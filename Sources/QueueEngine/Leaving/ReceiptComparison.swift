@@ -30,6 +30,11 @@ struct ReceiptComparison: Sendable {
 
     var isOver: Bool { open.isEmpty && asked.isEmpty }
 
+    /// Whether this receipt is one of those being compared.
+    func covers(_ receipt: Receipt) -> Bool {
+        table.receipts[table.places(from: receipt.id, through: receipt.id)].contains(receipt)
+    }
+
     /// The next request, or the last one if it is unanswered.
     mutating func question(limits: HandoverLimits) -> [IDRange] {
         if asked.isEmpty {
