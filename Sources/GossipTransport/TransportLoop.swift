@@ -150,7 +150,7 @@ final class TransportLoop {
         for action in actions {
             switch action {
             case .connect(let connection):
-                statistics.count { $0.connections += 1 }
+                statistics.count { $0[sockets.channel].connections += 1 }
                 // What the library refuses here it will refuse again: the silence of the link makes it anew,
                 // slowly.
                 try? sockets.connect(connection, as: pairs[0])

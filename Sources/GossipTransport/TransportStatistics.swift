@@ -7,6 +7,8 @@ package struct TransportStatistics: Sendable, Equatable {
         package var octetsSent: UInt64 = 0
         package var framesReceived: UInt64 = 0
         package var octetsReceived: UInt64 = 0
+        /// Connections begun, whether or not they were established.
+        package var connections: UInt64 = 0
         package var dropped = Drops()
     }
 
@@ -45,7 +47,7 @@ package struct TransportStatistics: Sendable, Equatable {
     /// Who came to the door without our key: with another member's token, or to see what is there.
     package var doorStrangers: UInt64 = 0
     /// Connections begun; each has a routing id of its own.
-    package var connections: UInt64 = 0
+    package var connections: UInt64 { control.connections + bulk.connections }
     /// Times that the listeners were bound anew, to be rid of a member.
     package var rebinds: UInt64 = 0
 

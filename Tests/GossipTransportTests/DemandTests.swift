@@ -141,15 +141,22 @@ struct DemandTests {
     @Test("two that have nothing to hand over have no links for it; what comes waits for its link")
     func firstFrames() async throws {
         let (anna, bert) = try await TestNode.couple()
-        #expect(anna.events.count(of: .up(bert.id, .bulk)) == 0)
+        // One step of the transport's thread gives the peers to both channels and counts each connection that it
+        // begins. The control links are up, so that step is over.
+        for node in [anna, bert] {
+            #expect(node.transport.statistics.control.connections > 0)
+            #expect(node.transport.statistics.bulk.connections == 0)
+        }
         for number in 0..<50 { #expect(anna.transport.send([UInt8(number)], to: bert.id, on: .bulk)) }
         await bert.events.waitForFrames(50)
         #expect(bert.events.frames.map(\.octets) == (0..<50).map { [UInt8($0)] })
         #expect(anna.transport.statistics.bulk.dropped.sum == 0)
+        #expect(anna.transport.statistics.bulk.connections > 0)
         // The other way is another link.
-        #expect(bert.events.count(of: .up(anna.id, .bulk)) == 0)
+        #expect(bert.transport.statistics.bulk.connections == 0)
         #expect(bert.transport.send([1], to: anna.id, on: .bulk))
         await anna.events.waitForFrames(1)
+        #expect(bert.transport.statistics.bulk.connections > 0)
         anna.transport.shutdown()
         bert.transport.shutdown()
     }
