@@ -46,6 +46,8 @@ package struct MemberRow: Codable, Hashable, Sendable {
         package var freeOctets: Int
         package var acceptedPerMinute: Int
         package var isReady: Bool
+        /// True if it refuses new mail because its disk is full; otherwise absent.
+        package var isDiskFull: Bool?
         /// The admitted set that it has stored.
         package var set: UInt64
 

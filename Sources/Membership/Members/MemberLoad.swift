@@ -29,6 +29,8 @@ package struct MemberLoad: Fact {
     package var isSick = false
     /// Whether it delivers nothing: its store is older than what others saw of it.
     package var isQuarantined = false
+    /// Whether it refuses new mail because its disk is full.
+    package var isDiskFull = false
 
     package static let releaseOctetsLongest = 64
     package static let sectionsMost = 48
@@ -65,15 +67,16 @@ package struct MemberLoad: Fact {
             sections.prefix(Self.sectionsMost).flatMap { digest in
                 [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: digest >> UInt32($0)) }
             })
+        writer.number(16, isDiskFull ? 1 : 0)
         return writer.octets
     }
 
     package init?(octets: [UInt8]) {
-        var numbers = [UInt64](repeating: 0, count: 15)
+        var numbers = [UInt64](repeating: 0, count: 17)
         var reader = FieldReader(octets)
         while let (field, value) = reader.next() {
             switch value {
-            case .number(let number): if (1...14).contains(field) { numbers[Int(field)] = number }
+            case .number(let number): if (1...16).contains(field) { numbers[Int(field)] = number }
             case .bytes(let digests) where field == 15: sections = Self.sections(digests)
             case .bytes(let text):
                 guard field == 11 else { continue }
@@ -91,6 +94,7 @@ package struct MemberLoad: Fact {
         (wireVersion, storeVersion, configuration) = (numbers[6], numbers[7], numbers[8])
         (admittedSet, isReady) = (numbers[9], numbers[10] != 0)
         (isLeaving, isSick, isQuarantined) = (numbers[12] != 0, numbers[13] != 0, numbers[14] != 0)
+        isDiskFull = numbers[16] != 0
     }
 
     private static func sections(_ octets: ArraySlice<UInt8>) -> [UInt32] {

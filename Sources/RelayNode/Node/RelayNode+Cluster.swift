@@ -80,6 +80,7 @@ extension RelayNode: ClusterBackend {
         let phase = leaving.withLock { $0 }?.progress.phase ?? .staying
         load.isLeaving = phase != .staying
         load.isSick = statistics.sickness != nil
+        load.isDiskFull = store.intakeRefusal == .full
         load.isReady = !inForce.isDraining && !inForce.openListeners.isEmpty && intakeObstacle == nil
         return load
     }

@@ -47,7 +47,7 @@ extension ClusterService {
                 load?.admittedSet = member.book.number
             }
             let state =
-                isSelf ? ownState(load) : Self.state(await member.driver.state(of: node), load)
+                isSelf ? ownState(load) : MemberRow.State(await member.driver.state(of: node), load)
             // What it held when it spoke last is others' now.
             if state == .left { load = nil }
             rows.append(
@@ -78,26 +78,9 @@ extension ClusterService {
     private func ownState(_ load: MemberLoad?) -> MemberRow.State {
         switch member?.condition {
         case .starting: .joining
-        case .speaking where load?.isSick == true: .sick
-        case .speaking, nil: load?.isLeaving == true ? .leaving : load?.isReady == false ? .draining : .alive
+        case .speaking, nil: MemberRow.State(isDrained ? .draining : .alive, load)
         case .storeIsOld, .ended: .quarantined
         case .left: .left
-        }
-    }
-
-    private static func state(_ state: MemberState?, _ load: MemberLoad?) -> MemberRow.State {
-        switch state {
-        case .joining: .joining
-        case .alive where load?.isQuarantined == true, .draining where load?.isQuarantined == true:
-            .quarantined
-        case .alive where load?.isSick == true: .sick
-        case .alive: load?.isLeaving == true ? .leaving : .alive
-        case .draining: load?.isLeaving == true ? .leaving : .draining
-        case .parked: .parked
-        case .suspect: .suspect
-        case .dead: .dead
-        case .left: .left
-        case nil: .quarantined
         }
     }
 
@@ -232,18 +215,5 @@ extension ClusterService {
         return OriginMark(
             node: node.hex, name: name(of: node), incarnation: mark?.incarnation ?? 0,
             counter: mark?.counter ?? 0)
-    }
-}
-
-extension MemberRow.Load {
-    fileprivate init(_ load: MemberLoad, hasSections: Bool) {
-        self.init(
-            version: load.release,
-            configuration: String(load.digest(withSections: hasSections), radix: 16),
-            queuedMessages: Int(clamping: load.queuedMessages),
-            queuedOctets: Int(clamping: load.queuedOctets),
-            freeOctets: Int(clamping: load.freeOctets),
-            acceptedPerMinute: Int(clamping: load.acceptedPerMinute), isReady: load.isReady,
-            set: load.admittedSet)
     }
 }
