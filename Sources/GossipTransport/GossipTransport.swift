@@ -28,7 +28,7 @@ package final class GossipTransport: Sendable {
             settings, pair: pair, mailbox: mailbox, statistics: statisticsOfLoop, onEvent: onEvent)
         ports = try loop.listen(
             BoundPorts(control: settings.controlPort, bulk: settings.bulkPort), as: pair)
-        start = .random(in: .min ... .max)
+        start = loop.start
         frameOctets = (settings.control.frameOctets, settings.bulk.frameOctets)
         let handedOver = HandedOver(loop)
         thread = WorkerThread(name: "gossip") { handedOver.loop.run() }
@@ -86,6 +86,9 @@ package final class GossipTransport: Sendable {
 
     /// No key of this member is good, and what it has connected ends.
     package func evict(_ node: NodeID) { mailbox.put(.evict(node)) }
+
+    /// Replaces the frames that former members get when they try to connect.
+    package func setNotices(_ notices: [Notice]) { mailbox.put(.setNotices(notices)) }
 
     // MARK: Our own key
 

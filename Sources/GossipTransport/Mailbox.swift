@@ -13,6 +13,7 @@ final class Mailbox: Sendable {
 
     enum Command: Sendable {
         case setPeers([NodeID: PeerAddress])
+        case setNotices([Notice])
         case admit(LinkKey, NodeID, @Sendable (Bool) -> Void)
         case withdraw(LinkKey)
         case evict(NodeID)

@@ -4,7 +4,13 @@ extension TransportLoop {
     func obey(_ command: Mailbox.Command) {
         switch command {
         case .setPeers(let peers):
+            // A former member that joins again needs a new link, which is reported as up.
+            notices.closeLinks()
+            updateNoticeLinks()
+            self.peers = peers
             for sockets in [control, bulk] { perform(sockets.links.replace(peers, now: now()), sockets) }
+        case .setNotices(let all):
+            notices.replace(all)
         case .admit(let key, let node, let done):
             done(admissions.admit(key, for: node))
         case .withdraw(let key):

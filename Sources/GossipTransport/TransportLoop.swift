@@ -17,7 +17,12 @@ final class TransportLoop {
     let control: ChannelSockets
     let bulk: ChannelSockets
     let message = ZeroMQMessage()
+    /// Identifies this transport's clock in frame headers.
+    let start = UInt32.random(in: .min ... .max)
     var admissions: Admissions
+    /// The members to which links are made.
+    var peers: [NodeID: PeerAddress] = [:]
+    var notices = Notices()
     /// What we show when we connect, and the keys under which we listen: the last is the newest.
     var pairs: [LinkKeyPair]
     var door: Door?
@@ -106,7 +111,8 @@ final class TransportLoop {
     private static let bindInterval: Duration = .milliseconds(5)
 
     private func nextTick(_ now: Uptime) -> Uptime? {
-        var times = [control.links.nextTick, bulk.links.nextTick, door?.closesAt].compactMap { $0 }
+        var times = [control.links.nextTick, bulk.links.nextTick, door?.closesAt, notices.nextTick].compactMap
+        { $0 }
         times += probes.map(\.deadline)
         if !control.missing.isEmpty || !bulk.missing.isEmpty { times.append(now + Self.bindInterval) }
         if let door, door.isUnbound { times.append(now + Self.bindInterval) }
@@ -120,6 +126,7 @@ final class TransportLoop {
             for event in sockets.bindMissing(now: now) { tell(event) }
         }
         tickDoor(now: now)
+        if notices.expire(now: now) { updateNoticeLinks() }
         probes.removeAll { probe in
             switch probe.outcome(now: now) {
             case .pending: return false
@@ -157,10 +164,11 @@ final class TransportLoop {
             case .disconnect(let endpoint):
                 sockets.outward.disconnect(endpoint)
             case .tell(let event):
+                if handleNoticeLink(event) { break }
                 tell(event)
                 settle(event, sockets)
             case .probe(let node, let address):
-                guard !probes.contains(where: { $0.node == node }) else { break }
+                guard peers[node] != nil, !probes.contains(where: { $0.node == node }) else { break }
                 if let probe = RefusalProbe(node, address, deadline: now() + settings.timing.connect) {
                     probes.append(probe)
                 }
@@ -179,7 +187,7 @@ final class TransportLoop {
         }
     }
 
-    private func send(_ frame: Mailbox.Outgoing, _ sockets: ChannelSockets) {
+    func send(_ frame: Mailbox.Outgoing, _ sockets: ChannelSockets) {
         var actions: [OutgoingLinks.Action] = []
         let way = sockets.links.way(to: frame.node, now: now(), &actions)
         perform(actions, sockets)
@@ -261,6 +269,7 @@ final class TransportLoop {
         if request.domain == Door.domain { return decideAtDoor(request) }
         guard request.domain == ChannelSockets.domain, let number = admissions.number(of: request.key) else {
             statistics.count { $0.strangers += 1 }
+            notifyOwner(ofRefused: request.key)
             return .refuse
         }
         return .accept(userID: "\(number)")

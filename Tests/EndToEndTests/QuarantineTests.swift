@@ -164,6 +164,30 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "two evicted members that return together get the order from the remaining one, also after its restart"
+        )
+        func evictedTogether() async throws {
+            try await Threads.run {
+                let cluster = try Cluster(3)
+                let (remaining, evicted) = (cluster.nodes[0], cluster.nodes[1...])
+                for node in evicted { try node.crash() }
+                for name in ["n2", "n3"] {
+                    let order = try remaining.chappe(
+                        "force-leave", name, "--reason", "gone", "--yes", "--even-if-alive")
+                    #expect(order.code <= 1, "\(order.output)")
+                }
+                try remaining.crash()
+                for node in evicted { try node.start() }
+                try cluster.agree(on: 2, by: Array(evicted))
+                try remaining.start()
+                for node in evicted { try Self.expectBarred(node, "evicted from its cluster") }
+                let joined = try cluster.nodes[1].chappe(try cluster.joinLine() + ["--name", "n2"])
+                #expect(joined.code == 0, "\(joined.output)")
+                try cluster.agree(on: 2, by: Array(cluster.nodes[...1]))
+            }
+        }
+
         @Test("who has left takes no mail, now and after a start, until it is in a cluster again")
         func left() async throws {
             try await Threads.run {

@@ -107,6 +107,7 @@ import Testing
         #expect(bench.detector.incarnation == 1)
 
         var inquiry = StartInquiry(stored: 4, others: [node(2), node(3), node(4)], now: at(0))
+        _ = inquiry.handle(.linkUp(node(3)), now: at(0))
         let lie = LastSeen(
             incarnation: Claim.incarnationHighest, nonce: 7, refutation: 0, state: .dead, heardAgo: nil)
         #expect(inquiry.handle(.answer(lie, from: node(3)), now: at(1)) == [])

@@ -33,7 +33,7 @@ import Testing
     func takesTheHighest(sample: Case) {
         var inquiry = StartInquiry(
             stored: sample.stored, others: [node(2), node(3), node(4), node(5)], now: at(0))
-        #expect(inquiry.handle(.linkUp(node(2)), now: at(10)) == [.ask(node(2))])
+        for peer in (2...5).map(node) { #expect(inquiry.handle(.linkUp(peer), now: at(10)) == [.ask(peer)]) }
         var actions: [StartInquiry.Action] = []
         for (index, incarnation) in sample.seen.enumerated() {
             #expect(actions == [])
@@ -50,6 +50,7 @@ import Testing
         for teller in [2, 3] {
             var inquiry = StartInquiry(
                 stored: 4, others: [node(2), node(3)], settings: settings, now: at(0))
+            _ = inquiry.handle(.linkUp(node(2)), now: at(10))
             #expect(
                 inquiry.handle(.answer(seen(4, heardAgo: nil), from: node(teller)), now: at(20))
                     == [.start(incarnation: 5, storeIsOld: false)])
@@ -96,7 +97,9 @@ import Testing
             let actions = inquiry.handle(.answer(answer, from: node(index + 2)), now: at(20))
             #expect(actions.isEmpty)
         }
-        #expect(inquiry.isKnown == isKnown && inquiry.isRefused == seen.isEmpty)
+        #expect(!inquiry.isKnown && inquiry.isRefused == seen.isEmpty)
+        for peer in 2...5 { _ = inquiry.handle(.linkUp(node(peer)), now: at(30)) }
+        #expect(inquiry.isKnown == isKnown)
     }
 
     @Test("a copy that asks while the original speaks is told of to the original, which two must say")

@@ -39,7 +39,7 @@ package struct ClusterMachine: Sendable {
         case stopCloned
         /// A process with this node's key started after this one.
         case cloneSeen
-        /// Two members will not have our key: we were evicted while we were away. Deliver nothing, and say so.
+        /// This node was evicted: two members refuse its key, or one has sent the order. It must deliver nothing.
         case evicted
         case refused(FrameRefusal, from: NodeID)
         /// The same to each, so that it needs to be written only once.
@@ -440,11 +440,22 @@ extension ClusterMachine {
     private mutating func hear(
         _ message: WordMessage, from peer: NodeID, _ clock: ClockReading, _ actions: inout [Action]
     ) {
+        if isOwnEviction(message, clock) { return actions.append(.evicted) }
         // Who has not found its incarnation yet says nothing.
         guard gossip != nil, let outcome = exchange?.receive(message, from: peer, now: clock) else { return }
         if !outcome.news.isEmpty { actions.append(.words(outcome.news, bearer: peer)) }
         if outcome.refused > 0 { actions.append(.wordRefused(bearer: peer)) }
         if let reply = outcome.reply { actions.append(.send(.words(reply), to: peer)) }
+    }
+
+    /// Whether a node that is starting has received a valid order that evicts it. Later, such an order takes the
+    /// way of all orders.
+    private func isOwnEviction(_ message: WordMessage, _ clock: ClockReading) -> Bool {
+        guard detector == nil, var book = exchange?.book, case .order(let order)? = message.words.first,
+            order.subject == Order.Subject(.eviction, node.octets)
+        else { return false }
+        _ = book.take(.order(order), now: clock.wall)
+        return book.admissions.isEvicted(node)
     }
 
     /// Facts go to whom a link stands and who is not known dead; looked at only when it is wanted.

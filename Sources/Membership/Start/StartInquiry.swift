@@ -11,6 +11,9 @@ package struct StartInquiry: Sendable {
         /// How long a node that no member answers waits before it starts alone, on what its store says: the others may be down
         /// too. Until then it takes no mail.
         package var patience: Duration = .seconds(5)
+        /// How long the node waits for every member to accept or refuse its connection. Only a member whose machine is
+        /// off or unreachable makes it wait that long.
+        package var connectionWait: Duration = .seconds(2)
         package var repetition: Duration = .seconds(1)
         /// Heard within this time: it may have been this node before it ended, so the question is repeated.
         package var aliveWindow: Duration = .seconds(3)
@@ -57,6 +60,8 @@ package struct StartInquiry: Sendable {
     private var firstAnswer: Uptime?
     /// Members that do not accept our key: they are there, and we may have been evicted.
     private var refusing: Set<NodeID> = []
+    /// Members whose first connection is still awaited.
+    private var awaited: Set<NodeID>
     /// Members that heard another process since we began to ask.
     private var living: Set<NodeID> = []
     package private(set) var wake: Uptime
@@ -65,23 +70,24 @@ package struct StartInquiry: Sendable {
         self.stored = stored
         self.others = others
         self.settings = settings
+        awaited = others.subtracting(settings.absent)
         began = now
         wake = now
     }
 
     package mutating func handle(_ event: Event, now: Uptime) -> [Action] {
         guard state == .asking else { return [] }
+        if now - began >= settings.connectionWait { awaited = [] }
         switch event {
         case .turnedAway(let peer):
             if others.contains(peer) { refusing.insert(peer) }
             return []
         case .linkRefused(let peer):
-            refusing.remove(peer)
-            return []
+            return stopWaiting(for: peer, now)
         case .linkUp(let peer):
-            refusing.remove(peer)
-            guard others.contains(peer), linked.insert(peer).inserted else { return [] }
-            return [.ask(peer)]
+            let isNew = others.contains(peer) && linked.insert(peer).inserted
+            let decision = stopWaiting(for: peer, now)
+            return decision.isEmpty && isNew ? [.ask(peer)] : decision
         case .linkDown(let peer):
             linked.remove(peer)
             return []
@@ -99,8 +105,20 @@ package struct StartInquiry: Sendable {
         }
     }
 
+    private mutating func stopWaiting(for peer: NodeID, _ now: Uptime) -> [Action] {
+        refusing.remove(peer)
+        awaited.remove(peer)
+        return answers.isEmpty ? [] : decide(now)
+    }
+
+    /// † An answer does not prove membership: the member that answers may have been evicted together with this node. A
+    /// member that has the eviction order refuses our key and then sends the order. Without the order a refusal only
+    /// delays the start by `patience`, so that one faulty member cannot keep the others down.
+    private var mayBeEvicted: Bool { !awaited.isEmpty || !refusing.isEmpty }
+
     private mutating func take(_ seen: LastSeen, from peer: NodeID, _ now: Uptime) {
         answers[peer] = (seen, now)
+        awaited.remove(peer)
         let first = firstAnswer ?? now
         firstAnswer = first
         // Heard after the first answer came: not this node before its end, for that was over by then.
@@ -121,6 +139,7 @@ package struct StartInquiry: Sendable {
             state = .decided
             return [.stopCloned]
         }
+        guard isLate || !mayBeEvicted else { return [] }
         guard isLate || !answers.values.contains(where: { mayBeAlive($0.seen, answered: $0.at, now) }) else {
             return []
         }
@@ -138,7 +157,7 @@ package struct StartInquiry: Sendable {
     /// A member has answered, and no answer names a later start than the store: mail that comes now is this node's to deliver,
     /// although its incarnation is not decided yet.
     package var isKnown: Bool {
-        !answers.isEmpty && answers.values.allSatisfy { $0.seen.incarnation <= stored }
+        !answers.isEmpty && !mayBeEvicted && answers.values.allSatisfy { $0.seen.incarnation <= stored }
     }
 
     /// Members refuse its key, and no other member has answered.

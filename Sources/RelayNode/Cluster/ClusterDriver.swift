@@ -185,6 +185,18 @@ package actor ClusterDriver {
     /// The admitted set, ourselves among them. Who is missing has been evicted.
     package nonisolated func setMembers(_ members: [ClusterMember]) { door.yield(.members(members)) }
 
+    /// The eviction orders that evicted nodes get when they try to connect.
+    package nonisolated func setEvictions(_ evictions: [NodeID: (order: Order, address: PeerAddress)]) {
+        door.yield(
+            .change { [transport] machine, _, _ in
+                let notices = evictions.map { node, eviction in
+                    let frame = machine.frame(.words(WordMessage(words: [.order(eviction.order)])))
+                    return Notice(frame.octets, for: node, at: eviction.address)
+                }
+                transport.setNotices(notices)
+            })
+    }
+
     /// What this node says of itself from now on.
     package nonisolated func declare(_ state: MemberState, within: Duration? = nil) {
         door.yield(.declare(state, within: within))

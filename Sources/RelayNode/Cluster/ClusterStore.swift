@@ -26,6 +26,8 @@ package struct ClusterStore: Sendable {
         package var departed: [NodeID: Claim] = [:]
         /// How members were reached last.
         package var introductions: [Introduction] = []
+        /// How evicted members were reached last.
+        package var evictedLinks: [NodeID: Introduction] = [:]
         /// The operator's, lifted ones among them.
         package var orders: [Order] = []
         /// It gave its mail away and went: it is a member of nothing until it is let in anew.
@@ -55,6 +57,7 @@ package struct ClusterStore: Sendable {
     private static let incarnationKey = key("incarnation")
     private static let admissionKey = key("admission/")
     private static let evictionKey = key("eviction/")
+    private static let evictedLinkKey = key("evicted-link/")
     private static let seenKey = key("seen/")
     private static let departedKey = key("departed/")
     private static let introductionKey = key("introduction/")
@@ -106,6 +109,9 @@ package struct ClusterStore: Sendable {
                 return false
             }
             _ = content.book.evict(node, number: number)
+        } else if key.starts(with: evictedLinkKey) {
+            guard let introduction = Introduction(decoding: value) else { return false }
+            content.evictedLinks[introduction.node] = introduction
         } else if key.starts(with: seenKey) {
             guard let node = NodeID(octets: key.dropFirst(seenKey.count)), let number = number(value) else {
                 return false
@@ -182,12 +188,14 @@ package struct ClusterStore: Sendable {
         await commit([
             Self.change(admission),
             .note(key: Self.evictionKey + admission.node.octets, value: nil),
+            .note(key: Self.evictedLinkKey + admission.node.octets, value: nil),
         ])
     }
 
-    package func evict(_ node: NodeID, number: UInt64) async -> StoreError? {
+    package func evict(_ node: NodeID, number: UInt64, link: Introduction? = nil) async -> StoreError? {
         await commit([
             Self.change(node, evicted: number), .note(key: Self.admissionKey + node.octets, value: nil),
+            .note(key: Self.evictedLinkKey + node.octets, value: link?.octets),
         ])
     }
 

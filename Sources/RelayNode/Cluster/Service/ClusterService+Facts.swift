@@ -242,7 +242,9 @@ extension ClusterService {
 
     private func evict(_ node: NodeID, number: UInt64) async {
         guard member?.book.evict(node, number: number) == true else { return }
-        _ = await store.evict(node, number: number)
+        let link = member?.directory.introduction(of: node) ?? member?.evictedLinks[node]
+        member?.evictedLinks[node] = link
+        _ = await store.evict(node, number: number, link: link)
         record("evicted", node: node)
         member?.directory.forget(node)
         member?.confirmed[node] = nil

@@ -70,6 +70,8 @@ package actor ClusterService {
         var seen: [NodeID: UInt64]
         /// The last word of members that left in order.
         var departed: [NodeID: Claim]
+        /// How evicted members were reached last.
+        var evictedLinks: [NodeID: Introduction] = [:]
         var condition = Condition.starting
         /// Of each member what it confirmed of the others' link keys.
         var confirmed: [NodeID: [NodeID: UInt64]] = [:]
@@ -242,6 +244,7 @@ package actor ClusterService {
             seen: content.seen, departed: content.departed, isRotating: next != nil, newestKey: newest)
         for node in book.members where node != identity.node { member?.linked.expect(node, now: now) }
         member?.formerPlace = formerPlace
+        member?.evictedLinks = content.evictedLinks
         member?.isKnown = isAdmittedNow || Self.isAlone(identity.node, content)
         seams.mayTake(startObstacle)
         member?.doorPromised = content.doorUntil
@@ -338,18 +341,31 @@ package actor ClusterService {
     func publish() {
         guard let member else { return }
         let all = member.book.members.map { node -> ClusterMember in
-            let introduction = member.directory.introduction(of: node)
+            let address = member.directory.introduction(of: node).flatMap(Self.address(of:))
             let keys = member.directory.keys.accepted(of: node).compactMap { LinkKey(octets: $0) }
-            var address: PeerAddress?
-            if let contact = introduction?.contact, let key = keys.first {
-                address = PeerAddress(
-                    address: contact.address, controlPort: contact.controlPort, bulkPort: contact.bulkPort,
-                    key: key)
-            }
             return ClusterMember(
                 node: node, address: address, linkKeys: Set(keys), incarnation: member.seen[node] ?? 0)
         }
+        member.driver.setEvictions(Self.evictions(member))
         member.driver.setMembers(all)
+    }
+
+    private static func evictions(_ member: Member) -> [NodeID: (order: Order, address: PeerAddress)] {
+        member.evictedLinks.compactMapValues { link in
+            guard member.book.isEvicted(link.node), let address = Self.address(of: link),
+                let order = member.orders.order(
+                    Order.Subject(.eviction, link.node.octets), now: WallClock.now())
+            else { return nil }
+            return (order, address)
+        }
+    }
+
+    private static func address(of introduction: Introduction) -> PeerAddress? {
+        guard let contact = introduction.contact, let key = LinkKey(octets: introduction.link.linkKey) else {
+            return nil
+        }
+        return PeerAddress(
+            address: contact.address, controlPort: contact.controlPort, bulkPort: contact.bulkPort, key: key)
     }
 
     /// What this node says of its links, and of the others' keys as it has stored them.
