@@ -9,13 +9,13 @@ package struct FieldWriter: Sendable {
 
     package mutating func number(_ field: UInt8, _ value: UInt64) {
         guard value != 0 else { return }
-        octets.append(field << 3)
+        varint(UInt64(field) << 3)
         varint(value)
     }
 
     package mutating func float(_ field: UInt8, _ value: Float) {
         guard value != 0 else { return }
-        octets.append(field << 3 | 5)
+        varint(UInt64(field) << 3 | 5)
         let bits = value.bitPattern
         for shift: UInt32 in [0, 8, 16, 24] { octets.append(UInt8(truncatingIfNeeded: bits >> shift)) }
     }
@@ -27,7 +27,7 @@ package struct FieldWriter: Sendable {
 
     /// As `bytes`, but an empty one is written too: one of several.
     package mutating func element(_ field: UInt8, _ value: some Collection<UInt8>) {
-        octets.append(field << 3 | 2)
+        varint(UInt64(field) << 3 | 2)
         varint(UInt64(value.count))
         octets.append(contentsOf: value)
     }
