@@ -71,7 +71,7 @@ extension ClusterTests {
                 try node.start()
                 try node.waitForAdmin()
                 try cluster.agree(on: 3)
-                try Self.expectHeld(node, "the members saw later starts", cluster.sink)
+                try Self.expectHeld(node, "this node's data was restored", cluster.sink)
                 let left = try node.chappe("leave")
                 #expect(left.code == 0 && left.output.contains("5 of 5"), "\(left.output)")
                 let heirs = Array(cluster.nodes[..<2])

@@ -11,6 +11,7 @@ struct SignedText {
         case facts = "chappe facts 1"
         case order = "chappe order 1"
         case operatorKey = "chappe operator key 1"
+        case progress = "chappe progress 1"
     }
 
     private(set) var octets: [UInt8]

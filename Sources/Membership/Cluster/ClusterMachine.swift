@@ -22,6 +22,8 @@ package struct ClusterMachine: Sendable {
         case declare(MemberState, within: Duration?)
         /// What members that left had said last, as the store remembers it; after `started`.
         case recalled([Claim])
+        /// The store has synced this progress count.
+        case progressed(count: UInt64)
     }
 
     package enum Action: Sendable, Equatable {
@@ -31,7 +33,7 @@ package struct ClusterMachine: Sendable {
         case persist(incarnation: UInt64)
         /// The node has its incarnation and speaks. `storeIsOld`: deliver nothing until ids were compared.
         case started(incarnation: UInt64, storeIsOld: Bool)
-        /// Found out later: others saw a later start than this one. The node goes on with a new incarnation.
+        /// Found out later: the store is older than incarnation `seen` left it. The node goes on above that incarnation.
         case storeIsOld(seen: UInt64)
         /// A copy of this node had taken its place among the members, and is gone. The node goes on with a new incarnation.
         case overtaken(seen: UInt64)
@@ -75,6 +77,10 @@ package struct ClusterMachine: Sendable {
     package private(set) var gossip: Gossip?
     /// What members hold of words that prove themselves is compared with this; nil where there are none.
     package private(set) var exchange: WordExchange?
+    package private(set) var progress: ProgressBook
+    private var ownMark: ProgressMark?
+    /// The incarnation that wrote the store last; nil once the store is known to be an older copy.
+    private var storedIncarnation: UInt64?
     private let table: FactTable?
     private let gossipSettings: GossipSettings
     private var arePeersNew = false
@@ -97,13 +103,15 @@ package struct ClusterMachine: Sendable {
     package init(
         cluster: ClusterID, key: Ed25519PrivateKey, stored: UInt64, nonce: UInt64,
         admitted: [NodeID: UInt64], facts table: FactTable?, words: WordBook? = nil,
-        wordSettings: WordSettings = WordSettings(),
+        wordSettings: WordSettings = WordSettings(), progress: ProgressBook = ProgressBook(),
         gossipSettings: GossipSettings = GossipSettings(), settings: DetectorSettings = DetectorSettings(),
         startSettings: StartInquiry.Settings = StartInquiry.Settings(), now: Uptime
     ) {
         self.cluster = cluster
         self.key = key
         self.table = table
+        self.progress = progress
+        storedIncarnation = stored
         exchange = words.map { WordExchange($0, settings: wordSettings) }
         self.gossipSettings = gossipSettings
         self.nonce = nonce
@@ -162,6 +170,8 @@ package struct ClusterMachine: Sendable {
             turnedAwayBy.remove(peer)
             arePeersNew = true
             gossip?.stir(now: now)
+            returnMarks(to: peer, &actions)
+            if let ownMark { actions.append(.send(.progress(ownMark), to: peer)) }
             link(.linkUp(peer), inquiry: .linkUp(peer), now, &random, &actions)
         case .linkDown(let peer):
             linked.remove(peer)
@@ -177,6 +187,7 @@ package struct ClusterMachine: Sendable {
             admitted = all
             link(.admitted(all), inquiry: nil, now, &random, &actions)
             exchange?.forget { all[$0] == nil }
+            progress.forget { all[$0] == nil }
             otherPlaces = otherPlaces.filter { all[$0.key] != nil }
             gossip?.setMembers(Set(all.keys), into: &gossipActions)
             carryOut(&actions)
@@ -184,6 +195,7 @@ package struct ClusterMachine: Sendable {
         case .declare(let state, let within):
             link(.declare(state, within: within), inquiry: nil, now, &random, &actions)
         case .recalled(let claims): link(.recalled(claims), inquiry: nil, now, &random, &actions)
+        case .progressed(let count): announceProgress(count, &actions)
         }
     }
 
@@ -254,7 +266,10 @@ package struct ClusterMachine: Sendable {
                 otherPlaces[peer] = (frame.sender.nonce, contact)
             }
         }
+        if case .progress(let mark) = frame.body { return receive(mark, from: peer, &actions) }
         guard case .probing(let message) = frame.body else { return }
+        // Links keep their order, so the marks arrive before the answer that lets the member start.
+        if case .askLastSeen = message { returnMarks(to: peer, &actions) }
         guard detector == nil else {
             run(.received(message, from: frame.sender, age: age), now, &random, &actions)
             if case .askLastSeen = message { noteCopy(frame.sender, &actions) }
@@ -341,6 +356,7 @@ package struct ClusterMachine: Sendable {
         actions.append(.persist(incarnation: incarnation))
         actions.append(.started(incarnation: incarnation, storeIsOld: storeIsOld))
         inquiry = nil
+        if storeIsOld { storedIncarnation = nil }
         detector = Detector(node: node, incarnation: incarnation, nonce: nonce, settings: settings, now: now)
         speak(as: incarnation, now, &actions)
         run(.admitted(admitted), now, &random, &actions)
@@ -361,6 +377,32 @@ package struct ClusterMachine: Sendable {
             }
         }
         detectorActions.removeAll(keepingCapacity: true)
+    }
+}
+
+// MARK: Progress marks
+
+extension ClusterMachine {
+    private mutating func announceProgress(_ count: UInt64, _ actions: inout [Action]) {
+        guard let incarnation = detector?.incarnation else { return }
+        let mark = ProgressMark(incarnation: incarnation, count: count, by: key, in: cluster)
+        ownMark = mark
+        if !linked.isEmpty { actions.append(.broadcast(.progress(mark), to: linked.sorted())) }
+    }
+
+    private func returnMarks(to peer: NodeID, _ actions: inout [Action]) {
+        for mark in progress.marks(of: peer) { actions.append(.send(.progress(mark), to: peer)) }
+    }
+
+    /// One member is enough to prove a restore, because it cannot forge this node's signature.
+    private mutating func receive(_ mark: ProgressMark, from peer: NodeID, _ actions: inout [Action]) {
+        if mark.node == peer { return progress.keep(mark) }
+        guard mark.node == node, mark.incarnation == storedIncarnation, mark.count > progress.storedCount,
+            mark.isSigned(in: cluster)
+        else { return }
+        storedIncarnation = nil
+        inquiry?.isRestored = true
+        if detector != nil { actions.append(.storeIsOld(seen: mark.incarnation)) }
     }
 }
 

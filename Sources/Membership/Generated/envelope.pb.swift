@@ -147,6 +147,15 @@ nonisolated struct Chappe_Cluster_Envelope: Sendable {
     set {body = .contact(newValue)}
   }
 
+  /// A progress mark of the sender, or one of the receiver that the sender has kept.
+  var progress: Data {
+    get {
+      if case .progress(let v)? = body {return v}
+      return Data()
+    }
+    set {body = .progress(newValue)}
+  }
+
   var facts: Chappe_Cluster_Gossip {
     get {
       if case .facts(let v)? = body {return v}
@@ -179,6 +188,8 @@ nonisolated struct Chappe_Cluster_Envelope: Sendable {
     case cloned(Chappe_Cluster_Cloned)
     /// Where the sender is reached; said by who starts, beside ask_last_seen.
     case contact(Chappe_Cluster_Contact)
+    /// A progress mark of the sender, or one of the receiver that the sender has kept.
+    case progress(Data)
     case facts(Chappe_Cluster_Gossip)
     /// 34 to 47 facts, 48 to 63 leaving, 64 to 79 admission.
     case words(Chappe_Cluster_Words)
@@ -323,7 +334,7 @@ fileprivate nonisolated let _protobuf_package = "chappe.cluster"
 
 nonisolated extension Chappe_Cluster_Envelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Envelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}sender\0\u{1}incarnation\0\u{1}nonce\0\u{1}refutation\0\u{1}state\0\u{1}age\0\u{2}\u{8}probe\0\u{1}ack\0\u{1}ask\0\u{3}relayed_ack\0\u{1}nack\0\u{1}rumours\0\u{1}sync\0\u{3}ask_last_seen\0\u{3}last_seen\0\u{1}cloned\0\u{1}contact\0\u{2}\u{6}facts\0\u{1}words\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}cluster\0\u{1}sender\0\u{1}incarnation\0\u{1}nonce\0\u{1}refutation\0\u{1}state\0\u{1}age\0\u{2}\u{8}probe\0\u{1}ack\0\u{1}ask\0\u{3}relayed_ack\0\u{1}nack\0\u{1}rumours\0\u{1}sync\0\u{3}ask_last_seen\0\u{3}last_seen\0\u{1}cloned\0\u{1}contact\0\u{1}progress\0\u{2}\u{5}facts\0\u{1}words\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -482,6 +493,14 @@ nonisolated extension Chappe_Cluster_Envelope: SwiftProtobuf.Message, SwiftProto
           self.body = .contact(v)
         }
       }()
+      case 27: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.body != nil {try decoder.handleConflictingOneOf()}
+          self.body = .progress(v)
+        }
+      }()
       case 32: try {
         var v: Chappe_Cluster_Gossip?
         var hadOneofValue = false
@@ -586,6 +605,10 @@ nonisolated extension Chappe_Cluster_Envelope: SwiftProtobuf.Message, SwiftProto
     case .contact?: try {
       guard case .contact(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+    }()
+    case .progress?: try {
+      guard case .progress(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 27)
     }()
     case .facts?: try {
       guard case .facts(let v)? = self.body else { preconditionFailure() }

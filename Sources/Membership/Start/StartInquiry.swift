@@ -64,6 +64,8 @@ package struct StartInquiry: Sendable {
     private var awaited: Set<NodeID>
     /// Members that heard another process since we began to ask.
     private var living: Set<NodeID> = []
+    /// A progress mark has proved that the store is an older copy, whatever the answers are.
+    var isRestored = false
     package private(set) var wake: Uptime
 
     package init(stored: UInt64, others: Set<NodeID>, settings: Settings = Settings(), now: Uptime) {
@@ -149,15 +151,15 @@ package struct StartInquiry: Sendable {
         guard isLate || !isTied || answers.count >= others.count else { return [] }
         state = .decided
         let seen = answers.values.map(\.seen.incarnation).max() ?? 0
-        return [
-            .start(incarnation: max(stored, seen) + 1, storeIsOld: later > 0 && 2 * later >= answers.count)
-        ]
+        let isOld = isRestored || later > 0 && 2 * later >= answers.count
+        return [.start(incarnation: max(stored, seen) + 1, storeIsOld: isOld)]
     }
 
     /// A member has answered, and no answer names a later start than the store: mail that comes now is this node's to deliver,
     /// although its incarnation is not decided yet.
     package var isKnown: Bool {
-        !answers.isEmpty && !mayBeEvicted && answers.values.allSatisfy { $0.seen.incarnation <= stored }
+        !answers.isEmpty && !mayBeEvicted && !isRestored
+            && answers.values.allSatisfy { $0.seen.incarnation <= stored }
     }
 
     /// Members refuse its key, and no other member has answered.

@@ -14,6 +14,8 @@ package struct Frame: Hashable, Sendable {
         case words(WordMessage)
         /// Where the sender is reached, by its own word.
         case contact(LinkContact)
+        /// A mark of the sender, or one of the receiver that the sender has kept.
+        case progress(ProgressMark)
         /// Of a kind that a later version knows: the sender was heard, and that is all.
         case unknown
     }

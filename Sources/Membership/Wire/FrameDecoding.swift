@@ -54,7 +54,13 @@ extension Frame {
         case .facts(let gossip): .facts(try GossipMessage(gossip))
         case .words(let words): .words(try WordMessage(words))
         case .contact(let given): .contact(try contact(given))
+        case .progress(let octets): .progress(try mark(Array(octets)))
         }
+    }
+
+    private static func mark(_ octets: [UInt8]) throws(FrameError) -> ProgressMark {
+        guard let mark = ProgressMark(octets: octets) else { throw .malformed("progress mark") }
+        return mark
     }
 
     private static func contact(_ given: Chappe_Cluster_Contact) throws(FrameError) -> LinkContact {

@@ -18,6 +18,7 @@ extension Frame {
         case .facts(let message): envelope.facts = message.wire
         case .words(let message): envelope.words = message.wire
         case .contact(let contact): envelope.contact = contact.message
+        case .progress(let mark): envelope.progress = data(mark.octets)
         case .unknown: break
         }
         return Membership.octets(of: envelope)

@@ -23,6 +23,7 @@ package actor ClusterDriver {
         package var facts: FactTable?
         /// What the node believes of words that prove themselves; nil: they are not compared.
         package var words: WordBook?
+        package var progress = ProgressBook()
         package var gossip = GossipSettings()
         package var detector = DetectorSettings()
         package var start = StartInquiry.Settings()
@@ -71,6 +72,7 @@ package actor ClusterDriver {
         case members([ClusterMember])
         case declare(MemberState, within: Duration?)
         case recall([Claim])
+        case progressed(count: UInt64)
         case change(Change)
     }
 
@@ -127,7 +129,8 @@ package actor ClusterDriver {
             cluster: settings.cluster, key: settings.key, stored: settings.stored,
             nonce: .random(in: 1 ... .max),
             admitted: Dictionary(settings.members.map { ($0.node, $0.incarnation) }) { first, _ in first },
-            facts: settings.facts, words: settings.words, gossipSettings: settings.gossip,
+            facts: settings.facts, words: settings.words, progress: settings.progress,
+            gossipSettings: settings.gossip,
             settings: settings.detector,
             startSettings: settings.start, now: .start)
     }
@@ -164,6 +167,9 @@ package actor ClusterDriver {
 
     /// The node asks what others saw of it, reaches them, and hears none.
     package var isDeaf: Bool { machine.start?.isDeaf ?? false }
+
+    /// The newest progress mark of each other member.
+    package var progressMarks: [NodeID: ProgressMark] { machine.progress.newest }
 
     package var incarnation: UInt64 { machine.sender.incarnation }
 
@@ -204,6 +210,9 @@ package actor ClusterDriver {
 
     /// What members that went had said last, as the store remembers it.
     package nonisolated func recall(_ claims: [Claim]) { door.yield(.recall(claims)) }
+
+    /// Sends the members a progress mark. The store must have synced `count` before.
+    package nonisolated func progressed(count: UInt64) { door.yield(.progressed(count: count)) }
 
     /// Says a fact of ours, here at once and elsewhere soon. One for which there is no room is not said: `isSaid`
     /// hears false.
@@ -309,6 +318,7 @@ package actor ClusterDriver {
         case .members(let members): await change(members)
         case .declare(let state, let within): await handle(.declare(state, within: within))
         case .recall(let claims): await handle(.recalled(claims))
+        case .progressed(let count): await handle(.progressed(count: count))
         case .change(let change):
             change(&machine, now, &actions)
             await carryOut()

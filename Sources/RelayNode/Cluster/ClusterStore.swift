@@ -20,6 +20,7 @@ package struct ClusterStore: Sendable {
         package var book: AdmissionBook
         /// Of this node; 0: it has never spoken.
         package var incarnation: UInt64 = 0
+        package var progress = ProgressBook()
         /// The last that was seen of others.
         package var seen: [NodeID: UInt64] = [:]
         /// The last word of members that left in order.
@@ -55,6 +56,8 @@ package struct ClusterStore: Sendable {
 
     private static let clusterKey = key("cluster")
     private static let incarnationKey = key("incarnation")
+    private static let progressKey = key("progress")
+    private static let markKey = key("mark/")
     private static let admissionKey = key("admission/")
     private static let evictionKey = key("eviction/")
     private static let evictedLinkKey = key("evicted-link/")
@@ -98,6 +101,12 @@ package struct ClusterStore: Sendable {
         if key == incarnationKey {
             guard let number = number(value) else { return false }
             content.incarnation = number
+        } else if key == progressKey {
+            guard let number = number(value) else { return false }
+            content.progress.storedCount = number
+        } else if key.starts(with: markKey) {
+            guard let mark = ProgressMark(octets: value) else { return false }
+            content.progress.keep(mark)
         } else if key.starts(with: admissionKey) {
             guard let admission = Admission(decoding: value) else { return false }
             // Of two under one permit the loser's note stays; it is believed no more than on the wire.
@@ -178,7 +187,9 @@ package struct ClusterStore: Sendable {
     private func removals(exceptIncarnation isKept: Bool) throws(StoreError) -> [QueueChange] {
         var changes: [QueueChange] = []
         try store.notes(under: Self.prefix) { key, _ in
-            if !isKept || key != Self.incarnationKey { changes.append(.note(key: key, value: nil)) }
+            // The progress count belongs to the incarnation: without it the store would look like an older copy.
+            let isOwn = key == Self.incarnationKey || key == Self.progressKey
+            if !isKept || !isOwn { changes.append(.note(key: key, value: nil)) }
             return true
         }
         return changes
@@ -196,6 +207,7 @@ package struct ClusterStore: Sendable {
         await commit([
             Self.change(node, evicted: number), .note(key: Self.admissionKey + node.octets, value: nil),
             .note(key: Self.evictedLinkKey + node.octets, value: link?.octets),
+            .note(key: Self.markKey + node.octets, value: nil),
         ])
     }
 
@@ -242,6 +254,14 @@ package struct ClusterStore: Sendable {
     /// This node's own incarnation; nothing may be said under it before.
     package func persist(incarnation: UInt64) async -> StoreError? {
         await commit([.note(key: Self.incarnationKey, value: Self.octets(incarnation))])
+    }
+
+    /// This node's progress count and the marks of other members, with one sync. Refused while the store needs its
+    /// last free space to open again.
+    package func persist(progress count: UInt64, marks: [ProgressMark]) async -> StoreError? {
+        if let refusal = store.deliveryRefusal { return refusal }
+        let notes = marks.map { QueueChange.note(key: Self.markKey + $0.node.octets, value: $0.octets) }
+        return await commit(notes + [.note(key: Self.progressKey, value: Self.octets(count))])
     }
 
     package func persist(seen incarnation: UInt64, of node: NodeID) async -> StoreError? {

@@ -23,7 +23,8 @@ extension RelayNode: ClusterBackend {
         seams.mayDeliver = { [dispatcher] in dispatcher.pause(!$0) }
         seams.mayTake = { [weak self] obstacle in self?.mayTake(obstacle) }
         seams.holdAtNextStart = { [store] in
-            let reason = "the members saw later starts than this store: it may have been delivered since"
+            let reason =
+                "this node's data was restored from an older copy: the mail may have been delivered since"
             return store.holdAtNextOpening(by: "restore", reason: reason) ? nil : "the hold was not written"
         }
         seams.end = { [weak self] why in
@@ -54,6 +55,11 @@ extension RelayNode: ClusterBackend {
             for (subject, fact) in knowledge.dueFacts() { speaker.say(fact, about: subject) }
         }
         seams.load = { [weak self] in self?.load ?? MemberLoad() }
+        seams.queueActivity = { [weak self] in
+            guard let self else { return QueueActivity() }
+            return QueueActivity(
+                queuedMessages: queuedMessages, transactions: dispatcher.status.counters.transactions)
+        }
         return seams
     }
 

@@ -66,6 +66,30 @@ struct ClusterStoreTests {
         #expect(content.book.isEvicted(identity.node))
     }
 
+    @Test(
+        "the progress count rises while there is mail, is stored before it is sent, and outlasts a new join")
+    func progress() async throws {
+        #expect(await store.found(founded()) == nil)
+        var recorder = ProgressRecorder(ProgressBook(), store: store)
+        let steps: [(queued: Int, transactions: Int, count: UInt64?)] = [
+            (0, 0, nil), (1, 0, 1), (1, 0, 2), (0, 1, 3), (0, 1, nil), (0, 2, 4),
+        ]
+        for step in steps {
+            let activity = QueueActivity(queuedMessages: step.queued, transactions: step.transactions)
+            let count = await recorder.record(activity, marks: [:])
+            #expect(count == step.count)
+            if let count { #expect(try store.load()?.progress.storedCount == count) }
+        }
+        queue.fail(1, with: .sick(detail: "the sync failed"))
+        #expect(await recorder.record(QueueActivity(queuedMessages: 1), marks: [:]) == nil)
+        let mark = ProgressMark(incarnation: 1, count: 7, by: operatorKey, in: cluster)
+        #expect(await recorder.record(nil, marks: [mark.node: mark]) == nil)
+        #expect(try store.load()?.progress.newest == [mark.node: mark])
+        #expect(await store.found(founded()) == nil)
+        let progress = try #require(try store.load()).progress
+        #expect(progress.storedCount == 4 && progress.newest.isEmpty)
+    }
+
     @Test("the orders of a welcome are there after a restart")
     func welcomed() async throws {
         let order = try #require(

@@ -23,7 +23,7 @@ extension ClusterService {
         switch member.condition {
         case .speaking: return member.isCloneSeen ? "another process has this node's key" : nil
         case .starting: return "no member had confirmed that this machine is not a copy"
-        case .storeIsOld: return "the members saw later starts than this store"
+        case .storeIsOld: return "this node's data was restored from an older copy"
         case .ended(.evicted): return "the cluster had evicted this node"
         case .ended: return "this node took no part in its cluster any more"
         case .left: throw Self.outAlready("has left its cluster")

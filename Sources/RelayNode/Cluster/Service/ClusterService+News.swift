@@ -187,6 +187,16 @@ extension ClusterService {
         }
     }
 
+    /// Runs beside `keepTime`, which must not wait for a sync every second.
+    func recordProgress(from stored: ProgressBook, _ driver: ClusterDriver) async {
+        var recorder = ProgressRecorder(stored, store: store)
+        while (try? await Task.sleep(for: ProgressRecorder.interval)) != nil {
+            let marks = await driver.progressMarks
+            let activity = member?.condition == .speaking ? seams.queueActivity() : nil
+            if let count = await recorder.record(activity, marks: marks) { driver.progressed(count: count) }
+        }
+    }
+
     func sayLoad() {
         if let load = ownLoad() { say(load) }
     }

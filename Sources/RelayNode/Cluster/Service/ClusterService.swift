@@ -256,8 +256,11 @@ package actor ClusterService {
             async let end = driver.run()
             async let heard: Void = self?.hear(news) ?? ()
             let clock = Task { [weak self] in await self?.keepTime() }
+            let progress = Task { [weak self] in await self?.recordProgress(from: content.progress, driver) }
             let why = await end
             clock.cancel()
+            progress.cancel()
+            await progress.value
             door.finish()
             await heard
             await self?.ended(why)
@@ -295,6 +298,7 @@ package actor ClusterService {
             ClusterMember(
                 node: $0.node, address: nil, linkKeys: [], incarnation: content.seen[$0.node] ?? 0)
         }
+        settings.progress = content.progress
         settings.facts = FactCatalog.table
         settings.words = WordBook(orders: orders, admissions: content.book)
         settings.start = self.settings.start
