@@ -9,9 +9,9 @@ extension ClusterEnd: CustomStringConvertible {
     }
 }
 
-extension ClusterService.Condition: CustomStringConvertible {
+extension Participation.Condition: CustomStringConvertible {
     /// As events tell it.
-    package var description: String {
+    var description: String {
         switch self {
         case .starting: "starting"
         case .speaking: "speaking"

@@ -15,8 +15,8 @@ extension ClusterService {
         }
         let contact = member.flatMap { $0.directory.introduction(of: $0.me)?.contact }
         return ClusterFacts(
-            cluster: isOut ? nil : member?.book.cluster.description,
-            operatorKey: isOut ? nil : member.map { Self.hex($0.book.operatorKey) },
+            cluster: participation.isOut ? nil : member?.book.cluster.description,
+            operatorKey: participation.isOut ? nil : member.map { Self.hex($0.book.operatorKey) },
             node: identity.node.hex, linkKey: key.hex,
             name: member.flatMap { $0.book.names[$0.me] } ?? settings.name,
             address: (contact?.address ?? settings.address)?.description,
@@ -71,12 +71,13 @@ extension ClusterService {
     private func alone() -> MemberRow {
         MemberRow(
             node: (try? keys.identity().node.hex) ?? "", name: settings.name, isSelf: true,
-            state: hasLeft ? .left : isEvicted || member != nil ? .quarantined : .alive, address: nil,
+            state: hasLeft ? .left : participation.isEvicted || member != nil ? .quarantined : .alive,
+            address: nil,
             load: MemberRow.Load(seams.load(), hasSections: true), incarnation: 0)
     }
 
     private func ownState(_ load: MemberLoad?) -> MemberRow.State {
-        switch member?.condition {
+        switch condition {
         case .starting: .joining
         case .speaking, nil: MemberRow.State(isDrained ? .draining : .alive, load)
         case .storeIsOld, .ended: .quarantined
@@ -99,14 +100,14 @@ extension ClusterService {
     package func figures() async -> ClusterFigures {
         var figures = ClusterFigures()
         guard let member else {
-            figures.mayDeliver = !isEvicted
+            figures.mayDeliver = !participation.isEvicted
             return figures
         }
         for node in member.book.members {
             if let state = await member.driver.state(of: node) { figures.members[state, default: 0] += 1 }
         }
         figures.orderCount = member.orders.all(now: WallClock.now()).count { !$0.isLifted }
-        figures.mayDeliver = member.condition.mayDeliver
+        figures.mayDeliver = participation.mayDeliver
         figures.isCloneSeen = member.isCloneSeen
         figures.refusals = await member.driver.refusals
         figures.refusals.orders = refusals.orders
@@ -119,7 +120,7 @@ extension ClusterService {
     // MARK: Orders
 
     package func obey(_ request: OrderRequest, by caller: Caller) async throws(AdminProblem) -> OrderAnswer {
-        try checkCommand()
+        try participation.checkCommand()
         guard let octets = Base64.decode(request.order.utf8), let fact = OrderFact(octets: octets) else {
             throw AdminProblem(.badRequest, "the order cannot be read")
         }
@@ -149,28 +150,6 @@ extension ClusterService {
             answer.notReached = waiting.map(name).sorted()
             return answer
         }
-    }
-
-    /// Who is out, or goes, brings nobody's orders to the others.
-    func checkCommand() throws(AdminProblem) {
-        guard !isEvicted, member?.condition != .ended(.evicted) else {
-            throw AdminProblem(
-                .refused, "this node was evicted: no member would hear the order from it",
-                advice: "say it on a member")
-        }
-        guard !hasLeft, member?.condition != .left else {
-            throw AdminProblem(
-                .refused, "this node has left its cluster: no member would hear the order from it",
-                advice: "say it on a member")
-        }
-        guard let member else {
-            throw AdminProblem(
-                .refused, "this node is in no cluster, so no operator's key is known here",
-                advice: "`chappe init` makes a cluster, of one node to begin with")
-        }
-        guard case .ended(let end) = member.condition else { return }
-        throw AdminProblem(
-            .unavailable, "this node takes no part in its cluster: \(end)", advice: "restart the node")
     }
 
     /// How long who gave an order waits for the members to have it.

@@ -10,10 +10,10 @@ extension ClusterService {
         advice: "its queue was given up for lost there; join anew with `chappe join`, or stop it")
 
     package func problems() async -> [NodeStatus.Problem] {
-        guard let member else { return isEvicted ? [Self.eviction] : departureProblems }
+        guard let member else { return participation.isEvicted ? [Self.eviction] : departureProblems }
         var problems: [NodeStatus.Problem] = []
-        switch member.condition {
-        case .speaking, .left: break
+        switch condition {
+        case .speaking, .left, nil: break
         case .starting: problems.append(await startProblem())
         case .storeIsOld:
             problems.append(

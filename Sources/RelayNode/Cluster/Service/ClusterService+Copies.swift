@@ -62,7 +62,7 @@ extension ClusterService {
 
     /// This node speaks, so the members know it where it is.
     func confirmPlace() async {
-        guard member?.formerPlace != nil, member?.condition == .speaking else { return }
+        guard member?.formerPlace != nil, condition == .speaking else { return }
         member?.formerPlace = nil
         _ = await store.formerPlace(nil)
     }

@@ -106,12 +106,12 @@ extension ClusterService {
     }
 
     private func beginEntering() throws(AdminProblem) {
-        guard isOut, !isEntering else {
+        guard participation.isOut, !isEntering else {
             throw AdminProblem(
                 .refused, "this node is in a cluster already",
                 advice: "`chappe members` shows it; `chappe leave` first")
         }
-        guard !mustStartAnew else {
+        guard !participation.mustRestart else {
             throw AdminProblem(
                 .refused, "what is queued here may have been delivered since, and would go out again",
                 advice: "restart the node: it is held then, until you have looked at it")
@@ -169,7 +169,7 @@ extension ClusterService {
         _ request: DoorRequest, by caller: Caller
     ) async throws(AdminProblem) -> DoorAnswer {
         guard let member, let contact = member.directory.introduction(of: member.me)?.contact,
-            member.condition == .speaking
+            condition == .speaking
         else {
             throw AdminProblem(
                 .refused, "this node is in no cluster that could be joined", advice: "`chappe init` first")

@@ -254,7 +254,7 @@ extension ClusterService {
         member?.linked.forget(node)
         member?.withoutBulk.remove(node)
         if node == member?.me {
-            become(.ended(.evicted))
+            handle(.ended(.evicted))
             member?.driver.stop()
             return
         }

@@ -21,7 +21,7 @@ extension ClusterService {
     private func take(_ news: ClusterNews) async {
         switch news {
         case .started(_, let storeIsOld):
-            become(storeIsOld ? .storeIsOld(seen: nil) : .speaking)
+            handle(storeIsOld ? .restoreDetected : .started)
             sayAnew()
             if let departed = member?.departed.values { member?.driver.recall(Array(departed)) }
             // Members whom the store knows are there from the first moment on: no change tells of them, and their links
@@ -29,14 +29,14 @@ extension ClusterService {
             for node in member?.book.members ?? [] { await tellStanding(of: node) }
             if !storeIsOld { await keepDoorPromise() }
             await confirmPlace()
-        case .storeIsOld(let seen):
-            become(.storeIsOld(seen: seen))
+        case .storeIsOld:
+            handle(.restoreDetected)
             sayAnew()
         case .overtaken(let seen):
             record("copy-outlived", fields: [("seen", "\(seen)")])
             sayAnew()
         case .changed(let node, let from, let to): await changed(node, from, to)
-        case .known: isKnownNow()
+        case .known: handle(.answered)
         case .copyAsks(let node, let place): copyAsks(node, at: place)
         case .cloneSeen: cloneSeen()
         case .facts(let changes): await learn(changes)
@@ -140,12 +140,11 @@ extension ClusterService {
 
     /// Everything has another owner: others hear that this node goes, and then it is a member no more.
     func left() async {
-        guard let member, member.condition != .left else { return }
+        guard let member, condition != .left else { return }
         // First on disk: who joins again at once must not be taken for gone after a restart.
         _ = await store.leave()
-        guard self.member?.driver === member.driver, self.member?.condition != .left else { return }
-        become(.left)
-        hasLeft = true
+        guard self.member?.driver === member.driver, condition != .left else { return }
+        handle(.left)
         member.driver.declare(.left)
         // Every member is told by some frame within a few rounds of gossip.
         try? await Task.sleep(for: Self.farewell)
@@ -192,7 +191,7 @@ extension ClusterService {
         var recorder = ProgressRecorder(stored, store: store)
         while (try? await Task.sleep(for: ProgressRecorder.interval)) != nil {
             let marks = await driver.progressMarks
-            let activity = member?.condition == .speaking ? seams.queueActivity() : nil
+            let activity = condition == .speaking ? seams.queueActivity() : nil
             if let count = await recorder.record(activity, marks: marks) { driver.progressed(count: count) }
         }
     }
@@ -216,7 +215,7 @@ extension ClusterService {
         guard let member else { return nil }
         var load = seams.load()
         load.admittedSet = member.book.number
-        if case .storeIsOld = member.condition { load.isQuarantined = true }
+        load.isQuarantined = condition == .storeIsOld
         return load
     }
 

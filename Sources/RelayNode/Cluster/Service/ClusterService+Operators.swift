@@ -6,7 +6,7 @@ import Membership
 /// Whose orders the cluster obeys.
 extension ClusterService {
     package func operators() throws(AdminProblem) -> OperatorList {
-        guard let member, !isOut else {
+        guard let member, !participation.isOut else {
             throw AdminProblem(
                 .refused, "this node is in no cluster, so it obeys no operator",
                 advice: "`chappe init` founds a cluster, `chappe join` enters one")

@@ -20,8 +20,8 @@ extension ClusterService {
 
     /// Why nobody orders anything of this node alone; nil: it is in no cluster.
     func localOrderObstacle() -> AdminProblem? {
-        do throws(AdminProblem) { try checkCommand() } catch {
-            return member == nil && !isEvicted && !hasLeft ? nil : error
+        do throws(AdminProblem) { try participation.checkCommand() } catch {
+            return member == nil && !participation.isEvicted && !hasLeft ? nil : error
         }
         return AdminProblem(
             .refused, "this node is in a cluster, whose operator signs its orders",

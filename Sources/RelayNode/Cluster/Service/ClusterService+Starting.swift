@@ -3,46 +3,12 @@ import Convergence
 import MailValues
 import Membership
 
-/// Whether mail may come while this node still looks for its incarnation.
-///
-/// † A node that was evicted while it was away, or whose store was restored from an older copy, learns that from the members alone. What
-/// it accepted until then was delivered by nobody. So it accepts mail when a member has answered, or when it has waited alone for
-/// `StartInquiry.Settings.patience`.
+/// The time in which this node asks the members what they last saw of it.
 extension ClusterService {
-    /// Every start gets no reply for a moment, until the first answer has come.
-    private static let secondsOfDeafness = 5
-    static let deafness = "this node reaches other members and hears none of them"
-
-    /// Why this node takes no mail while it starts; nil: it does.
-    var startObstacle: String? {
-        guard let member, member.condition == .starting else { return nil }
-        if secondsDeaf >= Self.secondsOfDeafness { return Self.deafness }
-        if member.isKnown { return nil }
-        if member.isRefused {
-            return "a member refuses this node's key, and no other member has answered since the start"
-        }
-        return "no other member of the cluster has answered since the start; alone, this node waits "
-            + "\(settings.start.patience.components.seconds) s"
-    }
-
-    /// A member knows this node, and no later start of it.
-    func isKnownNow() {
-        guard let member, member.condition == .starting, !member.isKnown else { return }
-        self.member?.isKnown = true
-        seams.mayTake(startObstacle)
-    }
-
-    /// Looks once a second whether anybody answers a node that starts.
+    /// Called once a second.
     func watchStart() async {
-        guard let member, member.condition == .starting else {
-            secondsDeaf = 0
-            return
-        }
-        guard let start = await member.driver.start, self.member?.condition == .starting else { return }
-        let before = startObstacle
-        secondsDeaf = start.isDeaf ? secondsDeaf + 1 : 0
-        self.member?.isRefused = start.isRefused
-        if startObstacle != before { seams.mayTake(startObstacle) }
+        guard condition == .starting, let start = await member?.driver.start else { return }
+        handle(.startChecked(isDeaf: start.isDeaf, isRefused: start.isRefused))
     }
 
     /// Members that have left in order, as the store remembers it: nobody waits for their answers.
@@ -81,7 +47,7 @@ extension ClusterService {
         return .init(
             .degraded,
             "asks the other members what they last saw of it"
-                + (startObstacle == nil ? "" : "; no mail is taken"),
-            advice: startObstacle)
+                + (participation.obstacle == nil ? "" : "; no mail is taken"),
+            advice: participation.obstacle)
     }
 }

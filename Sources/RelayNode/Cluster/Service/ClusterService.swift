@@ -31,31 +31,6 @@ package actor ClusterService {
         }
     }
 
-    /// Why this member does not take part, or not wholly.
-    package enum Condition: Sendable, Equatable {
-        /// Asks others what they last saw of it.
-        case starting
-        case speaking
-        /// Others saw a later start than the store knows: nothing is delivered.
-        case storeIsOld(seen: UInt64?)
-        case ended(ClusterEnd)
-        /// It gave everything away and went.
-        case left
-
-        var mayDeliver: Bool { self == .speaking || self == .left }
-
-        /// Why mail that came now would lie here and be delivered by nobody; nil: it would not.
-        var obstacle: String? {
-            switch self {
-            case .starting, .speaking: nil
-            case .storeIsOld: "the store is older than what the members saw of this node"
-            case .ended(.evicted): "this node was evicted from its cluster"
-            case .ended: "this node is not in its cluster any more"
-            case .left: "this node has left its cluster"
-            }
-        }
-    }
-
     /// What a member has.
     struct Member: Sendable {
         let identity: Ed25519PrivateKey
@@ -72,7 +47,6 @@ package actor ClusterService {
         var departed: [NodeID: Claim]
         /// How evicted members were reached last.
         var evictedLinks: [NodeID: Introduction] = [:]
-        var condition = Condition.starting
         /// Of each member what it confirmed of the others' link keys.
         var confirmed: [NodeID: [NodeID: UInt64]] = [:]
         var isRotating: Bool
@@ -89,10 +63,6 @@ package actor ClusterService {
         var formerPlace: LinkContact?
         /// What each member's version understands.
         var abilities: [NodeID: MemberFact.Abilities] = [:]
-        /// While it starts: a member has answered, and knows of no later start than the store.
-        var isKnown = false
-        /// While it starts: members refuse its key, and no other one has answered.
-        var isRefused = false
         var deaf: String?
         var door: (port: UInt16, until: Timestamp, key: LinkKey)?
         /// Until when an earlier life had promised to open its door.
@@ -133,16 +103,9 @@ package actor ClusterService {
     let keys: ClusterKeys
     private(set) var seams = ClusterSeams()
     var member: Member?
-    /// The members will not have this node any more, as its store knows.
-    var isEvicted = false
-    /// It gave its mail away and went; nobody has let it in since.
-    var hasLeft = false
-    /// What is queued is held from the next start on: until then it cannot enter a cluster, where it would deliver that.
-    var mustStartAnew = false
+    private(set) var participation: Participation
     /// It takes no new sessions, by an operator's word; members are told at each start.
     var isDrained = false
-    /// For how many seconds it has reached others and heard none.
-    var secondsDeaf = 0
     /// A cluster is being founded or joined.
     var isEntering = false
     /// What this part would not believe since the process started; the driver counts the rest.
@@ -152,6 +115,7 @@ package actor ClusterService {
     package init(_ settings: Settings, store: ClusterStore) {
         self.settings = settings
         self.store = store
+        participation = Participation(patience: settings.start.patience)
         keys = ClusterKeys(folder: settings.folder)
     }
 
@@ -162,23 +126,18 @@ package actor ClusterService {
 
     /// Takes the place that the store knows of; a node in no cluster stays alone.
     package func start(_ content: ClusterStore.Content?) async throws(NodeError) {
-        guard let content else { return seams.mayDeliver(true) }
+        guard let content else { return handle(.loaded(.noCluster)) }
         let identity = try? keys.identity()
         if let identity, content.isForeign(to: identity.node) {
             // What it knows of a cluster is another's.
             if let failure = await store.forget() { throw NodeError("the store: \(failure.words)") }
             record("another-key")
-            return seams.mayDeliver(true)
+            return handle(.loaded(.noCluster))
         }
-        guard !content.hasLeft else {
-            hasLeft = true
-            seams.mayTake(Condition.left.obstacle)
-            return seams.mayDeliver(true)
-        }
+        guard !content.hasLeft else { return handle(.loaded(.left)) }
         // An order to evict us may never have reached us; then it was the members who turned us away.
         if content.isTurnedAway || identity.map({ content.book.isEvicted($0.node) }) == true {
-            isEvicted = true
-            return seams.mayTake(Condition.ended(.evicted).obstacle)
+            return handle(.loaded(.evicted))
         }
         try await begin(content, address: settings.address)
     }
@@ -203,7 +162,7 @@ package actor ClusterService {
             pair = try keys.link()
             next = try keys.next()
         } catch { throw .part("cluster", error) }
-        (isEvicted, hasLeft, secondsDeaf) = (false, false, 0)
+        handle(.entering)
         member = nil
         var book = content.book
         var directory = MemberDirectory(cluster: book.cluster)
@@ -245,8 +204,7 @@ package actor ClusterService {
         for node in book.members where node != identity.node { member?.linked.expect(node, now: now) }
         member?.formerPlace = formerPlace
         member?.evictedLinks = content.evictedLinks
-        member?.isKnown = isAdmittedNow || Self.isAlone(identity.node, content)
-        seams.mayTake(startObstacle)
+        handle(.began(needsAnswer: !isAdmittedNow && !Self.isAlone(identity.node, content)))
         member?.doorPromised = content.doorUntil
         if let moved { record("moved", fields: [("to", Self.place(moved))]) }
         await seams.entered(identity.node) { [transport = driver.transport] octets, node in
@@ -320,23 +278,23 @@ package actor ClusterService {
     }
 
     private func ended(_ end: ClusterEnd) async {
-        guard end != .stopped else { return }
         // First on disk: who is let in again at once must not be taken for evicted after a restart.
         if end == .evicted { _ = await store.turnedAway() }
-        if member?.condition != .left { become(.ended(end)) }
-        if end == .cloned {
-            seams.end(cloneWords)
-        }
+        handle(.ended(end))
     }
 
-    /// Takes a new condition, with what it means for delivery.
-    func become(_ condition: Condition) {
-        guard member != nil, member?.condition != condition else { return }
-        member?.condition = condition
-        if case .storeIsOld = condition { mustStartAnew = true }
-        seams.mayDeliver(condition.mayDeliver)
-        seams.mayTake(condition.obstacle)
-        record("condition", fields: [("condition", "\(condition)")])
+    var condition: Participation.Condition? { participation.condition }
+    var hasLeft: Bool { participation.hasLeft }
+
+    func handle(_ event: Participation.Event) {
+        for action in participation.handle(event) {
+            switch action {
+            case .mayDeliver(let isAllowed): seams.mayDeliver(isAllowed)
+            case .intake(let obstacle): seams.mayTake(obstacle)
+            case .record(let condition): record("condition", fields: [("condition", "\(condition)")])
+            case .exit: seams.end(cloneWords)
+            }
+        }
     }
 
     // MARK: Members
