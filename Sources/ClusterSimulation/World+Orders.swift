@@ -25,10 +25,10 @@ extension World {
         }
     }
 
-    /// What a node does with words that are new to it: it writes orders down, and passes them on.
-    func learn(_ words: [Word], at index: Int) {
+    /// What a node does with statements that are new to it: it writes orders down, and passes them on.
+    func learn(_ statements: [Statement], at index: Int) {
         let clock = processes[index].clock(at: now)
-        for case .order(let order) in words
+        for case .order(let order) in statements
         where order.number > processes[index].disk.orders[order.subject]?.number ?? 0 {
             processes[index].disk.orders[order.subject] = order
             processes[index].machine?.keep(.order(order), now: clock)
@@ -36,9 +36,9 @@ extension World {
     }
 
     /// What a node that starts knows from its store.
-    func words(of index: Int) -> WordBook {
+    func statements(of index: Int) -> StatementBook {
         let operatorKey = operatorKey.publicKey
-        var book = WordBook(
+        var book = StatementBook(
             orders: OrderBook(cluster: cluster, operatorKey: operatorKey),
             admissions: AdmissionBook(cluster: cluster, operatorKey: operatorKey))
         let wall = processes[index].clock(at: now).wall
@@ -46,13 +46,13 @@ extension World {
         return book
     }
 
-    /// What a bearer that hides sends in place of this: all ranges of others are empty, and it holds no words. Nil: nothing.
+    /// What a bearer that hides sends in place of this: all ranges of others are empty, and it holds no statements. Nil: nothing.
     func hiding(_ body: Frame.Body, by liar: NodeID) -> Frame.Body? {
         switch body {
         case .facts(.deltas(var deltas, let isCut)):
             for index in deltas.indices where deltas[index].origin != liar { deltas[index].facts = [] }
             return .facts(.deltas(deltas, isCut: isCut))
-        case .words: return nil
+        case .statements: return nil
         case .facts, .probing, .contact, .progress, .unknown: return body
         }
     }

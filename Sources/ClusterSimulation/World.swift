@@ -16,7 +16,7 @@ package final class World {
     /// Nil where no facts are said: detection alone is much cheaper.
     let table: FactTable?
     let operatorKey: Ed25519PrivateKey
-    let wordSettings: WordSettings
+    let statementSettings: StatementSettings
     /// What the operator ordered, and when.
     var orders: [(order: Order, at: Int64)] = []
     /// What was said, in order.
@@ -56,13 +56,13 @@ package final class World {
 
     package init(
         _ scenario: Scenario, nodes count: Int, seed: UInt64, settings: DetectorSettings = DetectorSettings(),
-        wordSettings: WordSettings = WordSettings(), promises: [any Promise]? = nil
+        statementSettings: StatementSettings = StatementSettings(), promises: [any Promise]? = nil
     ) {
         precondition(count >= 1 && count <= 4_096, "a cluster has at least one node, and no more than these")
         self.scenario = scenario
         self.seed = seed
         self.settings = settings
-        self.wordSettings = wordSettings
+        self.statementSettings = statementSettings
         operatorKey = World.key(1 << 20)
         nodeCount = count
         chance = Chance(seed: seed)
@@ -225,8 +225,8 @@ package final class World {
         case .evicted: see(.evicted(process: index))
         case .broadcast(let body, let members): for member in members { send(body, from: index, to: member) }
         case .facts(let changes): learn(changes, at: index)
-        case .words(let words, _): learn(words, at: index)
-        case .wordRefused: figures.refusals["word", default: 0] += 1
+        case .statements(let statements, _): learn(statements, at: index)
+        case .statementRefused: figures.refusals["statement", default: 0] += 1
         case .moved, .copyAsks: break  // nobody here says where it is
         case .overtaken: break  // its store is as good as before
         case .factRefused(let refusal, _): figures.refusals[refusal.rawValue, default: 0] += 1

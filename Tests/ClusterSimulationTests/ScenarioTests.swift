@@ -89,12 +89,12 @@ import Testing
     }
 
     @Test(
-        "without comparing words, who hears a hiding member first never learns of an order",
+        "without comparing statements, who hears a hiding member first never learns of an order",
         arguments: [UInt64(1), 2, 3])
     func twinOfTheTrusting(seed: UInt64) throws {
-        var settings = WordSettings()
+        var settings = StatementSettings()
         settings.patience = .seconds(86_400)
-        let world = World(try Self.scenario("hiding"), nodes: 5, seed: seed, wordSettings: settings)
+        let world = World(try Self.scenario("hiding"), nodes: 5, seed: seed, statementSettings: settings)
         #expect(world.run()?.promise == NoOrderIsMissing.name)
     }
 

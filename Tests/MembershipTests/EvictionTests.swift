@@ -40,18 +40,18 @@ struct EvictionTests {
         "one member ends a start with the operator's order to evict this node, and with no other order",
         arguments: [true, false], [1, 3])
     func order(isByOperator: Bool, evicted: Int) throws {
-        let (cluster, key) = (WordBench.cluster, ClusterMachineTests.key)
+        let (cluster, key) = (StatementBench.cluster, ClusterMachineTests.key)
         var seat = ClusterMachineTests.Seat(of: 3)
         seat.machine = ClusterMachine(
             cluster: cluster, key: key, stored: 3, nonce: 1, admitted: [key.node: 0, node(2): 0, node(3): 0],
-            facts: nil, words: WordBench.book(), now: at(0))
+            facts: nil, statements: StatementBench.book(), now: at(0))
         let order = try #require(
             Order(
                 Order.Subject(.eviction, ClusterMachineTests.place(evicted).octets), number: 7, by: "ada",
-                reason: "gone", cluster: cluster, key: isByOperator ? WordBench.key : key))
+                reason: "gone", cluster: cluster, key: isByOperator ? StatementBench.key : key))
         let frame = Frame(
             cluster: cluster, sender: Sender(node: node(2), incarnation: 1, nonce: 2),
-            body: .words(WordMessage(words: [.order(order)])))
+            body: .statements(StatementMessage(statements: [.order(order)])))
         let actions = seat.handle(.frame(frame, from: node(2), age: .zero), at: 10)
         #expect(actions == (isByOperator && evicted == 1 ? [.evicted] : []))
     }

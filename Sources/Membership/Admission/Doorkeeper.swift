@@ -154,8 +154,8 @@ package struct JoinAttempt: Sendable {
         }
     }
 
-    /// Each word checked against the operator's key that came with the token. What the doorkeeper leaves out the others bring,
-    /// as soon as one of them is linked (`WordExchange`).
+    /// Each statement checked against the operator's key that came with the token. What the doorkeeper leaves out the others bring,
+    /// as soon as one of them is linked (`StatementExchange`).
     package func welcome(from answer: [UInt8], now: Timestamp) throws(JoinRefusal) -> Welcome {
         guard let answer = JoinAnswer(decoding: answer) else { throw .wrong }
         switch answer {
@@ -164,16 +164,16 @@ package struct JoinAttempt: Sendable {
         // all honest members for ever.
         case .welcome(let admissions, _, let introductions, let orders):
             let (cluster, operatorKey) = (token.permit.cluster, token.permit.operatorKey)
-            var words = WordBook(
+            var statements = StatementBook(
                 orders: OrderBook(cluster: cluster, operatorKey: operatorKey),
                 admissions: AdmissionBook(cluster: cluster, operatorKey: operatorKey))
-            for admission in admissions { _ = words.take(.admission(admission), now: now) }
+            for admission in admissions { _ = statements.take(.admission(admission), now: now) }
             for order in orders where [.eviction, .operatorKey].contains(order.subject.kind) {
-                _ = words.take(.order(order), now: now)
+                _ = statements.take(.order(order), now: now)
             }
-            let book = words.admissions
+            let book = statements.admissions
             guard book.isMember(admission.node), book.isMember(token.permit.doorkeeper) else { throw .wrong }
-            return Welcome(book: book, introductions: introductions, orders: words.orders.all(now: now))
+            return Welcome(book: book, introductions: introductions, orders: statements.orders.all(now: now))
         }
     }
 }

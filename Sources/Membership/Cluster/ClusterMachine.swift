@@ -50,10 +50,10 @@ package struct ClusterMachine: Sendable {
         case facts([FactChange])
         /// A member brought what its origin did not say, or may not say.
         case factRefused(FactRefusal, bearer: NodeID)
-        /// A member brought words that we did not know; each was seen to prove itself.
-        case words([Word], bearer: NodeID)
-        /// A member brought words that prove nothing.
-        case wordRefused(bearer: NodeID)
+        /// A member brought statements that we did not know; each was seen to prove itself.
+        case statements([Statement], bearer: NodeID)
+        /// A member brought statements that prove nothing.
+        case statementRefused(bearer: NodeID)
         /// A member that is not where we knew it says where it is.
         case moved(NodeID, to: LinkContact)
         /// A second process with a member's key asks us questions while the member goes on speaking. Told again as long as it asks.
@@ -75,8 +75,8 @@ package struct ClusterMachine: Sendable {
     package private(set) var detector: Detector?
     /// What others say, and what we say; nil until this node has its incarnation, or where no facts are carried.
     package private(set) var gossip: Gossip?
-    /// What members hold of words that prove themselves is compared with this; nil where there are none.
-    package private(set) var exchange: WordExchange?
+    /// What members hold of statements that prove themselves is compared with this; nil where there are none.
+    package private(set) var exchange: StatementExchange?
     package private(set) var progress: ProgressBook
     private var ownMark: ProgressMark?
     /// The incarnation that wrote the store last; nil once the store is known to be an older copy.
@@ -98,12 +98,12 @@ package struct ClusterMachine: Sendable {
     private var detectorActions: [Detector.Action] = []
 
     /// `key` is the node's identity; `stored` is the incarnation that the store has, 0 if none; `nonce` is drawn
-    /// anew for each start. Without a table no facts are carried: for simulations of detection alone. `words` are what the
+    /// anew for each start. Without a table no facts are carried: for simulations of detection alone. `statements` are what the
     /// node believes already.
     package init(
         cluster: ClusterID, key: Ed25519PrivateKey, stored: UInt64, nonce: UInt64,
-        admitted: [NodeID: UInt64], facts table: FactTable?, words: WordBook? = nil,
-        wordSettings: WordSettings = WordSettings(), progress: ProgressBook = ProgressBook(),
+        admitted: [NodeID: UInt64], facts table: FactTable?, statements: StatementBook? = nil,
+        statementSettings: StatementSettings = StatementSettings(), progress: ProgressBook = ProgressBook(),
         gossipSettings: GossipSettings = GossipSettings(), settings: DetectorSettings = DetectorSettings(),
         startSettings: StartInquiry.Settings = StartInquiry.Settings(), now: Uptime
     ) {
@@ -112,7 +112,7 @@ package struct ClusterMachine: Sendable {
         self.table = table
         self.progress = progress
         storedIncarnation = stored
-        exchange = words.map { WordExchange($0, settings: wordSettings) }
+        exchange = statements.map { StatementExchange($0, settings: statementSettings) }
         self.gossipSettings = gossipSettings
         self.nonce = nonce
         self.settings = settings
@@ -248,9 +248,9 @@ package struct ClusterMachine: Sendable {
     ) {
         let now = clock.uptime
         let peer = frame.sender.node
-        if case .words(let message) = frame.body { return hear(message, from: peer, clock, &actions) }
+        if case .statements(let message) = frame.body { return hear(message, from: peer, clock, &actions) }
         if case .facts(let message) = frame.body {
-            if let words = message.words { exchange?.hear(words, from: peer, now: clock) }
+            if let statements = message.statements { exchange?.hear(statements, from: peer, now: clock) }
             gossip?.receive(message, from: peer, age: age, now: clock, into: &gossipActions)
             let proven = provenStarts()
             carryOut(&actions)
@@ -468,32 +468,34 @@ extension ClusterMachine {
     ) {
         tellPeers(clock.uptime)
         if exchange?.isInDoubt == true { gossip?.stir(now: clock.uptime) }
-        gossip?.words = exchange?.sums(now: clock)
+        gossip?.statements = exchange?.sums(now: clock)
         gossip?.tick(now: clock, using: &random, into: &gossipActions)
         carryOut(&actions)
         for (peer, message) in exchange?.openings(now: clock) ?? [] {
-            actions.append(.send(.words(message), to: peer))
+            actions.append(.send(.statements(message), to: peer))
         }
     }
 
-    /// The house believes this word, from wherever it has it: others are to hear of it, however it may be hidden.
-    package mutating func keep(_ word: Word, now: ClockReading) { exchange?.keep(word, now: now) }
+    /// The house believes this statement, from wherever it has it: others are to hear of it, however it may be hidden.
+    package mutating func keep(_ statement: Statement, now: ClockReading) {
+        exchange?.keep(statement, now: now)
+    }
 
     private mutating func hear(
-        _ message: WordMessage, from peer: NodeID, _ clock: ClockReading, _ actions: inout [Action]
+        _ message: StatementMessage, from peer: NodeID, _ clock: ClockReading, _ actions: inout [Action]
     ) {
         if isOwnEviction(message, clock) { return actions.append(.evicted) }
         // Who has not found its incarnation yet says nothing.
         guard gossip != nil, let outcome = exchange?.receive(message, from: peer, now: clock) else { return }
-        if !outcome.news.isEmpty { actions.append(.words(outcome.news, bearer: peer)) }
-        if outcome.refused > 0 { actions.append(.wordRefused(bearer: peer)) }
-        if let reply = outcome.reply { actions.append(.send(.words(reply), to: peer)) }
+        if !outcome.news.isEmpty { actions.append(.statements(outcome.news, bearer: peer)) }
+        if outcome.refused > 0 { actions.append(.statementRefused(bearer: peer)) }
+        if let reply = outcome.reply { actions.append(.send(.statements(reply), to: peer)) }
     }
 
     /// Whether a node that is starting has received a valid order that evicts it. Later, such an order takes the
     /// way of all orders.
-    private func isOwnEviction(_ message: WordMessage, _ clock: ClockReading) -> Bool {
-        guard detector == nil, var book = exchange?.book, case .order(let order)? = message.words.first,
+    private func isOwnEviction(_ message: StatementMessage, _ clock: ClockReading) -> Bool {
+        guard detector == nil, var book = exchange?.book, case .order(let order)? = message.statements.first,
             order.subject == Order.Subject(.eviction, node.octets)
         else { return false }
         _ = book.take(.order(order), now: clock.wall)

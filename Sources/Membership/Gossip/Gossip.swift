@@ -38,8 +38,8 @@ package struct Gossip: Sendable {
     /// Those of them whose round is still to come, the next one last. † All in turn, and not each time one by chance: what one
     /// peer hides another brings, after a time that has a bound.
     private var turns: [NodeID] = []
-    /// What we hold of words that prove themselves.
-    package var words: WordSums?
+    /// What we hold of statements that prove themselves.
+    package var statements: StatementSums?
     /// Our urgent statements that are not pushed yet, by counter.
     private var urgent: [(counter: UInt64, key: FactKey)] = []
     private var sealedLast: Uptime?
@@ -188,7 +188,8 @@ package struct Gossip: Sendable {
         summaryShown = summary
         let message =
             isQuiet
-            ? GossipMessage.summary(summary, words: words) : .digest(digest, asks: true, words: words)
+            ? GossipMessage.summary(summary, statements: statements)
+            : .digest(digest, asks: true, statements: statements)
         actions.append(.send(message, to: [peer]))
     }
 

@@ -4,17 +4,17 @@ package import Convergence
 package enum GossipMessage: Sendable, Hashable {
     /// New urgent facts of the sender.
     case push([TravellingFact])
-    /// The sum of the sender's marks: who has another one answers with its digest. `words`, here and below: what the
-    /// sender holds of words that prove themselves, with each round.
-    case summary(UInt64, words: WordSums? = nil)
+    /// The sum of the sender's marks: who has another one answers with its digest. `statements`, here and below: what the
+    /// sender holds of statements that prove themselves, with each round.
+    case summary(UInt64, statements: StatementSums? = nil)
     /// How far the sender knows everybody. `asks`: the sender wants to be asked back if it knows more.
-    case digest(FactDigest, asks: Bool, words: WordSums? = nil)
+    case digest(FactDigest, asks: Bool, statements: StatementSums? = nil)
     /// What the receiver lacked by its digest; `isCut`: there is more where this came from.
     case deltas([FactDelta], isCut: Bool)
 
-    var words: WordSums? {
+    var statements: StatementSums? {
         switch self {
-        case .summary(_, let words), .digest(_, _, let words): words
+        case .summary(_, let statements), .digest(_, _, let statements): statements
         case .push, .deltas: nil
         }
     }

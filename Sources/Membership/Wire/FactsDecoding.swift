@@ -22,7 +22,7 @@ extension GossipMessage {
         var budget = FactsBounds.facts
         switch message.body {
         case .push(let push): self = .push(try Self.facts(push.facts, batches, &budget))
-        case .summary(let sum): self = .summary(sum, words: Self.words(message))
+        case .summary(let sum): self = .summary(sum, statements: Self.statements(message))
         case .digest(let digest):
             guard digest.marks.count <= FactsBounds.origins else { throw .malformed("number of marks") }
             var entries: [FactDigest.Entry] = []
@@ -33,7 +33,7 @@ extension GossipMessage {
                         mark: try Self.counter(mark.mark)))
             }
             self = .digest(
-                FactDigest(entries: entries), asks: digest.asks, words: Self.words(message))
+                FactDigest(entries: entries), asks: digest.asks, statements: Self.statements(message))
         case .deltas(let message):
             guard message.deltas.count <= FactsBounds.origins else { throw .malformed("number of deltas") }
             var deltas: [FactDelta] = []
@@ -44,9 +44,9 @@ extension GossipMessage {
     }
 
     /// Nil from a node of the version before.
-    private static func words(_ message: Chappe_Cluster_Gossip) -> WordSums? {
+    private static func statements(_ message: Chappe_Cluster_Gossip) -> StatementSums? {
         guard message.hasOrders, message.hasAdmissions else { return nil }
-        return WordSums(orders: message.orders, admissions: message.admissions)
+        return StatementSums(orders: message.orders, admissions: message.admissions)
     }
 
     private static func delta(

@@ -18,9 +18,9 @@ extension GossipMessage {
             message.deltas.deltas = deltas.map { Self.delta($0, &batches) }
         }
         message.batches = batches.list
-        if let words {
-            message.orders = words.orders
-            message.admissions = words.admissions
+        if let statements {
+            message.orders = statements.orders
+            message.admissions = statements.admissions
         }
         return message
     }

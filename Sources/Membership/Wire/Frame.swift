@@ -11,7 +11,7 @@ package struct Frame: Hashable, Sendable {
     package enum Body: Hashable, Sendable {
         case probing(ProbeMessage)
         case facts(GossipMessage)
-        case words(WordMessage)
+        case statements(StatementMessage)
         /// Where the sender is reached, by its own word.
         case contact(LinkContact)
         /// A mark of the sender, or one of the receiver that the sender has kept.

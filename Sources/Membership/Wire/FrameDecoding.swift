@@ -52,7 +52,7 @@ extension Frame {
         case .lastSeen(let seen): .probing(.lastSeen(try lastSeen(seen)))
         case .cloned(let clone): .probing(.cloned(nonce: clone.nonce))
         case .facts(let gossip): .facts(try GossipMessage(gossip))
-        case .words(let words): .words(try WordMessage(words))
+        case .words(let statements): .statements(try StatementMessage(statements))
         case .contact(let given): .contact(try contact(given))
         case .progress(let octets): .progress(try mark(Array(octets)))
         }

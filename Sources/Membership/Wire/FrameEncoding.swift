@@ -16,7 +16,7 @@ extension Frame {
         switch body {
         case .probing(let message): envelope.body = Self.wire(message)
         case .facts(let message): envelope.facts = message.wire
-        case .words(let message): envelope.words = message.wire
+        case .statements(let message): envelope.words = message.wire
         case .contact(let contact): envelope.contact = contact.message
         case .progress(let mark): envelope.progress = data(mark.octets)
         case .unknown: break

@@ -8,7 +8,7 @@ struct FrameScan {
     private enum Part: Int {
         case envelope, probe, relay, claims, gossip, push, digest, deltas
         case claim, batch, fact, mark, delta
-        case words, wordPart, word
+        case statements, statementPart, statement
         /// Of a kind that holds no messages.
         case leaf
 
@@ -20,7 +20,7 @@ struct FrameScan {
             case (.envelope, 21), (.envelope, 22): .claims
             case (.envelope, 23...26): .leaf
             case (.envelope, 32): .gossip
-            case (.envelope, 33): .words
+            case (.envelope, 33): .statements
             case (.probe, 3), (.relay, 3), (.claims, 1): .claim
             case (.gossip, 1): .batch
             case (.gossip, 2): .push
@@ -29,12 +29,12 @@ struct FrameScan {
             case (.push, 1), (.delta, 6): .fact
             case (.digest, 1): .mark
             case (.deltas, 1): .delta
-            case (.words, 1): .wordPart
-            case (.words, 2), (.words, 3): .word
+            case (.statements, 1): .statementPart
+            case (.statements, 2), (.statements, 3): .statement
             case (.envelope, _), (.probe, _), (.relay, _), (.claims, _), (.gossip, _), (.push, _),
                 (.digest, _),
                 (.deltas, _), (.claim, _), (.batch, _), (.fact, _), (.mark, _), (.delta, _), (.leaf, _),
-                (.words, _), (.wordPart, _), (.word, _):
+                (.statements, _), (.statementPart, _), (.statement, _):
                 nil
             }
         }
@@ -45,10 +45,10 @@ struct FrameScan {
             case .batch: Int32(FactsBounds.batches)
             case .fact: Int32(FactsBounds.facts)
             case .mark, .delta: Int32(FactsBounds.origins)
-            case .wordPart: Int32(WordMessage.partsLongest)
-            case .word: Int32(WordMessage.wordsLongest)
+            case .statementPart: Int32(StatementMessage.partsLongest)
+            case .statement: Int32(StatementMessage.statementsLongest)
             // One body is all that we write; more of them are merged or replaced, after they were built.
-            case .envelope, .probe, .relay, .claims, .gossip, .push, .digest, .deltas, .words, .leaf: 1
+            case .envelope, .probe, .relay, .claims, .gossip, .push, .digest, .deltas, .statements, .leaf: 1
             }
         }
     }

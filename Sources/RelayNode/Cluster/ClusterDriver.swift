@@ -21,8 +21,8 @@ package actor ClusterDriver {
         package var transport: TransportSettings
         /// The kinds of facts that are carried; nil: none.
         package var facts: FactTable?
-        /// What the node believes of words that prove themselves; nil: they are not compared.
-        package var words: WordBook?
+        /// What the node believes of statements that prove themselves; nil: they are not compared.
+        package var statements: StatementBook?
         package var progress = ProgressBook()
         package var gossip = GossipSettings()
         package var detector = DetectorSettings()
@@ -129,7 +129,7 @@ package actor ClusterDriver {
             cluster: settings.cluster, key: settings.key, stored: settings.stored,
             nonce: .random(in: 1 ... .max),
             admitted: Dictionary(settings.members.map { ($0.node, $0.incarnation) }) { first, _ in first },
-            facts: settings.facts, words: settings.words, progress: settings.progress,
+            facts: settings.facts, statements: settings.statements, progress: settings.progress,
             gossipSettings: settings.gossip,
             settings: settings.detector,
             startSettings: settings.start, now: .start)
@@ -196,7 +196,8 @@ package actor ClusterDriver {
         door.yield(
             .change { [transport] machine, _, _ in
                 let notices = evictions.map { node, eviction in
-                    let frame = machine.frame(.words(WordMessage(words: [.order(eviction.order)])))
+                    let frame = machine.frame(
+                        .statements(StatementMessage(statements: [.order(eviction.order)])))
                     return Notice(frame.octets, for: node, at: eviction.address)
                 }
                 transport.setNotices(notices)
@@ -230,8 +231,8 @@ package actor ClusterDriver {
     }
 
     /// What the house believes from now on, from wherever it has it.
-    package nonisolated func keep(_ word: Word) {
-        door.yield(.change { machine, now, _ in machine.keep(word, now: now) })
+    package nonisolated func keep(_ statement: Statement) {
+        door.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
     }
 
     package nonisolated func withdraw<F: Fact>(_ kind: F.Type, about subject: F.Subject) {
@@ -437,8 +438,8 @@ package actor ClusterDriver {
         case .factRefused(let refusal, let bearer):
             counted.facts += 1
             tell(refusal.words, of: bearer)
-        case .words(let words, let bearer): seams.tell(.words(words, bearer: bearer))
-        case .wordRefused(let bearer):
+        case .statements(let statements, let bearer): seams.tell(.statements(statements, bearer: bearer))
+        case .statementRefused(let bearer):
             counted.orders += 1
             tell("an order or an admission that proves nothing", of: bearer)
         case .moved(let node, let contact): seams.tell(.moved(node, to: contact))

@@ -35,7 +35,7 @@ package enum ClusterNews: Sendable, Equatable {
     /// Something is known now that was not, or no more.
     case facts([FactChange])
     /// A member brought orders and admissions that we did not know; each proves itself.
-    case words([Word], bearer: NodeID)
+    case statements([Statement], bearer: NodeID)
     /// A member that is not where we knew it says where it is.
     case moved(NodeID, to: LinkContact)
     /// A member has answered, and knows of no later start than the store: told once in each start.

@@ -30,10 +30,10 @@ private let signed: [[UInt8]: [UInt8]] = [
 ]
 
 /// What holds before any frame: two orders of the operator, whose key signed a third one. That is in the corpus.
-private let words: WordExchange = {
+private let statements: StatementExchange = {
     let key = Ed25519PrivateKey(seed: [UInt8](repeating: 9, count: 32))!
-    var exchange = WordExchange(
-        WordBook(
+    var exchange = StatementExchange(
+        StatementBook(
             orders: OrderBook(cluster: cluster, operatorKey: key.publicKey),
             admissions: AdmissionBook(cluster: cluster, operatorKey: key.publicKey)))
     for name: UInt8 in 1...2 {
@@ -49,8 +49,8 @@ private let words: WordExchange = {
 }()
 
 /// Nothing is held that the operator did not sign, and an answer is never larger than a frame may be.
-private func hear(_ message: WordMessage) {
-    var exchange = words
+private func hear(_ message: StatementMessage) {
+    var exchange = statements
     let outcome = exchange.receive(message, from: keys[1].node, now: now)
     for order in exchange.book.orders.all(now: now.wall) {
         precondition(order.number == 1 && order.subject.octets.count == 6, "nobody signs by chance")
@@ -58,7 +58,7 @@ private func hear(_ message: WordMessage) {
     precondition(exchange.book.admissions.members.isEmpty, "nobody was let in")
     guard let reply = outcome.reply else { return }
     let sender = Sender(node: keys[0].node, incarnation: 1, nonce: 1)
-    let octets = Frame(cluster: cluster, sender: sender, body: .words(reply)).octets
+    let octets = Frame(cluster: cluster, sender: sender, body: .statements(reply)).octets
     precondition((try? Frame(decoding: octets)) != nil, "what is written is read again")
 }
 
@@ -74,7 +74,7 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
         precondition(!order.order.isSigned(by: keys[0].publicKey, in: cluster), "nobody signs by chance")
     }
     guard let frame = try? Frame(decoding: octets) else { return 0 }
-    if case .words(let message) = frame.body { hear(message) }
+    if case .statements(let message) = frame.body { hear(message) }
     guard case .facts(let message) = frame.body else { return 0 }
     var gossip = fresh
     var actions: [Gossip.Action] = []

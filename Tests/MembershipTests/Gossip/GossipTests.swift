@@ -100,7 +100,7 @@ struct GossipTests {
         #expect((1...2).allSatisfy { bench.known("a", at: $0) == 1 })
     }
 
-    @Test("rounds go to all peers in turn, to who is new at once, and tell each what we hold of words")
+    @Test("rounds go to all peers in turn, to who is new at once, and tell each what we hold of statements")
     func turns() {
         let key = Ed25519PrivateKey(seed: [UInt8](repeating: 1, count: 32))!
         var gossip = Gossip(
@@ -110,7 +110,7 @@ struct GossipTests {
         let peers = Set((1...9).map(node))
         gossip.setMembers(peers.union([node(10)]), into: &actions)
         gossip.setPeers(peers, now: .start)
-        gossip.words = WordSums(orders: 5, admissions: 6)
+        gossip.statements = StatementSums(orders: 5, admissions: 6)
         func rounds(_ count: Int, from start: Int64) -> [NodeID] {
             actions = []
             for round in 0..<Int64(count) {
@@ -119,7 +119,8 @@ struct GossipTests {
                 gossip.tick(now: clock, using: &dice, into: &actions)
             }
             return actions.compactMap { action in
-                guard case .send(let message, let peers) = action, message.words == gossip.words else {
+                guard case .send(let message, let peers) = action, message.statements == gossip.statements
+                else {
                     return nil
                 }
                 return peers.first
@@ -278,7 +279,7 @@ struct FactRefusalTests {
         #expect(bench.refusals.map(\.1) == [.signature] && bench.machines[2].replica.count == 0)
     }
 
-    @Test("an older word that is sent again changes nothing")
+    @Test("an older statement that is sent again changes nothing")
     func replayed() throws {
         var (bench, facts) = try bench()
         bench.deliver(.push(facts), to: 2, from: 0)

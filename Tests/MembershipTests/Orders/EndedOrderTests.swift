@@ -11,10 +11,10 @@ struct EndedOrderTests {
         "who was away while a short order held loses the older one that it replaced, from whomever it hears that"
     )
     func replaces() {
-        var bench = WordBench(3)
-        for index in 0..<3 { bench.keep(WordBench.order(1), at: index) }
+        var bench = StatementBench(3)
+        for index in 0..<3 { bench.keep(StatementBench.order(1), at: index) }
         // Given while the third is away, and over when it is back.
-        let release = WordBench.order(1, number: 2, isLifted: true, expires: 1_000_500)
+        let release = StatementBench.order(1, number: 2, isLifted: true, expires: 1_000_500)
         for index in 0..<2 { bench.keep(release, at: index) }
         bench.run(seconds: 5)
         for index in 0..<3 {
@@ -27,32 +27,34 @@ struct EndedOrderTests {
 
     @Test("it is told as news where it ends an older one, and only there")
     func news() {
-        var bench = WordBench(2)
-        bench.keep(WordBench.order(1), at: 0)
+        var bench = StatementBench(2)
+        bench.keep(StatementBench.order(1), at: 0)
         bench.now = 10_000
-        let words = [1, 2].map {
-            Word.order(WordBench.order($0, number: 2, isLifted: true, expires: 1_000_500))
+        let statements = [1, 2].map {
+            Statement.order(StatementBench.order($0, number: 2, isLifted: true, expires: 1_000_500))
         }
-        let outcome = bench.exchanges[0].receive(WordMessage(words: words), from: node(1), now: bench.clock)
-        #expect(outcome.news == [words[0]] && outcome.refused == 0)
+        let outcome = bench.exchanges[0].receive(
+            StatementMessage(statements: statements), from: node(1), now: bench.clock)
+        #expect(outcome.news == [statements[0]] && outcome.refused == 0)
     }
 
     @Test("a full book keeps those that ended last, in whatever order they came")
     func bounded() {
-        let orders = (0..<6).map { WordBench.order($0, expires: 1_000 + Int64($0)) }
-        let lasting = WordBench.order(9)
+        let orders = (0..<6).map { StatementBench.order($0, expires: 1_000 + Int64($0)) }
+        let lasting = StatementBench.order(9)
         let now = Timestamp(milliseconds: 5_000)
         for turn in 0..<6 {
             var book = OrderBook(
-                cluster: WordBench.cluster, operatorKey: WordBench.key.publicKey, countMost: 3)
+                cluster: StatementBench.cluster, operatorKey: StatementBench.key.publicKey, countMost: 3)
             for order in orders[turn...] + orders[..<turn] { #expect(book.take(order, now: now) == .known) }
             #expect(book.take(lasting, now: now) == .taken(lasting))
             for order in orders { #expect(book.take(order, now: now) == .known) }
             #expect(Set(book.known) == [lasting, orders[4], orders[5]])
         }
-        var full = OrderBook(cluster: WordBench.cluster, operatorKey: WordBench.key.publicKey, countMost: 1)
+        var full = OrderBook(
+            cluster: StatementBench.cluster, operatorKey: StatementBench.key.publicKey, countMost: 1)
         #expect(full.take(lasting, now: now) == .taken(lasting))
-        #expect(full.take(WordBench.order(8), now: now) == .refused)
+        #expect(full.take(StatementBench.order(8), now: now) == .refused)
         #expect(full.take(orders[0], now: now) == .known)
         #expect(Array(full.known) == [lasting])
     }

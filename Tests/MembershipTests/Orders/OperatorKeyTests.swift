@@ -167,7 +167,7 @@ struct OperatorKeyTests {
         let good = try token(2, by: second)
         let early = town.attempt(good)
         #expect(town.knock(early).refusal == nil)
-        var words = WordBook(
+        var words = StatementBook(
             orders: OrderBook(cluster: town.cluster, operatorKey: operatorKey.root), admissions: town.book)
         let marks = OperatorWords.marks(
             by: key.publicKey, orders: words.orders, admissions: town.book, now: town.now)

@@ -38,7 +38,7 @@ struct ClusterDriverTests {
         init(
             _ number: UInt8, _ cluster: ClusterID, pair: LinkKeyPair, stored: UInt64 = 0,
             ports: BoundPorts = BoundPorts(control: 0, bulk: 0), members: [ClusterMember] = [],
-            words: WordBook? = nil, patience: Duration = .seconds(2)
+            statements: StatementBook? = nil, patience: Duration = .seconds(2)
         ) throws {
             let key = Self.key(number)
             id = key.node
@@ -50,8 +50,8 @@ struct ClusterDriverTests {
             var settings = ClusterDriver.Settings(
                 cluster: cluster, key: key, stored: stored, members: members, transport: transport)
             settings.start.patience = patience
-            settings.words = words
-            settings.facts = words == nil ? nil : FactTable([OrderFact.description])
+            settings.statements = statements
+            settings.facts = statements == nil ? nil : FactTable([OrderFact.description])
             driver = try ClusterDriver(
                 settings, linkKey: pair,
                 seams: ClusterDriver.Seams(
@@ -123,12 +123,12 @@ struct ClusterDriverTests {
     }
 
     @Test("an order that no fact brings reaches every member all the same")
-    func words() async throws {
+    func statements() async throws {
         let operatorKey = Node.key(99)
-        let book = WordBook(
+        let book = StatementBook(
             orders: OrderBook(cluster: cluster, operatorKey: operatorKey.publicKey),
             admissions: AdmissionBook(cluster: cluster, operatorKey: operatorKey.publicKey))
-        let nodes = try (1...3).map { try Node($0, cluster, pair: .generate(), words: book) }
+        let nodes = try (1...3).map { try Node($0, cluster, pair: .generate(), statements: book) }
         for node in nodes { node.driver.setMembers(nodes.map(\.member)) }
         for node in nodes { await node.sees(nodes, as: .alive) }
         let order = try #require(
@@ -138,11 +138,11 @@ struct ClusterDriverTests {
         nodes[0].driver.keep(.order(order))
         for node in nodes[1...] {
             func hasHeard() -> Bool {
-                node.log.contains { if case .words([.order(order)], _) = $0 { true } else { false } }
+                node.log.contains { if case .statements([.order(order)], _) = $0 { true } else { false } }
             }
             while !hasHeard(), !Task.isCancelled { await Task.yield() }
         }
-        #expect(nodes[0].log.allSatisfy { if case .words = $0 { false } else { true } })
+        #expect(nodes[0].log.allSatisfy { if case .statements = $0 { false } else { true } })
         await stop(nodes)
     }
 

@@ -32,9 +32,9 @@ extension ClusterService {
     }
 
     /// Takes what no fact brought: it was hidden from us, or its origin is gone.
-    func learn(_ words: [Word], from bearer: NodeID) async {
-        for word in words {
-            switch word {
+    func learn(_ statements: [Statement], from bearer: NodeID) async {
+        for statement in statements {
+            switch statement {
             case .admission(let admission): await take(admission, from: bearer)
             case .order(let order):
                 let now = WallClock.now()

@@ -40,7 +40,7 @@ extension ClusterService {
         case .copyAsks(let node, let place): copyAsks(node, at: place)
         case .cloneSeen: cloneSeen()
         case .facts(let changes): await learn(changes)
-        case .words(let words, let bearer): await learn(words, from: bearer)
+        case .statements(let statements, let bearer): await learn(statements, from: bearer)
         case .moved(let node, let contact): await moved(node, to: contact)
         case .joinRequest(let request): await answer(request)
         case .doorClosed: member?.door = nil
@@ -200,7 +200,7 @@ extension ClusterService {
         if let load = ownLoad() { say(load) }
     }
 
-    /// Each word of each member goes to all: a node to which nothing happens says little.
+    /// Each statement of each member goes to all: a node to which nothing happens says little.
     private func sayLoadIfDue() {
         guard let load = ownLoad() else { return }
         if let (said, at) = member?.loadSaid, !load.isNews(after: said),

@@ -9,7 +9,7 @@ import Telemetry
 /// This node's place among others: none, or that of a member of one cluster.
 ///
 /// It owns what a member must know (who is in, by which keys and where, what the operator ordered), keeps it on disk, and
-/// stands between the driver and the house. Its state is merged from words that may come in any order, so what
+/// stands between the driver and the house. Its state is merged from statements that may come in any order, so what
 /// happens while it waits for the disk does no harm.
 package actor ClusterService {
     package struct Settings: Sendable {
@@ -81,7 +81,7 @@ package actor ClusterService {
         var heardAnew: Set<NodeID> = []
         /// Those whose departure was stored in this second.
         var departedNow: Set<NodeID> = []
-        /// Members' newest words about their links, for the next tick; one that spoke in this second already.
+        /// Members' newest statements about their links, for the next tick; one that spoke in this second already.
         var introductions: [NodeID: MemberFact] = [:]
         var introduced: Set<NodeID> = []
         /// What the events said of a member in this minute.
@@ -258,7 +258,7 @@ package actor ClusterService {
         }
         settings.progress = content.progress
         settings.facts = FactCatalog.table
-        settings.words = WordBook(orders: orders, admissions: content.book)
+        settings.statements = StatementBook(orders: orders, admissions: content.book)
         settings.start = self.settings.start
         settings.start.contact = contact
         settings.start.absent = Self.absent(content)

@@ -1,14 +1,14 @@
-/// The words of one kind in order of their ids, so that any range of ids is found and summed at once.
-struct WordShelf: Sendable {
+/// The statements of one kind in order of their ids, so that any range of ids is found and summed at once.
+struct StatementShelf: Sendable {
     private let ids: [UInt64]
-    private let words: [Word]
+    private let statements: [Statement]
     /// The sum of all ids before each place, and behind the last that of all.
     private let sums: [UInt64]
 
-    init(_ held: [(id: UInt64, word: Word)] = []) {
+    init(_ held: [(id: UInt64, statement: Statement)] = []) {
         let sorted = held.sorted { $0.id < $1.id }
         ids = sorted.map(\.id)
-        words = sorted.map(\.word)
+        statements = sorted.map(\.statement)
         var sums: [UInt64] = [0]
         sums.reserveCapacity(ids.count + 1)
         for id in ids { sums.append(sums[sums.count - 1] &+ id) }
@@ -27,8 +27,8 @@ struct WordShelf: Sendable {
 
     func ids(in range: ClosedRange<UInt64>) -> [UInt64] { Array(ids[places(of: range)]) }
 
-    func words(in range: ClosedRange<UInt64>) -> some Sequence<(id: UInt64, word: Word)> {
-        places(of: range).lazy.map { (ids[$0], words[$0]) }
+    func statements(in range: ClosedRange<UInt64>) -> some Sequence<(id: UInt64, statement: Statement)> {
+        places(of: range).lazy.map { (ids[$0], statements[$0]) }
     }
 
     func contains(_ id: UInt64) -> Bool {

@@ -1,20 +1,20 @@
 package import Convergence
 package import MailValues
 
-/// Finds out which words others hold and we do not, or the other way round, and evens it out.
+/// Finds out which statements others hold and we do not, or the other way round, and evens it out.
 ///
 /// † Facts are repaired by marks, and who carries another's facts may say of a range that it is empty. So a member that
-/// was away could be kept for ever from an order, its carrier's eviction among them. Words prove themselves: here they are
+/// was away could be kept for ever from an order, its carrier's eviction among them. Statements prove themselves: here they are
 /// compared as sets, whoever said them and whatever the marks say, with every member in turn. What one member hides,
 /// any other brings; and who claims to hold what it does not costs a message now and then.
-package struct WordExchange: Sendable {
-    /// A member that holds other words than we, as it says.
+package struct StatementExchange: Sendable {
+    /// A member that holds other statements than we, as it says.
     private struct Doubt: Sendable {
-        var sums: WordSums
+        var sums: StatementSums
         var due: Uptime
         var wait: Duration
         /// Our own sums when we compared last.
-        var compared: WordSums?
+        var compared: StatementSums?
     }
 
     private struct Allowance: Sendable {
@@ -22,21 +22,23 @@ package struct WordExchange: Sendable {
         var at: Uptime
     }
 
-    private let settings: WordSettings
-    package private(set) var book: WordBook
+    private let settings: StatementSettings
+    package private(set) var book: StatementBook
     private var doubts: [NodeID: Doubt] = [:]
     private var allowances: [NodeID: Allowance] = [:]
 
-    package init(_ book: WordBook, settings: WordSettings = WordSettings()) {
+    package init(_ book: StatementBook, settings: StatementSettings = StatementSettings()) {
         self.book = book
         self.settings = settings
     }
 
     /// What rides along with each round of gossip.
-    package mutating func sums(now: ClockReading) -> WordSums { book.sums() }
+    package mutating func sums(now: ClockReading) -> StatementSums { book.sums() }
 
     /// The house believes this one: it came as a fact, at the door, or from the operator.
-    package mutating func keep(_ word: Word, now: ClockReading) { _ = book.take(word, now: now.wall) }
+    package mutating func keep(_ statement: Statement, now: ClockReading) {
+        _ = book.take(statement, now: now.wall)
+    }
 
     /// Who is no member, or not linked, is not compared with.
     package mutating func forget(where isGone: (NodeID) -> Bool) {
@@ -49,10 +51,10 @@ package struct WordExchange: Sendable {
 
     // MARK: Comparing
 
-    /// Somebody holds other words than we, as it says.
+    /// Somebody holds other statements than we, as it says.
     package var isInDoubt: Bool { !doubts.isEmpty }
 
-    package mutating func hear(_ sums: WordSums, from peer: NodeID, now: ClockReading) {
+    package mutating func hear(_ sums: StatementSums, from peer: NodeID, now: ClockReading) {
         guard sums != self.sums(now: now) else {
             doubts[peer] = nil
             return
@@ -64,10 +66,10 @@ package struct WordExchange: Sendable {
     }
 
     /// With whom to compare now, and what to tell them.
-    package mutating func openings(now: ClockReading) -> [(peer: NodeID, message: WordMessage)] {
+    package mutating func openings(now: ClockReading) -> [(peer: NodeID, message: StatementMessage)] {
         guard !doubts.isEmpty else { return [] }
         let own = sums(now: now)
-        var openings: [(NodeID, WordMessage)] = []
+        var openings: [(NodeID, StatementMessage)] = []
         for peer in doubts.keys.sorted() {
             guard var doubt = doubts[peer], doubt.due <= now.uptime else { continue }
             guard doubt.sums != own else {
@@ -79,8 +81,8 @@ package struct WordExchange: Sendable {
             doubt.due = now.uptime + doubt.wait
             doubt.compared = own
             doubts[peer] = doubt
-            var message = WordMessage()
-            for kind in Word.Kind.allCases where own[kind] != doubt.sums[kind] {
+            var message = StatementMessage()
+            for kind in Statement.Kind.allCases where own[kind] != doubt.sums[kind] {
                 message.parts += held(kind, 0 ... .max, asks: true, now)
             }
             openings.append((peer, message))
@@ -90,20 +92,20 @@ package struct WordExchange: Sendable {
 
     /// What we hold in a range: each id, or of too many the sums of its parts.
     private mutating func held(
-        _ kind: Word.Kind, _ range: ClosedRange<UInt64>, asks: Bool, _ now: ClockReading
-    ) -> [WordMessage.Part] {
+        _ kind: Statement.Kind, _ range: ClosedRange<UInt64>, asks: Bool, _ now: ClockReading
+    ) -> [StatementMessage.Part] {
         let shelf = book.shelf(kind)
         let width = range.upperBound - range.lowerBound
         guard shelf.count(of: range) > settings.idsListed, width >= UInt64(settings.fanOut) else {
-            return [WordMessage.Part(kind, range, .ids(shelf.ids(in: range), asks: asks))]
+            return [StatementMessage.Part(kind, range, .ids(shelf.ids(in: range), asks: asks))]
         }
         let step = width / UInt64(settings.fanOut) + 1
-        var parts: [WordMessage.Part] = []
+        var parts: [StatementMessage.Part] = []
         var first = range.lowerBound
         while true {  // ends: each part begins behind the last
             let (end, isOver) = first.addingReportingOverflow(step - 1)
             let last = isOver ? range.upperBound : min(end, range.upperBound)
-            parts.append(WordMessage.Part(kind, first...last, .sum(shelf.sum(of: first...last))))
+            parts.append(StatementMessage.Part(kind, first...last, .sum(shelf.sum(of: first...last))))
             guard last < range.upperBound else { return parts }
             first = last + 1
         }
@@ -112,25 +114,27 @@ package struct WordExchange: Sendable {
     // MARK: Hearing
 
     package struct Outcome: Sendable {
-        package var reply: WordMessage?
+        package var reply: StatementMessage?
         /// What we did not know; each proves itself.
-        package var news: [Word] = []
-        /// Words that proved nothing.
+        package var news: [Statement] = []
+        /// Statements that proved nothing.
         package var refused = 0
     }
 
-    package mutating func receive(_ message: WordMessage, from peer: NodeID, now: ClockReading) -> Outcome {
+    package mutating func receive(
+        _ message: StatementMessage, from peer: NodeID, now: ClockReading
+    ) -> Outcome {
         var outcome = Outcome()
-        for word in message.words where outcome.refused < settings.refusalsMost {
-            switch book.take(word, now: now.wall) {
-            case .taken: outcome.news.append(word)
+        for statement in message.statements where outcome.refused < settings.refusalsMost {
+            switch book.take(statement, now: now.wall) {
+            case .taken: outcome.news.append(statement)
             case .known: break
             case .refused: outcome.refused += 1
             }
         }
         var left = allowance(of: peer, now.uptime)
         guard left > 0, !message.parts.isEmpty else { return outcome }
-        let reply = answer(message.parts, within: min(left, settings.wordsOctets), now)
+        let reply = answer(message.parts, within: min(left, settings.statementsOctets), now)
         guard !reply.isEmpty else { return outcome }
         left -= reply.sizeOctets
         allowances[peer] = Allowance(octets: left, at: now.uptime)
@@ -139,9 +143,9 @@ package struct WordExchange: Sendable {
     }
 
     private mutating func answer(
-        _ parts: [WordMessage.Part], within octets: Int, _ now: ClockReading
-    ) -> WordMessage {
-        var reply = WordMessage()
+        _ parts: [StatementMessage.Part], within octets: Int, _ now: ClockReading
+    ) -> StatementMessage {
+        var reply = StatementMessage()
         var left = octets
         for part in parts.prefix(settings.partsMost + settings.fanOut) {
             guard reply.parts.count < settings.partsMost else { break }
@@ -152,10 +156,10 @@ package struct WordExchange: Sendable {
                 reply.parts += held(part.kind, part.range, asks: true, now)
             case .ids(let ids, let asks):
                 let theirs = Set(ids)
-                for (id, word) in shelf.words(in: part.range) where !theirs.contains(id) {
+                for (id, statement) in shelf.statements(in: part.range) where !theirs.contains(id) {
                     guard left > 0 else { break }
-                    reply.words.append(word)
-                    left -= word.octets.count
+                    reply.statements.append(statement)
+                    left -= statement.octets.count
                 }
                 if asks, !theirs.allSatisfy(shelf.contains) {
                     // Not asking again: else two of which one cannot take what it lacks would go on for ever.
@@ -174,13 +178,13 @@ package struct WordExchange: Sendable {
     }
 }
 
-extension WordMessage {
+extension StatementMessage {
     /// About what it weighs on the wire, and what it costs to write.
     fileprivate var sizeOctets: Int {
         let listed = parts.reduce(0) { sum, part in
             guard case .ids(let ids, _) = part.held else { return sum + 32 }
             return sum + 32 + 8 * ids.count
         }
-        return 128 + listed + words.reduce(0) { $0 + $1.octets.count }
+        return 128 + listed + statements.reduce(0) { $0 + $1.octets.count }
     }
 }

@@ -4,24 +4,24 @@ import MailValues
 
 @testable import Membership
 
-/// Members that hold words, and tell each other of them over links that deliver at once.
-struct WordBench {
+/// Members that hold statements, and tell each other of them over links that deliver at once.
+struct StatementBench {
     static let cluster = ClusterID(octets: [UInt8](repeating: 7, count: 16))!
     static let key = Ed25519PrivateKey(seed: [UInt8](repeating: 99, count: 32))!
 
-    var exchanges: [WordExchange]
+    var exchanges: [StatementExchange]
     var now: Int64 = 0
     /// What each message weighed in its frame.
     var octets: [Int] = []
     /// Members who answer nothing, and what each of them says that it holds.
-    var liars: [Int: WordSums] = [:]
+    var liars: [Int: StatementSums] = [:]
 
-    init(_ count: Int, settings: WordSettings = WordSettings()) {
-        exchanges = (0..<count).map { _ in WordExchange(Self.book(), settings: settings) }
+    init(_ count: Int, settings: StatementSettings = StatementSettings()) {
+        exchanges = (0..<count).map { _ in StatementExchange(Self.book(), settings: settings) }
     }
 
-    static func book() -> WordBook {
-        WordBook(
+    static func book() -> StatementBook {
+        StatementBook(
             orders: OrderBook(cluster: cluster, operatorKey: key.publicKey),
             admissions: AdmissionBook(cluster: cluster, operatorKey: key.publicKey))
     }
@@ -47,7 +47,7 @@ struct WordBench {
         exchanges[index].book.orders.held(Self.order(name).subject)?.number
     }
 
-    mutating func sums(_ index: Int) -> WordSums {
+    mutating func sums(_ index: Int) -> StatementSums {
         liars[index] ?? exchanges[index].sums(now: clock)
     }
 
@@ -70,9 +70,11 @@ struct WordBench {
     }
 
     @discardableResult
-    mutating func deliver(_ message: WordMessage, to index: Int, from sender: Int) -> WordExchange.Outcome? {
+    mutating func deliver(
+        _ message: StatementMessage, to index: Int, from sender: Int
+    ) -> StatementExchange.Outcome? {
         octets.append(
-            Frame(cluster: Self.cluster, sender: FrameTests.sender, body: .words(message)).octets.count)
+            Frame(cluster: Self.cluster, sender: FrameTests.sender, body: .statements(message)).octets.count)
         guard liars[index] == nil else { return nil }
         let outcome = exchanges[index].receive(message, from: node(sender), now: clock)
         if let reply = outcome.reply { deliver(reply, to: sender, from: index) }

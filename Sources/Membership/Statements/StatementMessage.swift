@@ -1,12 +1,12 @@
-/// What members tell each other about the words that they hold.
-package struct WordMessage: Hashable, Sendable {
+/// What members tell each other about the statements that they hold.
+package struct StatementMessage: Hashable, Sendable {
     /// What the sender holds of a kind between two ids, both among them.
     package struct Part: Hashable, Sendable {
-        package var kind: Word.Kind
+        package var kind: Statement.Kind
         package var range: ClosedRange<UInt64>
         package var held: Held
 
-        package init(_ kind: Word.Kind, _ range: ClosedRange<UInt64>, _ held: Held) {
+        package init(_ kind: Statement.Kind, _ range: ClosedRange<UInt64>, _ held: Held) {
             self.kind = kind
             self.range = range
             self.held = held
@@ -21,23 +21,23 @@ package struct WordMessage: Hashable, Sendable {
     }
 
     package var parts: [Part]
-    package var words: [Word]
+    package var statements: [Statement]
 
-    package init(parts: [Part] = [], words: [Word] = []) {
+    package init(parts: [Part] = [], statements: [Statement] = []) {
         self.parts = parts
-        self.words = words
+        self.statements = statements
     }
 
-    var isEmpty: Bool { parts.isEmpty && words.isEmpty }
+    var isEmpty: Bool { parts.isEmpty && statements.isEmpty }
 
-    /// What one message may hold; ours hold less (`WordSettings`).
+    /// What one message may hold; ours hold less (`StatementSettings`).
     static let partsLongest = 256
     static let idsLongest = 8_192
-    static let wordsLongest = 4_096
+    static let statementsLongest = 4_096
 }
 
-/// How members compare their words.
-package struct WordSettings: Sendable, Equatable {
+/// How members compare their statements.
+package struct StatementSettings: Sendable, Equatable {
     /// What two hold differently for so long is compared in full: until then it may be on its way as a fact.
     package var patience: Duration = .seconds(2)
     /// As long as comparing with a member brings nothing, it is done at ever longer intervals, up to this.
@@ -47,12 +47,12 @@ package struct WordSettings: Sendable, Equatable {
     package var fanOut = 16
     /// Parts of one message.
     package var partsMost = 64
-    /// About how many octets of words one message brings.
-    package var wordsOctets = 256 * 1024
+    /// About how many octets of statements one message brings.
+    package var statementsOctets = 256 * 1024
     /// What one member may make us send: so much at once, and then so much in a second.
     package var allowanceOctets = 512 * 1024
     package var allowanceOctetsPerSecond = 128 * 1024
-    /// Words that prove nothing in one message before the rest is left unread: each costs us up to half a millisecond.
+    /// Statements that prove nothing in one message before the rest is left unread: each costs us up to half a millisecond.
     package var refusalsMost = 8
 
     package init() {}

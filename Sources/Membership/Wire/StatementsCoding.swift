@@ -1,14 +1,14 @@
 import SwiftProtobuf
 
-extension WordMessage {
+extension StatementMessage {
     /// As a part of an envelope.
     var wire: Chappe_Cluster_Words {
         var message = Chappe_Cluster_Words()
         message.ranges = parts.map(Self.wire)
-        for word in words {
-            switch word {
-            case .order: message.orders.append(data(word.octets))
-            case .admission: message.admissions.append(data(word.octets))
+        for statement in statements {
+            switch statement {
+            case .order: message.orders.append(data(statement.octets))
+            case .admission: message.admissions.append(data(statement.octets))
             }
         }
         return message
@@ -31,8 +31,8 @@ extension WordMessage {
     /// From a part of an envelope. Orders come before admissions, in whatever order they were written.
     init(_ message: Chappe_Cluster_Words) throws(FrameError) {
         guard message.ranges.count <= Self.partsLongest,
-            message.orders.count + message.admissions.count <= Self.wordsLongest
-        else { throw .malformed("number of words") }
+            message.orders.count + message.admissions.count <= Self.statementsLongest
+        else { throw .malformed("number of statements") }
         self.init()
         var ids = 0
         for range in message.ranges {
@@ -42,18 +42,18 @@ extension WordMessage {
         }
         for octets in message.orders {
             guard let fact = OrderFact(octets: Array(octets)) else { throw .malformed("order") }
-            words.append(.order(fact.order))
+            statements.append(.order(fact.order))
         }
         for octets in message.admissions {
             guard let admission = Admission(decoding: Array(octets)) else { throw .malformed("admission") }
-            words.append(.admission(admission))
+            statements.append(.admission(admission))
         }
     }
 
     /// Nil for what only a later version knows.
     private static func part(_ range: Chappe_Cluster_WordRange) throws(FrameError) -> Part? {
-        guard range.first <= range.last else { throw .malformed("range of words") }
-        guard let kind = UInt8(exactly: range.kind).flatMap(Word.Kind.init) else { return nil }
+        guard range.first <= range.last else { throw .malformed("range of statements") }
+        guard let kind = UInt8(exactly: range.kind).flatMap(Statement.Kind.init) else { return nil }
         switch range.held {
         case .sum(let sum): return Part(kind, range.first...range.last, .sum(sum))
         case .ids(let held): return Part(kind, range.first...range.last, .ids(held.ids, asks: held.asks))

@@ -1,16 +1,16 @@
 package import MailValues
 
-/// All words that this node believes, each seen to prove itself, and found by their ids.
+/// All statements that this node believes, each seen to prove itself, and found by their ids.
 ///
-/// It judges as the books do that the node obeys, so that both come to the same from the same words.
-package struct WordBook: Sendable {
+/// It judges as the books do that the node obeys, so that both come to the same from the same statements.
+package struct StatementBook: Sendable {
     package private(set) var orders: OrderBook
     package private(set) var admissions: AdmissionBook
 
     /// Of each order that was asked for its id; to compute it takes a digest.
     private var orderIDs: [Order.Subject: UInt64] = [:]
-    private var shelves: [Word.Kind: WordShelf] = [:]
-    private var stale: Set<Word.Kind> = Set(Word.Kind.allCases)
+    private var shelves: [Statement.Kind: StatementShelf] = [:]
+    private var stale: Set<Statement.Kind> = Set(Statement.Kind.allCases)
 
     package init(orders: OrderBook, admissions: AdmissionBook) {
         self.orders = orders
@@ -26,8 +26,8 @@ package struct WordBook: Sendable {
         case refused
     }
 
-    package mutating func take(_ word: Word, now: Timestamp) -> Taking {
-        switch word {
+    package mutating func take(_ statement: Statement, now: Timestamp) -> Taking {
+        switch statement {
         case .order(let order): take(order, now)
         case .admission(let admission): take(admission)
         }
@@ -64,33 +64,36 @@ package struct WordBook: Sendable {
 
     // MARK: Finding
 
-    package mutating func sums() -> WordSums {
-        WordSums(orders: shelf(.order).sum, admissions: shelf(.admission).sum)
+    package mutating func sums() -> StatementSums {
+        StatementSums(orders: shelf(.order).sum, admissions: shelf(.admission).sum)
     }
 
     /// Orders that are over stand here too, since they still replace what they replaced. So two members hold the same whatever
     /// their clocks show.
-    mutating func shelf(_ kind: Word.Kind) -> WordShelf {
+    mutating func shelf(_ kind: Statement.Kind) -> StatementShelf {
         if let shelf = shelves[kind], !stale.contains(kind) { return shelf }
         let shelf =
-            kind == .order ? shelvedOrders() : WordShelf(admissions.all.map { Self.held(.admission($0)) })
+            kind == .order
+            ? shelvedOrders() : StatementShelf(admissions.all.map { Self.held(.admission($0)) })
         shelves[kind] = shelf
         stale.remove(kind)
         return shelf
     }
 
-    private static func held(_ word: Word) -> (id: UInt64, word: Word) { (word.id, word) }
+    private static func held(_ statement: Statement) -> (id: UInt64, statement: Statement) {
+        (statement.id, statement)
+    }
 
-    private mutating func shelvedOrders() -> WordShelf {
-        var held: [(id: UInt64, word: Word)] = []
+    private mutating func shelvedOrders() -> StatementShelf {
+        var held: [(id: UInt64, statement: Statement)] = []
         var ids: [Order.Subject: UInt64] = [:]
         for order in orders.known {
-            let word = Word.order(order)
-            let id = orderIDs[order.subject] ?? word.id
+            let statement = Statement.order(order)
+            let id = orderIDs[order.subject] ?? statement.id
             ids[order.subject] = id
-            held.append((id, word))
+            held.append((id, statement))
         }
         orderIDs = ids
-        return WordShelf(held)
+        return StatementShelf(held)
     }
 }

@@ -1,11 +1,11 @@
 internal import Cryptography
 internal import MailValues
 
-/// What proves itself, whoever brings it: an order by the operator's signature, an admission by four.
+/// A signed order or admission. Every node can verify it, no matter which member sent it.
 ///
-/// Members pass such words on as facts, and a fact can be hidden by who carries it. So members also compare what
-/// they hold of these, whoever said it (`WordExchange`).
-package enum Word: Hashable, Sendable {
+/// Members pass such statements on as facts, but a member that relays a fact can withhold it. So members also compare what
+/// they hold of these, whoever said it (`StatementExchange`).
+package enum Statement: Hashable, Sendable {
     case order(Order)
     case admission(Admission)
 
@@ -30,11 +30,11 @@ package enum Word: Hashable, Sendable {
         }
     }
 
-    /// By what two members know that they mean the same word: as good as chance, so any part of the range holds about
+    /// By what two members know that they mean the same statement: as good as chance, so any part of the range holds about
     /// its share.
     ///
     /// Of an admission it is who came in under which permit: whoever signed it can sign it again in other octets, and
-    /// members would compare two forms of one word for ever.
+    /// members would compare two forms of one statement for ever.
     var id: UInt64 {
         var text: [UInt8] = [kind.rawValue]
         switch self {
@@ -57,8 +57,8 @@ package enum Word: Hashable, Sendable {
     }
 }
 
-/// What members compare first: of each kind the sum of the ids of all words that hold.
-package struct WordSums: Hashable, Sendable {
+/// What members compare first: of each kind the sum of the ids of all statements that hold.
+package struct StatementSums: Hashable, Sendable {
     package var orders: UInt64
     package var admissions: UInt64
 
@@ -67,7 +67,7 @@ package struct WordSums: Hashable, Sendable {
         self.admissions = admissions
     }
 
-    subscript(kind: Word.Kind) -> UInt64 {
+    subscript(kind: Statement.Kind) -> UInt64 {
         switch kind {
         case .order: orders
         case .admission: admissions
