@@ -2,7 +2,7 @@ package import MailValues
 package import Membership
 import Threads
 
-/// Authenticated links to the other members, and a door for those who want to become one.
+/// Authenticated links to the other members, and a join port for those who want to become one.
 ///
 /// Frames leave and come by sockets of libzmq, which are not safe to share: one thread owns them all, and
 /// everything else goes through a bounded mailbox. It knows frames and keys, and nothing of what the frames
@@ -114,20 +114,22 @@ package final class GossipTransport: Sendable {
 
     // MARK: Strangers
 
-    /// Lets strangers ask to join, for `span`; the port where they may. An open door is shut first.
-    package func openDoor(port: UInt16 = 0, for span: Duration) async throws(TransportError) -> UInt16 {
+    /// Lets strangers ask to join, for `span`; the port where they may. An open join port is closed first.
+    package func openJoinPort(port: UInt16 = 0, for span: Duration) async throws(TransportError) -> UInt16 {
         let result: Result<UInt16, TransportError> = await withCheckedContinuation { continuation in
-            if !mailbox.put(.openDoor(port, span) { continuation.resume(returning: $0) }) {
+            if !mailbox.put(.openJoinPort(port, span) { continuation.resume(returning: $0) }) {
                 continuation.resume(returning: .failure(Self.stopped))
             }
         }
         return try result.get()
     }
 
-    package func closeDoor() { mailbox.put(.closeDoor) }
+    package func closeJoinPort() { mailbox.put(.closeJoinPort) }
 
     /// Answers a request to join; he may ask again.
-    package func answer(_ visitor: DoorVisitor, _ octets: [UInt8]) { mailbox.put(.answer(visitor, octets)) }
+    package func answer(_ visitor: JoinPortVisitor, _ octets: [UInt8]) {
+        mailbox.put(.answer(visitor, octets))
+    }
 
     private static let stopped = TransportError.libraryFailed(during: "obey", detail: "it was shut down")
 

@@ -35,18 +35,18 @@ package struct LinkFrame: Sendable, Equatable {
     package let age: Duration
 }
 
-/// A stranger at the door, and what he said. It may be nothing but a request to join.
+/// A stranger at the join port, and what it sent. It may be nothing but a request to join.
 package struct JoinRequest: Sendable, Equatable {
     package let key: LinkKey
     package let octets: [UInt8]
     /// By which the answer finds him.
-    package let visitor: DoorVisitor
+    package let visitor: JoinPortVisitor
 }
 
-package struct DoorVisitor: Sendable, Hashable {
+package struct JoinPortVisitor: Sendable, Hashable {
     let route: [UInt8]
-    /// The door that he stands at: routes mean nothing at another one.
-    let door: UInt64
+    /// The join port that it connected to: routes mean nothing at another one.
+    let joinPort: UInt64
 }
 
 extension Channel {
@@ -73,7 +73,7 @@ package enum LinkEvent: Sendable, Equatable {
     case turnedAway(NodeID)
     case frame(LinkFrame)
     case joinRequest(JoinRequest)
-    /// The time of the door is over, and it is shut.
+    /// The time of the join port is over, and it is shut.
     case doorClosed
     /// A port could not be had back within `after`; we go on trying.
     case deaf(endpoint: String, after: Duration)

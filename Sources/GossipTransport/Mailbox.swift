@@ -19,9 +19,9 @@ final class Mailbox: Sendable {
         case evict(NodeID)
         case rotate(LinkKeyPair, BoundPorts, @Sendable (Result<BoundPorts, TransportError>) -> Void)
         case retire(@Sendable () -> Void)
-        case openDoor(UInt16, Duration, @Sendable (Result<UInt16, TransportError>) -> Void)
-        case closeDoor
-        case answer(DoorVisitor, [UInt8])
+        case openJoinPort(UInt16, Duration, @Sendable (Result<UInt16, TransportError>) -> Void)
+        case closeJoinPort
+        case answer(JoinPortVisitor, [UInt8])
     }
 
     struct Content: Sendable {

@@ -23,10 +23,10 @@ extension TransportLoop {
         case .retire(let done):
             retire()
             done()
-        case .openDoor(let port, let span, let done):
-            done(Result { () throws(TransportError) in try openDoor(port: port, for: span) })
-        case .closeDoor:
-            door = nil
+        case .openJoinPort(let port, let span, let done):
+            done(Result { () throws(TransportError) in try openJoinPort(port: port, for: span) })
+        case .closeJoinPort:
+            joinPort = nil
         case .answer(let visitor, let octets):
             answer(visitor, octets)
         }

@@ -25,8 +25,8 @@ final class TransportLoop {
     var notices = Notices()
     /// What we show when we connect, and the keys under which we listen: the last is the newest.
     var pairs: [LinkKeyPair]
-    var door: Door?
-    var doorCount: UInt64 = 0
+    var joinPort: JoinPort?
+    var joinPortCount: UInt64 = 0
     var gauges: [GaugeKey: AgeGauge] = [:]
     private var probes: [RefusalProbe] = []
     private var pollSet = ZeroMQPollSet()
@@ -67,7 +67,7 @@ final class TransportLoop {
             while authentication.answerNext(message, by: decide) {}
             receive(control)
             receive(bulk)
-            receiveAtDoor()
+            receiveAtJoinPort()
             watch(control)
             watch(bulk)
             let content = mailbox.takeAll()
@@ -94,7 +94,7 @@ final class TransportLoop {
             sockets.inwardMonitor.join(&pollSet)
             sockets.outwardMonitor.join(&pollSet)
         }
-        door?.join(&pollSet)
+        joinPort?.join(&pollSet)
         pollSet.add(descriptor: mailbox.descriptor)
         for probe in probes { pollSet.add(descriptor: probe.descriptor, forWriting: true) }
         let now = now()
@@ -111,11 +111,11 @@ final class TransportLoop {
     private static let bindInterval: Duration = .milliseconds(5)
 
     private func nextTick(_ now: Uptime) -> Uptime? {
-        var times = [control.links.nextTick, bulk.links.nextTick, door?.closesAt, notices.nextTick].compactMap
-        { $0 }
+        var times = [control.links.nextTick, bulk.links.nextTick, joinPort?.closesAt, notices.nextTick]
+            .compactMap { $0 }
         times += probes.map(\.deadline)
         if !control.missing.isEmpty || !bulk.missing.isEmpty { times.append(now + Self.bindInterval) }
-        if let door, door.isUnbound { times.append(now + Self.bindInterval) }
+        if let joinPort, joinPort.isUnbound { times.append(now + Self.bindInterval) }
         return times.min()
     }
 
@@ -125,7 +125,7 @@ final class TransportLoop {
             perform(sockets.links.tick(now: now), sockets)
             for event in sockets.bindMissing(now: now) { tell(event) }
         }
-        tickDoor(now: now)
+        tickJoinPort(now: now)
         if notices.expire(now: now) { updateNoticeLinks() }
         probes.removeAll { probe in
             switch probe.outcome(now: now) {
@@ -266,7 +266,7 @@ final class TransportLoop {
             statistics.count { $0.strangers += 1 }
             return .refuse
         }
-        if request.domain == Door.domain { return decideAtDoor(request) }
+        if request.domain == JoinPort.domain { return decideAtJoinPort(request) }
         guard request.domain == ChannelSockets.domain, let number = admissions.number(of: request.key) else {
             statistics.count { $0.strangers += 1 }
             notifyOwner(ofRefused: request.key)

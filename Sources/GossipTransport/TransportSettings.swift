@@ -10,7 +10,7 @@ package struct TransportSettings: Sendable {
     package var bulkPort: UInt16 = 0
     package var control = ChannelLimits.control
     package var bulk = ChannelLimits.bulk
-    package var door = DoorLimits()
+    package var joinPort = JoinPortLimits()
     package var timing = LinkTiming()
     /// Admitted members with a link key; the first version is a mesh of at most 32.
     package var memberLimit = 64
@@ -89,8 +89,8 @@ package struct LinkTiming: Sendable {
     }
 }
 
-/// What strangers may do at the door.
-package struct DoorLimits: Sendable {
+/// What strangers may do at the join port.
+package struct JoinPortLimits: Sendable {
     package var frameOctets = 16 << 10
     /// Handshakes in a second, and how many may come at once after a pause.
     package var handshakesPerSecond = 5

@@ -42,10 +42,10 @@ package struct TransportStatistics: Sendable, Equatable {
     package var handshakesFailed: UInt64 = 0
     /// Handshakes that others would not have from us.
     package var turnedAway: UInt64 = 0
-    package var doorRequests: UInt64 = 0
-    package var doorRefusals: UInt64 = 0
-    /// Who came to the door without our key: with another member's token, or to see what is there.
-    package var doorStrangers: UInt64 = 0
+    package var joinPortRequests: UInt64 = 0
+    package var joinPortRefusals: UInt64 = 0
+    /// Who came to the join port without our key: with another member's token, or to see what is there.
+    package var joinPortStrangers: UInt64 = 0
     /// Connections begun; each has a routing id of its own.
     package var connections: UInt64 { control.connections + bulk.connections }
     /// Times that the listeners were bound anew, to be rid of a member.

@@ -41,7 +41,7 @@ struct RotationTests {
         }
         #expect(Set(bert.events.frames.map(\.peer)) == [anna.id])
 
-        // The old door is shut, also for who still has the old address.
+        // The old join port is closed, also for who still has the old address.
         let late = try TestNode(3)
         await anna.transport.admit(late.pair.key, for: late.id)
         await late.meet(anna)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Membership
 
-/// A cluster of one, its operator, and whoever comes to the door.
+/// A cluster of one, its operator, and whoever comes to the join port.
 struct Town {
     var dice = Dice(state: 7)
     let cluster: ClusterID
@@ -28,10 +28,10 @@ struct Town {
 
     mutating func token(
         number: UInt64, expires: Timestamp = Timestamp(seconds: 4_600), by key: Ed25519PrivateKey? = nil,
-        door: NodeID? = nil
+        joinPort: NodeID? = nil
     ) -> Token {
         Token(
-            cluster: cluster, operator: key ?? operatorKey, doorkeeper: door ?? founder.node,
+            cluster: cluster, operator: key ?? operatorKey, doorkeeper: joinPort ?? founder.node,
             linkKey: founderLink, number: number, expires: expires, using: &dice)
     }
 
@@ -114,8 +114,8 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         expect(town.knock(town.attempt(stranger.token(number: 3))), .foreign)
         let forged = town.token(number: 3, by: stranger.operatorKey)
         expect(town.knock(town.attempt(forged)), .wrong)
-        let elsewhere = town.token(number: 3, door: stranger.founder.node)
-        expect(town.knock(town.attempt(elsewhere)), .otherDoor)
+        let elsewhere = town.token(number: 3, joinPort: stranger.founder.node)
+        expect(town.knock(town.attempt(elsewhere)), .otherJoinPort)
         expect(town.knock(town.attempt(town.token(number: 3), name: "ONE")), .nameTaken)
         #expect(town.book.members.count == 1)
         for refusal in JoinRefusal.allCases {

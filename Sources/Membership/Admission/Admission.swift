@@ -56,7 +56,7 @@ package struct Admission: Hashable, Sendable {
     }
 
     mutating func countersign(_ doorkeeper: Ed25519PrivateKey) {
-        doorkeeperSignature = doorkeeper.sign(signedOctets(.door))
+        doorkeeperSignature = doorkeeper.sign(signedOctets(.joinPort))
     }
 
     /// Whether permit, token and node agree; whether it is in time is the doorkeeper's to say.
@@ -70,7 +70,7 @@ package struct Admission: Hashable, Sendable {
     /// Whether everybody must believe it.
     package func isValid(operatorKey: [UInt8], in cluster: ClusterID) -> Bool {
         isAsked(of: operatorKey, in: cluster)
-            && Ed25519.verify(doorkeeperSignature, of: signedOctets(.door), by: permit.doorkeeper)
+            && Ed25519.verify(doorkeeperSignature, of: signedOctets(.joinPort), by: permit.doorkeeper)
     }
 
     /// Letters, digits, dot and hyphen, as a host name has them: names stand in logs and commands.
@@ -89,7 +89,7 @@ package struct Admission: Hashable, Sendable {
         text.add(link.linkKey)
         text.add(link.serial)
         text.add(contact?.octets ?? [])
-        if purpose == .door {
+        if purpose == .joinPort {
             text.add(tokenSignature)
             text.add(nodeSignature)
         }

@@ -75,7 +75,7 @@ package struct AdmissionBook: Sendable {
     /// The node that came in under a number.
     func user(of number: UInt64) -> NodeID? { used[number] }
 
-    /// The member with this name. Two doors may let the same name in at once: it is the earlier one's, and the
+    /// The member with this name. Two members may let the same name in at once: it is the earlier one's, and the
     /// later one is shown with a part of its key.
     package func member(named name: String, departed: Set<NodeID> = []) -> NodeID? {
         names(departed: departed).first { $0.value == name }?.key

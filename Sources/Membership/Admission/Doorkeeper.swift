@@ -10,8 +10,8 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
     case expired = 3
     /// It has brought a node in already.
     case used = 4
-    /// For another member's door.
-    case otherDoor = 5
+    /// For another member's join port.
+    case otherJoinPort = 5
     /// Another member has this name.
     case nameTaken = 6
     /// The cluster has as many members as it can.
@@ -25,7 +25,7 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
         case .foreign: "the token is for another cluster"
         case .expired: "the token has expired: ask for a new one with `chappe join-cmd`"
         case .used: "the token was used already: each brings in one node"
-        case .otherDoor: "the token is for another member: use the address that was printed with it"
+        case .otherJoinPort: "the token is for another member: use the address that was printed with it"
         case .nameTaken:
             "a member has this name already: choose another with --name; or if that member is gone for good and this node takes its "
                 + "place, run `chappe force-leave NAME --reason …` on a member first"
@@ -36,7 +36,7 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
     }
 }
 
-/// A member's side of the door: reads what a stranger says, and answers once.
+/// A member's side of the join port: reads what a stranger says, and answers once.
 package struct Doorkeeper: Sendable {
     package enum Action: Sendable, Equatable {
         /// A new member: to be stored and said to all, before the answer leaves.
@@ -80,7 +80,7 @@ package struct Doorkeeper: Sendable {
         else {
             throw .wrong
         }
-        guard admission.permit.doorkeeper == identity.node else { throw .otherDoor }
+        guard admission.permit.doorkeeper == identity.node else { throw .otherJoinPort }
         if let user = book.user(of: admission.number) {
             guard user == admission.node, book.isMember(user) else { throw .used }
             return nil
@@ -111,7 +111,7 @@ package struct Doorkeeper: Sendable {
     }
 }
 
-/// What is heard at the door.
+/// What is heard at the join port.
 package enum JoinAnswer: Sendable {
     case welcome(
         admissions: [Admission], evictions: [(node: NodeID, number: UInt64)], introductions: [Introduction],

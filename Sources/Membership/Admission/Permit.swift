@@ -1,7 +1,7 @@
 package import Cryptography
 package import MailValues
 
-/// The operator's leave to bring one node in at one member's door, before a moment.
+/// The operator's leave to bring one node in at one member's join port, before a moment.
 ///
 /// It names a key of its own; who holds the secret half of it proves so by signing, and shows it to nobody. So a
 /// doorkeeper that was taken over cannot bring in whom it likes.
@@ -35,7 +35,7 @@ package struct Permit: Hashable, Sendable {
     }
 }
 
-/// What `chappe join-cmd` prints: a permit, its secret, and by which key to know the member at whose door to knock.
+/// What `chappe join-cmd` prints: a permit, its secret, and by which key to know the member to connect to.
 package struct Token: Sendable {
     package let permit: Permit
     package let key: Ed25519PrivateKey

@@ -6,7 +6,7 @@ struct SignedText {
     enum Purpose: String {
         case permit = "chappe permit 1"
         case admission = "chappe admission 1"
-        case door = "chappe door 1"
+        case joinPort = "chappe door 1"
         case linkKey = "chappe link key 1"
         case facts = "chappe facts 1"
         case order = "chappe order 1"

@@ -89,7 +89,7 @@ package actor ClusterDriver {
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
     private let seams: Seams
     private let inputs: AsyncStream<Input>
-    private let door: AsyncStream<Input>.Continuation
+    private let inbox: AsyncStream<Input>.Continuation
     private let desk: FrameDesk
     private let began = ContinuousClock.now
     private var machine: ClusterMachine
@@ -105,7 +105,7 @@ package actor ClusterDriver {
 
     /// Binds the ports, and lets nobody in until `run`.
     package init(_ settings: Settings, linkKey: LinkKeyPair, seams: Seams) throws(TransportError) {
-        let (inputs, door) = AsyncStream.makeStream(of: Input.self)
+        let (inputs, inbox) = AsyncStream.makeStream(of: Input.self)
         let desk = FrameDesk()
         transport = try GossipTransport(settings.transport, linkKey: linkKey) { event in
             // Mail on its way to an heir is none of the machine's business, and must not delay it.
@@ -115,16 +115,16 @@ package actor ClusterDriver {
             }
             // What the house says, and which links stand, is never dropped: a flood must not drown the word that ends it.
             if case .frame(let frame) = event {
-                if desk.put(frame) { door.yield(.frames) }
+                if desk.put(frame) { inbox.yield(.frames) }
                 return
             }
-            door.yield(.link(event))
+            inbox.yield(.link(event))
         }
         self.inputs = inputs
-        self.door = door
+        self.inbox = inbox
         self.desk = desk
         self.seams = seams
-        door.yield(.members(settings.members))
+        inbox.yield(.members(settings.members))
         machine = ClusterMachine(
             cluster: settings.cluster, key: settings.key, stored: settings.stored,
             nonce: .random(in: 1 ... .max),
@@ -189,11 +189,11 @@ package actor ClusterDriver {
     // MARK: Telling
 
     /// The admitted set, ourselves among them. Who is missing has been evicted.
-    package nonisolated func setMembers(_ members: [ClusterMember]) { door.yield(.members(members)) }
+    package nonisolated func setMembers(_ members: [ClusterMember]) { inbox.yield(.members(members)) }
 
     /// The eviction orders that evicted nodes get when they try to connect.
     package nonisolated func setEvictions(_ evictions: [NodeID: (order: Order, address: PeerAddress)]) {
-        door.yield(
+        inbox.yield(
             .change { [transport] machine, _, _ in
                 let notices = evictions.map { node, eviction in
                     let frame = machine.frame(
@@ -206,14 +206,14 @@ package actor ClusterDriver {
 
     /// What this node says of itself from now on.
     package nonisolated func declare(_ state: MemberState, within: Duration? = nil) {
-        door.yield(.declare(state, within: within))
+        inbox.yield(.declare(state, within: within))
     }
 
     /// What members that went had said last, as the store remembers it.
-    package nonisolated func recall(_ claims: [Claim]) { door.yield(.recall(claims)) }
+    package nonisolated func recall(_ claims: [Claim]) { inbox.yield(.recall(claims)) }
 
     /// Sends the members a progress mark. The store must have synced `count` before.
-    package nonisolated func progressed(count: UInt64) { door.yield(.progressed(count: count)) }
+    package nonisolated func progressed(count: UInt64) { inbox.yield(.progressed(count: count)) }
 
     /// Says a fact of ours, here at once and elsewhere soon. One for which there is no room is not said: `isSaid`
     /// hears false.
@@ -221,7 +221,7 @@ package actor ClusterDriver {
         _ fact: F, about subject: F.Subject, lifetime: Duration? = nil,
         isSaid: @escaping @Sendable (Bool) -> Void = { _ in }
     ) {
-        door.yield(
+        inbox.yield(
             .change { machine, now, actions in
                 do throws(FactWriteError) {
                     try machine.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
@@ -232,11 +232,11 @@ package actor ClusterDriver {
 
     /// What the house believes from now on, from wherever it has it.
     package nonisolated func keep(_ statement: Statement) {
-        door.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
+        inbox.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
     }
 
     package nonisolated func withdraw<F: Fact>(_ kind: F.Type, about subject: F.Subject) {
-        door.yield(
+        inbox.yield(
             .change { machine, now, actions in
                 machine.withdraw(kind, about: subject, now: now, into: &actions)
             })
@@ -244,19 +244,19 @@ package actor ClusterDriver {
 
     /// Asks members how far they know what this node said.
     package nonisolated func ask(_ nodes: Set<NodeID>) {
-        door.yield(.change { machine, _, actions in machine.ask(nodes.sorted(), into: &actions) })
+        inbox.yield(.change { machine, _, actions in machine.ask(nodes.sorted(), into: &actions) })
     }
 
     /// Up to which version each origin's own judgements count for nothing, by the operator's word.
     package nonisolated func setRevoked(_ revoked: [NodeID: Version]) {
-        door.yield(
+        inbox.yield(
             .change { machine, now, actions in
                 machine.setRevoked(revoked, now: now.uptime, into: &actions)
             })
     }
 
     /// Ends `run`. Nobody is told: who goes for good declares so first.
-    package nonisolated func stop() { door.finish() }
+    package nonisolated func stop() { inbox.finish() }
 
     // MARK: Running
 
@@ -286,7 +286,7 @@ package actor ClusterDriver {
     private func finish() {
         timer?.task.cancel()
         timer = nil
-        door.finish()
+        inbox.finish()
         transport.shutdown()
     }
 
@@ -303,10 +303,10 @@ package actor ClusterDriver {
         if let timer, timer.wake <= wake { return }
         timer?.task.cancel()
         let moment = began + .milliseconds(wake.milliseconds)
-        let task = Task { [door] in
+        let task = Task { [inbox] in
             // Probes and rumours are due within tens of milliseconds of each other: they may share a wake.
             try? await Task.sleep(until: moment, tolerance: .milliseconds(10), clock: .continuous)
-            if !Task.isCancelled { door.yield(.tick) }
+            if !Task.isCancelled { inbox.yield(.tick) }
         }
         timer = (wake, task)
     }
@@ -339,7 +339,7 @@ package actor ClusterDriver {
             desk.charge(frame.peer, ended - now)
             now = ended
         }
-        door.yield(.frames)
+        inbox.yield(.frames)
     }
 
     private func take(_ event: LinkEvent) async {

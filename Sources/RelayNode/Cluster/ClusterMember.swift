@@ -81,7 +81,7 @@ package struct ClusterRefusals: Sendable, Equatable {
     package var orders: UInt64 = 0
     /// Admissions that nobody may have given.
     package var admissions: UInt64 = 0
-    /// Of strangers at the door.
+    /// Of strangers at the join port.
     package var tokens: UInt64 = 0
 
     mutating func count(_ refusal: FrameRefusal) {

@@ -36,7 +36,7 @@ package struct ClusterStore: Sendable {
         /// The members would not have it any more.
         package var isTurnedAway = false
         /// Until when it promised to open to new nodes.
-        package var doorUntil: Timestamp?
+        package var joinPortUntil: Timestamp?
         /// Where the members know this node, if it listens elsewhere since and no member has answered it there.
         package var formerPlace: LinkContact?
 
@@ -69,7 +69,7 @@ package struct ClusterStore: Sendable {
     /// † Orders by another operator's key than the first lie apart: version 0.1.0 leaves these alone, and takes a store that has
     /// one among the others for damaged. So a node can go back to it.
     private static let grantedOrderKey = key("granted-order/")
-    private static let doorKey = key("door")
+    private static let joinPortKey = key("door")
     private static let formerPlaceKey = key("former-place")
 
     // MARK: Reading
@@ -126,9 +126,9 @@ package struct ClusterStore: Sendable {
                 return false
             }
             content.seen[node] = number
-        } else if key == doorKey {
+        } else if key == joinPortKey {
             guard let number = number(value) else { return false }
-            content.doorUntil = Timestamp(milliseconds: Int64(clamping: number))
+            content.joinPortUntil = Timestamp(milliseconds: Int64(clamping: number))
         } else if key == formerPlaceKey {
             guard let introduction = Introduction(decoding: value) else { return false }
             content.formerPlace = introduction.contact
@@ -245,9 +245,9 @@ package struct ClusterStore: Sendable {
     }
 
     /// A join line that was printed is good after a restart too.
-    package func door(until: Timestamp) async -> StoreError? {
+    package func joinPort(until: Timestamp) async -> StoreError? {
         await commit([
-            .note(key: Self.doorKey, value: Self.octets(UInt64(clamping: until.milliseconds)))
+            .note(key: Self.joinPortKey, value: Self.octets(UInt64(clamping: until.milliseconds)))
         ])
     }
 

@@ -111,7 +111,7 @@ extension RelayNode: ClusterBackend {
     package func openDoor(
         _ request: DoorRequest, by caller: Caller
     ) async throws(AdminProblem) -> DoorAnswer {
-        try await cluster.openDoor(request, by: caller)
+        try await cluster.openJoinPort(request, by: caller)
     }
 
     package func join(

@@ -150,17 +150,17 @@ extension ClusterService {
                     .ok, "\(strangers) connections under keys that nobody admitted were turned away",
                     advice: "a member evicted, or somebody who tries: who reaches the cluster's ports?"))
         }
-        if statistics.doorStrangers > 0 {
+        if statistics.joinPortStrangers > 0 {
             findings.append(
                 .init(
                     .ok,
-                    "\(statistics.doorStrangers) connections to the door did not know this node's key",
+                    "\(statistics.joinPortStrangers) connections to the join port did not know this node's key",
                     advice:
                         "a token of another member, or from before a change of link keys, or somebody who looks around"
                 ))
         }
-        if let door = member.door {
-            findings.append(.init(.ok, "the door for new nodes is open until \(Moment(door.until))"))
+        if let joinPort = member.joinPort {
+            findings.append(.init(.ok, "the join port for new nodes is open until \(Moment(joinPort.until))"))
         }
         return findings
     }

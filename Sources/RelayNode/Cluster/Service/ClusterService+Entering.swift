@@ -6,7 +6,7 @@ import Membership
 
 extension ClusterService {
     /// How long a doorkeeper may take: it writes to its disk before it answers.
-    private static let doorPatience: Duration = .seconds(20)
+    private static let joinPortPatience: Duration = .seconds(20)
 
     // MARK: The first node
 
@@ -68,21 +68,21 @@ extension ClusterService {
             throw AdminProblem(.badRequest, "this is no token")
         }
         let answer: [UInt8]
-        do throws(DoorCallError) {
-            answer = try await DoorCall.ask(
-                host, port: port, key: key, as: pair, attempt.request, timeout: Self.doorPatience)
+        do throws(JoinPortCallError) {
+            answer = try await JoinPortCall.ask(
+                host, port: port, key: key, as: pair, attempt.request, timeout: Self.joinPortPatience)
         } catch { throw Self.unheard(error) }
         try await enter(try Self.heard(answer, attempt), address: address, by: caller, as: "joined")
     }
 
-    private static func unheard(_ error: DoorCallError) -> AdminProblem {
+    private static func unheard(_ error: JoinPortCallError) -> AdminProblem {
         switch error {
         case .nobody:
             AdminProblem(
                 .unavailable, "\(error)",
                 advice:
                     "is it the address that `chappe join-cmd` printed, is that node up, no firewall between? "
-                    + "A door shuts with its last token; another `chappe join-cmd` opens it again")
+                    + "A join port closes with its last token; another `chappe join-cmd` opens it again")
         case .otherKey:
             AdminProblem(
                 .refused, "\(error)",
@@ -163,9 +163,9 @@ extension ClusterService {
         return address
     }
 
-    // MARK: The door
+    // MARK: The join port
 
-    package func openDoor(
+    package func openJoinPort(
         _ request: DoorRequest, by caller: Caller
     ) async throws(AdminProblem) -> DoorAnswer {
         guard let member, let contact = member.directory.introduction(of: member.me)?.contact,
@@ -175,34 +175,35 @@ extension ClusterService {
                 .refused, "this node is in no cluster that could be joined", advice: "`chappe init` first")
         }
         record("door", fields: [("opened_by", caller.recordName), ("seconds", "\(request.seconds)")])
-        // Another token may be underway: the door stays open for the longer of the two.
+        // Another token may be underway: the join port stays open for the longer of the two.
         let now = WallClock.now()
-        let until = max(member.door?.until ?? now, now + .seconds(request.seconds))
-        // † Behind a door under an earlier link key nobody would answer to a line that names the newest.
-        if until > member.door?.until ?? now || member.door?.key != member.newestKey {
-            do throws(TransportError) { try await openDoor(until: until, now: now) } catch {
-                throw AdminProblem(.unavailable, "the door cannot be opened: \(error)")
+        let until = max(member.joinPort?.until ?? now, now + .seconds(request.seconds))
+        // † At a join port with an earlier link key nobody would answer to a line that names the newest.
+        if until > member.joinPort?.until ?? now || member.joinPort?.key != member.newestKey {
+            do throws(TransportError) { try await openJoinPort(until: until, now: now) } catch {
+                throw AdminProblem(.unavailable, "the join port cannot be opened: \(error)")
             }
-            if let failure = await store.door(until: until) {
+            if let failure = await store.joinPort(until: until) {
                 throw AdminProblem(.unavailable, "the promise could not be stored: \(failure.words)")
             }
         }
         return DoorAnswer(
-            host: contact.address.description, port: Int(self.member?.door?.port ?? 0), until: Moment(until))
+            host: contact.address.description, port: Int(self.member?.joinPort?.port ?? 0),
+            until: Moment(until))
     }
 
-    private func openDoor(until: Timestamp, now: Timestamp) async throws(TransportError) {
+    private func openJoinPort(until: Timestamp, now: Timestamp) async throws(TransportError) {
         guard let driver = member?.driver else { return }
         let wished = settings.port > 0 ? settings.port + 2 : 0
-        let port = try await driver.transport.openDoor(port: wished, for: until - now)
-        if let key = member?.newestKey { member?.door = (port, until, key) }
+        let port = try await driver.transport.openJoinPort(port: wished, for: until - now)
+        if let key = member?.newestKey { member?.joinPort = (port, until, key) }
     }
 
     /// A join line that an earlier life printed is good until it said.
-    func keepDoorPromise() async {
+    func keepJoinPortPromise() async {
         let now = WallClock.now()
-        guard let until = member?.doorPromised, until > now, member?.door == nil else { return }
-        do throws(TransportError) { try await openDoor(until: until, now: now) } catch {
+        guard let until = member?.joinPortPromised, until > now, member?.joinPort == nil else { return }
+        do throws(TransportError) { try await openJoinPort(until: until, now: now) } catch {
             record("door", fields: [("failed", "\(error)")])
         }
     }
@@ -215,7 +216,7 @@ extension ClusterService {
         let evictions = member.orders.all(now: now).filter {
             [.eviction, .operatorKey].contains($0.subject.kind)
         }
-        let outcome = await ClusterDoor(identity: member.identity, store: store).serve(
+        let outcome = await ClusterJoinPort(identity: member.identity, store: store).serve(
             request, book: member.book, introductions: introductions, evictions: evictions,
             departed: member.gone, now: now)
         if let failure = outcome.failure { record("door", fields: [("failed", failure.words)]) }

@@ -233,7 +233,7 @@ extension ClusterService {
     }
 
     /// Obeys an order to leave as soon as somebody is there to take the queue: not before, since a node that starts sees
-    /// nobody yet, and would close its doors for nothing.
+    /// nobody yet, and would close its listeners for nothing.
     func beginLeaving() {
         guard let member, let order = member.leaveOrder, member.told.values.contains(.alive) else { return }
         self.member?.leaveOrder = nil

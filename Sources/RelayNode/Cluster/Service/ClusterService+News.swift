@@ -27,7 +27,7 @@ extension ClusterService {
             // Members whom the store knows are there from the first moment on: no change tells of them, and their links
             // may have come up while this node was still asking.
             for node in member?.book.members ?? [] { await tellStanding(of: node) }
-            if !storeIsOld { await keepDoorPromise() }
+            if !storeIsOld { await keepJoinPortPromise() }
             await confirmPlace()
         case .storeIsOld:
             handle(.restoreDetected)
@@ -43,7 +43,7 @@ extension ClusterService {
         case .statements(let statements, let bearer): await learn(statements, from: bearer)
         case .moved(let node, let contact): await moved(node, to: contact)
         case .joinRequest(let request): await answer(request)
-        case .doorClosed: member?.door = nil
+        case .doorClosed: member?.joinPort = nil
         case .link(let node, let isUp):
             if isUp { member?.linked.up(node) } else { member?.linked.down(node, now: WallClock.now()) }
             await tellStanding(of: node)
@@ -107,7 +107,7 @@ extension ClusterService {
     private func tellOfStrangers() {
         guard let member, ContinuousClock.now - member.strangersTold.at >= .seconds(60) else { return }
         let statistics = member.driver.transport.statistics
-        let count = statistics.strangers + statistics.doorRefusals + statistics.doorStrangers
+        let count = statistics.strangers + statistics.joinPortRefusals + statistics.joinPortStrangers
         guard count > member.strangersTold.count else { return }
         record("strangers", fields: [("refused", "\(count - member.strangersTold.count)")])
         self.member?.strangersTold = (count, ContinuousClock.now)

@@ -51,7 +51,7 @@ package actor ClusterService {
         var confirmed: [NodeID: [NodeID: UInt64]] = [:]
         var isRotating: Bool
         var isRetiring = false
-        /// The newest under which this node listens: a door opens under it.
+        /// The newest under which this node listens: a join port opens under it.
         var newestKey: LinkKey
         /// When members said last that a second process has this node's key; nil: none does, or it is gone.
         var cloneSeenAt: ContinuousClock.Instant?
@@ -64,9 +64,9 @@ package actor ClusterService {
         /// What each member's version understands.
         var abilities: [NodeID: MemberFact.Abilities] = [:]
         var deaf: String?
-        var door: (port: UInt16, until: Timestamp, key: LinkKey)?
-        /// Until when an earlier life had promised to open its door.
-        var doorPromised: Timestamp?
+        var joinPort: (port: UInt16, until: Timestamp, key: LinkKey)?
+        /// Until when an earlier life had promised to open its join port.
+        var joinPortPromised: Timestamp?
         /// How the house was told that members stand.
         var told: [NodeID: Leaver.Standing] = [:]
         /// Members that are reached, and those to which no mail can be handed all the same.
@@ -179,7 +179,7 @@ package actor ClusterService {
         guard let address = address ?? own?.contact?.address else {
             throw NodeError("the node is in a cluster and knows no address of its own: set cluster.address")
         }
-        let (news, door) = AsyncStream.makeStream(of: ClusterNews.self)
+        let (news, newsInbox) = AsyncStream.makeStream(of: ClusterNews.self)
         let ports = ports(of: pair, own)
         let moved = await move(to: address, own, in: &directory)
         let formerPlace = content.formerPlace ?? (moved == nil ? nil : own?.contact)
@@ -195,7 +195,7 @@ package actor ClusterService {
         let driver = try driver(
             content, orders, directory.introduction(of: identity.node)?.contact, identity: identity,
             pair: pair,
-            address: address, ports: ports, tell: door)
+            address: address, ports: ports, tell: newsInbox)
         var newest = pair.key
         if let next, await listen(under: next, besides: ports, by: driver) != nil { newest = next.key }
         member = Member(
@@ -205,7 +205,7 @@ package actor ClusterService {
         member?.formerPlace = formerPlace
         member?.evictedLinks = content.evictedLinks
         handle(.began(needsAnswer: !isAdmittedNow && !Self.isAlone(identity.node, content)))
-        member?.doorPromised = content.doorUntil
+        member?.joinPortPromised = content.joinPortUntil
         if let moved { record("moved", fields: [("to", Self.place(moved))]) }
         await seams.entered(identity.node) { [transport = driver.transport] octets, node in
             transport.send(octets, to: node, on: .bulk)
@@ -219,7 +219,7 @@ package actor ClusterService {
             clock.cancel()
             progress.cancel()
             await progress.value
-            door.finish()
+            newsInbox.finish()
             await heard
             await self?.ended(why)
         }

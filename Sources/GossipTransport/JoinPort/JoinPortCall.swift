@@ -2,8 +2,8 @@ internal import CZeroMQ
 package import MailValues
 import Threads
 
-/// The other side of the door: who wants to join asks a member, and hears its answer.
-package enum DoorCall {
+/// The other side of the join port: who wants to join asks a member, and hears its answer.
+package enum JoinPortCall {
     /// Asks once. `key` is the member's, from the token: nobody else can read what is said, or answer.
     ///
     /// It takes a thread of its own for as long as it waits; that is once in the life of a node. `patience` is for the member
@@ -11,10 +11,10 @@ package enum DoorCall {
     package static func ask(
         _ address: IPAddress, port: UInt16, key: LinkKey, as pair: LinkKeyPair, _ octets: [UInt8],
         timeout: Duration, patience: Duration = .seconds(5)
-    ) async throws(DoorCallError) -> [UInt8] {
-        let result: Result<[UInt8], DoorCallError> = await withCheckedContinuation { continuation in
+    ) async throws(JoinPortCallError) -> [UInt8] {
+        let result: Result<[UInt8], JoinPortCallError> = await withCheckedContinuation { continuation in
             let thread = WorkerThread(name: "door") {
-                let result = Result { () throws(DoorCallError) in
+                let result = Result { () throws(JoinPortCallError) in
                     try wait(address, port: port, key: key, as: pair, octets, timeout, patience)
                 }
                 continuation.resume(returning: result)
@@ -27,7 +27,7 @@ package enum DoorCall {
     private static func wait(
         _ address: IPAddress, port: UInt16, key: LinkKey, as pair: LinkKeyPair, _ octets: [UInt8],
         _ timeout: Duration, _ patience: Duration
-    ) throws(DoorCallError) -> [UInt8] {
+    ) throws(JoinPortCallError) -> [UInt8] {
         let endpoint = OutgoingLinks.endpoint(address, port)
         do {
             let context = try ZeroMQContext()
@@ -46,9 +46,9 @@ package enum DoorCall {
             _ = socket.sendLast([octets])
             let now = TransportClock.now()
             return try answer(
-                from: socket, monitor, DoorCallProgress(now: now, patience: patience, timeout: timeout),
+                from: socket, monitor, JoinPortCallProgress(now: now, patience: patience, timeout: timeout),
                 endpoint)
-        } catch let error as DoorCallError {
+        } catch let error as JoinPortCallError {
             throw error
         } catch let error as TransportError {
             throw .failed(error)
@@ -61,9 +61,10 @@ package enum DoorCall {
     private static let answerOctets = 1 << 20
 
     private static func answer(
-        from socket: borrowing ZeroMQSocket, _ monitor: borrowing SocketMonitor, _ begun: DoorCallProgress,
+        from socket: borrowing ZeroMQSocket, _ monitor: borrowing SocketMonitor,
+        _ begun: JoinPortCallProgress,
         _ endpoint: String
-    ) throws(DoorCallError) -> [UInt8] {
+    ) throws(JoinPortCallError) -> [UInt8] {
         var progress = begun
         let message = ZeroMQMessage()
         var pollSet = ZeroMQPollSet()
@@ -80,7 +81,7 @@ package enum DoorCall {
 }
 
 /// How far a call has come, by what the library tells of its connections.
-struct DoorCallProgress {
+struct JoinPortCallProgress {
     private enum Stage { case nobody, somebody, member }
 
     private let start: Uptime
@@ -112,7 +113,7 @@ struct DoorCallProgress {
         }
     }
 
-    func failure(_ endpoint: String) -> DoorCallError {
+    func failure(_ endpoint: String) -> JoinPortCallError {
         switch stage {
         case .nobody: .nobody(endpoint: endpoint)
         case .somebody: .otherKey(endpoint: endpoint)
@@ -123,12 +124,12 @@ struct DoorCallProgress {
 
 /// Why no answer came. Whoever cannot show that he knows the member's key hears nothing at all: so all that can be said
 /// is how far the call came.
-package enum DoorCallError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// No connection: another address, nothing that runs there, a door that is shut, a firewall.
+package enum JoinPortCallError: Error, Equatable, Sendable, CustomStringConvertible {
+    /// No connection: another address, nothing that runs there, a join port that is shut, a firewall.
     case nobody(endpoint: String)
     /// A connection, and nobody who has the key: another member, another cluster, another program.
     case otherKey(endpoint: String)
-    /// The member itself took the question: the door is crowded, or its disk sick.
+    /// The member itself took the question: the join port is crowded, or its disk sick.
     case noAnswer(endpoint: String)
     case failed(TransportError)
 

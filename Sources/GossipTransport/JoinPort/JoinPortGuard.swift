@@ -1,7 +1,7 @@
 import MailValues
 
-/// How often strangers may knock and speak: the door costs us little, whoever stands before it.
-struct DoorGuard {
+/// How often strangers may knock and speak: the join port costs us little, whoever connects.
+struct JoinPortGuard {
     /// Marks that come back with time, up to a number.
     struct Bucket {
         private let perSecond: Int
@@ -31,7 +31,7 @@ struct DoorGuard {
     private var handshakes: Bucket
     private var requests: Bucket
 
-    init(_ limits: DoorLimits, now: Uptime) {
+    init(_ limits: JoinPortLimits, now: Uptime) {
         handshakes = Bucket(perSecond: limits.handshakesPerSecond, burst: limits.handshakeBurst, now: now)
         requests = Bucket(perSecond: limits.requestsPerSecond, burst: limits.requestBurst, now: now)
     }

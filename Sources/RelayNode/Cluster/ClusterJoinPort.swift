@@ -4,8 +4,8 @@ package import MailValues
 package import Membership
 package import QueueEngine
 
-/// A member's door with its book behind it: who is let in is on disk before he hears so.
-package struct ClusterDoor: Sendable {
+/// A member's join port with its book behind it: who is let in is on disk before he hears so.
+package struct ClusterJoinPort: Sendable {
     package struct Outcome: Sendable {
         /// As it is with the new member in it.
         package var book: AdmissionBook

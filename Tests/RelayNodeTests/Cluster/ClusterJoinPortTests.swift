@@ -9,8 +9,8 @@ import Testing
 
 @testable import RelayNode
 
-@Suite("Joining through a real door", .timeLimit(.minutes(2)))
-struct ClusterDoorTests {
+@Suite("Joining through a real join port", .timeLimit(.minutes(2)))
+struct ClusterJoinPortTests {
     private final class InlineLane: Lane {
         func run(_ job: @escaping @Sendable () -> Void) { job() }
     }
@@ -26,13 +26,13 @@ struct ClusterDoorTests {
         cluster = ClusterID(using: &random)
     }
 
-    /// The first member with its door open, and who knocks.
+    /// The first member with its join port open, and who knocks.
     private struct House {
         let identity: Ed25519PrivateKey
         let pair: LinkKeyPair
         let transport: GossipTransport
         let requests: AsyncStream<JoinRequest>
-        let door: ClusterDoor
+        let joinPort: ClusterJoinPort
         let book: AdmissionBook
         let port: UInt16
     }
@@ -61,22 +61,22 @@ struct ClusterDoorTests {
         #expect(await store.found(book) == nil)
         return House(
             identity: identity, pair: pair, transport: transport, requests: requests,
-            door: ClusterDoor(identity: identity, store: store), book: book,
-            port: try await transport.openDoor(for: .seconds(60)))
+            joinPort: ClusterJoinPort(identity: identity, store: store), book: book,
+            port: try await transport.openJoinPort(for: .seconds(60)))
     }
 
     private func knock(
         _ house: House, _ attempt: JoinAttempt, _ pair: LinkKeyPair, timeout: Duration = .seconds(20)
-    ) async throws(DoorCallError) -> [UInt8] {
-        try await DoorCall.ask(
+    ) async throws(JoinPortCallError) -> [UInt8] {
+        try await JoinPortCall.ask(
             loopback, port: house.port, key: house.pair.key, as: pair, attempt.request, timeout: timeout)
     }
 
     /// Serves one visitor.
-    private func serve(_ house: House, _ book: inout AdmissionBook) async -> ClusterDoor.Outcome {
+    private func serve(_ house: House, _ book: inout AdmissionBook) async -> ClusterJoinPort.Outcome {
         var visitors = house.requests.makeAsyncIterator()
-        guard let request = await visitors.next() else { return ClusterDoor.Outcome(book: book) }
-        let outcome = await house.door.serve(request, book: book, introductions: [], now: now)
+        guard let request = await visitors.next() else { return ClusterJoinPort.Outcome(book: book) }
+        let outcome = await house.joinPort.serve(request, book: book, introductions: [], now: now)
         book = outcome.book
         if let answer = outcome.answer { house.transport.answer(request.visitor, answer) }
         return outcome
@@ -119,8 +119,8 @@ struct ClusterDoorTests {
             JoinAttempt(
                 token, name: "bert", linkKey: pair.key.octets, identity: .generate(), memberOf: nil))
         queue.fail(1, with: .full)
-        async let silence: Result<[UInt8], DoorCallError> = {
-            do throws(DoorCallError) {
+        async let silence: Result<[UInt8], JoinPortCallError> = {
+            do throws(JoinPortCallError) {
                 return .success(try await knock(house, attempt, pair, timeout: .milliseconds(500)))
             } catch { return .failure(error) }
         }()

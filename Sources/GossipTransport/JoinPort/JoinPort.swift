@@ -5,13 +5,13 @@ import MailValues
 ///
 /// Whoever knows our link key may enter, under any key of his own; each visitor may say one thing, which is
 /// taken for a request to join, and hear one answer by the same connection.
-final class Door {
+final class JoinPort {
     static let domain = "door"
 
     let socket: ZeroMQSocket
     let number: UInt64
     let closesAt: Uptime
-    var guardian: DoorGuard
+    var guardian: JoinPortGuard
     /// Who has spoken and waits for his answer.
     var visitors: Set<[UInt8]> = []
     private let monitor: SocketMonitor
@@ -24,7 +24,7 @@ final class Door {
     ) throws(TransportError) {
         socket = try ZeroMQSocket(.router, in: context)
         ChannelSockets.tune(
-            socket, settings.timing, frameLongest: settings.door.frameOctets)
+            socket, settings.timing, frameLongest: settings.joinPort.frameOctets)
         // One would be enough, but with one the library (4.3.4) lets nothing through.
         socket.set(ZMQ_RCVHWM, 16)
         socket.set(ZMQ_SNDHWM, 16)
@@ -35,11 +35,11 @@ final class Door {
         socket.set(ZMQ_IPV6, address.isV4 ? 0 : 1)
         monitor = try SocketMonitor(of: socket, name: "door-\(number)", in: context)
         endpoint = OutgoingLinks.endpoint(address, port)
-        // The last door may have been shut a moment ago, and the library lets go of its port in its own time.
+        // The last join port may have been shut a moment ago, and the library lets go of its port in its own time.
         isUnbound = try !socket.bind(endpoint)
         self.number = number
         self.closesAt = closesAt
-        guardian = DoorGuard(settings.door, now: now)
+        guardian = JoinPortGuard(settings.joinPort, now: now)
     }
 
     deinit { socket.stopReporting() }

@@ -4,8 +4,8 @@ import Testing
 
 @testable import GossipTransport
 
-@Suite("The door for joiners", .timeLimit(.minutes(2)))
-struct DoorTests {
+@Suite("The join port", .timeLimit(.minutes(2)))
+struct JoinPortTests {
     private let pair: LinkKeyPair
 
     init() throws { pair = try LinkKeyPair.generate() }
@@ -13,8 +13,8 @@ struct DoorTests {
     private func ask(
         _ node: TestNode, _ port: UInt16, _ octets: [UInt8], timeout: Duration = .seconds(20),
         patience: Duration = .seconds(5)
-    ) async throws(DoorCallError) -> [UInt8] {
-        try await DoorCall.ask(
+    ) async throws(JoinPortCallError) -> [UInt8] {
+        try await JoinPortCall.ask(
             TestNode.loopback, port: port, key: node.pair.key, as: pair, octets, timeout: timeout,
             patience: patience)
     }
@@ -22,7 +22,7 @@ struct DoorTests {
     @Test("a stranger says one thing, and hears one answer")
     func request() async throws {
         let anna = try TestNode(1)
-        let port = try await anna.transport.openDoor(for: .seconds(60))
+        let port = try await anna.transport.openJoinPort(for: .seconds(60))
         async let answer = ask(anna, port, [1, 2, 3])
         let request = await anna.events.request()
         #expect(request.key == pair.key)
@@ -30,50 +30,53 @@ struct DoorTests {
         anna.transport.answer(request.visitor, [4])
         anna.transport.answer(request.visitor, [5])
         #expect(try await answer == [4])
-        #expect(anna.transport.statistics.doorRequests == 1)
+        #expect(anna.transport.statistics.joinPortRequests == 1)
         anna.transport.shutdown()
     }
 
     @Test(
-        "the door leads nowhere else: a stranger's frames never reach a channel, and a shut door is no door")
+        "the join port leads nowhere else: a stranger's frames never reach a channel, and a closed port accepts nobody"
+    )
     func onlyThere() async throws {
         let anna = try TestNode(1)
-        let port = try await anna.transport.openDoor(for: .seconds(60))
+        let port = try await anna.transport.openJoinPort(for: .seconds(60))
         let raw = try RawLink(to: anna, as: pair)
         raw.send(RawLink.frame(stamp: 1, [1]))
         await until { anna.transport.statistics.strangers > 0 }
         #expect(anna.events.all.isEmpty)
-        anna.transport.closeDoor()
-        await #expect(throws: DoorCallError.self) {
+        anna.transport.closeJoinPort()
+        await #expect(throws: JoinPortCallError.self) {
             try await ask(anna, port, [1], timeout: .milliseconds(300))
         }
-        #expect(anna.transport.statistics.doorRequests == 0)
+        #expect(anna.transport.statistics.joinPortRequests == 0)
         // The same port may be opened again.
-        #expect(try await anna.transport.openDoor(port: port, for: .seconds(60)) == port)
+        #expect(try await anna.transport.openJoinPort(port: port, for: .seconds(60)) == port)
         async let answer = ask(anna, port, [2])
         anna.transport.answer(await anna.events.request().visitor, [3])
         #expect(try await answer == [3])
         anna.transport.shutdown()
     }
 
-    @Test("its time over, the door shuts by itself")
+    @Test("its time over, the join port closes by itself")
     func expiry() async throws {
         let anna = try TestNode(1)
-        _ = try await anna.transport.openDoor(for: .milliseconds(50))
+        _ = try await anna.transport.openJoinPort(for: .milliseconds(50))
         await anna.events.wait(for: .doorClosed)
-        await #expect(throws: TransportError.self) { try await anna.transport.openDoor(for: .zero) }
+        await #expect(throws: TransportError.self) { try await anna.transport.openJoinPort(for: .zero) }
         anna.transport.shutdown()
     }
 
     @Test("whoever has another key of the member's cannot ask at all, soon knows why, and is counted")
     func wrongKey() async throws {
         let (anna, bert) = (try TestNode(1), try TestNode(2))
-        let port = try await anna.transport.openDoor(for: .seconds(60))
-        await #expect(throws: DoorCallError.otherKey(endpoint: "tcp://127.0.0.1:\(port)")) {
+        let port = try await anna.transport.openJoinPort(for: .seconds(60))
+        await #expect(throws: JoinPortCallError.otherKey(endpoint: "tcp://127.0.0.1:\(port)")) {
             try await ask(bert, port, [1], patience: .milliseconds(500))
         }
-        await until { anna.transport.statistics.doorStrangers > 0 }
-        #expect(anna.transport.statistics.doorRequests == 0 && anna.transport.statistics.doorRefusals == 0)
+        await until { anna.transport.statistics.joinPortStrangers > 0 }
+        #expect(
+            anna.transport.statistics.joinPortRequests == 0 && anna.transport.statistics.joinPortRefusals == 0
+        )
         anna.transport.shutdown()
         bert.transport.shutdown()
     }
@@ -82,7 +85,7 @@ struct DoorTests {
     func nobody() async throws {
         let anna = try TestNode(1)
         let quiet = try QuietPort()
-        await #expect(throws: DoorCallError.nobody(endpoint: "tcp://127.0.0.1:\(quiet.port)")) {
+        await #expect(throws: JoinPortCallError.nobody(endpoint: "tcp://127.0.0.1:\(quiet.port)")) {
             try await ask(anna, quiet.port, [1], patience: .milliseconds(500))
         }
         anna.transport.shutdown()
@@ -91,19 +94,19 @@ struct DoorTests {
     @Test("a member that took the question has longer for its answer, and is not said to be absent")
     func silent() async throws {
         let anna = try TestNode(1)
-        let port = try await anna.transport.openDoor(for: .seconds(60))
-        await #expect(throws: DoorCallError.noAnswer(endpoint: "tcp://127.0.0.1:\(port)")) {
+        let port = try await anna.transport.openJoinPort(for: .seconds(60))
+        await #expect(throws: JoinPortCallError.noAnswer(endpoint: "tcp://127.0.0.1:\(port)")) {
             try await ask(anna, port, [1], timeout: .milliseconds(800), patience: .milliseconds(700))
         }
-        #expect(anna.transport.statistics.doorRequests == 1)
+        #expect(anna.transport.statistics.joinPortRequests == 1)
         anna.transport.shutdown()
     }
 
     @Test("only who shows the member's key is waited for longer")
     func progress() {
         let endpoint = "tcp://127.0.0.1:1"
-        func outcome(_ events: SocketMonitor.Event...) -> (DoorCallError, Int64) {
-            var progress = DoorCallProgress(now: .start, patience: .seconds(5), timeout: .seconds(20))
+        func outcome(_ events: SocketMonitor.Event...) -> (JoinPortCallError, Int64) {
+            var progress = JoinPortCallProgress(now: .start, patience: .seconds(5), timeout: .seconds(20))
             for event in events { progress.handle(event) }
             return (progress.failure(endpoint), progress.deadline.milliseconds)
         }
@@ -118,30 +121,30 @@ struct DoorTests {
                 == (.noAnswer(endpoint: endpoint), 20_000))
     }
 
-    @Test("a crowd at the door is turned away and counted")
+    @Test("a crowd at the join port is turned away and counted")
     func crowd() async throws {
         let anna = try TestNode(1) {
-            $0.door.requestsPerSecond = 0
-            $0.door.requestBurst = 2
+            $0.joinPort.requestsPerSecond = 0
+            $0.joinPort.requestBurst = 2
         }
-        let port = try await anna.transport.openDoor(for: .seconds(60))
+        let port = try await anna.transport.openJoinPort(for: .seconds(60))
         let talker = try RawLink(to: anna, as: pair, port: port)
         talker.send([1])
         talker.send([2])  // by the same connection, before the answer
-        await until { anna.transport.statistics.doorRefusals == 1 }
+        await until { anna.transport.statistics.joinPortRefusals == 1 }
         let second = try RawLink(to: anna, as: pair, port: port)
         second.send([3])
-        await until { anna.transport.statistics.doorRequests == 2 }
+        await until { anna.transport.statistics.joinPortRequests == 2 }
         let third = try RawLink(to: anna, as: pair, port: port)
         third.send([4])
-        await until { anna.transport.statistics.doorRefusals == 2 }
+        await until { anna.transport.statistics.joinPortRefusals == 2 }
         #expect(anna.events.all.count == 2)
         anna.transport.shutdown()
     }
 
     @Test("marks come back with time, and never more than a burst of them")
     func bucket() {
-        var bucket = DoorGuard.Bucket(perSecond: 2, burst: 3, now: .start)
+        var bucket = JoinPortGuard.Bucket(perSecond: 2, burst: 3, now: .start)
         func taken(after milliseconds: Int64...) -> [Bool] {
             milliseconds.map { bucket.take(now: Uptime(milliseconds: $0)) }
         }

@@ -1,0 +1,75 @@
+import MailValues
+
+extension TransportLoop {
+    func openJoinPort(port: UInt16, for span: Duration) throws(TransportError) -> UInt16 {
+        guard span > .zero else { throw .badSetting(name: "door", detail: "its time is over already") }
+        // The newest: the one before may be gone while somebody still holds a line that names it.
+        guard let pair = pairs.last else {
+            preconditionFailure("a transport listens under one key at least")
+        }
+        joinPortCount += 1
+        joinPort = nil
+        let joinPort = try JoinPort(
+            settings.bindAddress, port: port, settings: settings, pair: pair, number: joinPortCount,
+            closesAt: now() + span, now: now(), in: context)
+        self.joinPort = joinPort
+        return joinPort.port
+    }
+
+    func tickJoinPort(now: Uptime) {
+        guard let joinPort else { return }
+        joinPort.bindAgain()
+        let failures = joinPort.failures(message)
+        if failures.all > 0 {
+            statistics.count {
+                $0.handshakesFailed += failures.all
+                $0.joinPortStrangers += failures.strangers
+            }
+        }
+        if joinPort.closesAt <= now {
+            self.joinPort = nil
+            tell(.doorClosed)
+        }
+    }
+
+    func decideAtJoinPort(_ request: Authentication.Request) -> Authentication.Answer {
+        guard let joinPort, joinPort.guardian.mayEnter(now: now()) else {
+            statistics.count { $0.joinPortRefusals += 1 }
+            return .later
+        }
+        return .accept(userID: request.key.hex)
+    }
+
+    /// Visitors who may wait for an answer at a time.
+    private static let visitorLimit = 64
+
+    func receiveAtJoinPort() {
+        while let joinPort, let parts = joinPort.socket.receiveParts(message, limit: 3) {
+            let userID = message.withUserID { String(cString: $0) }
+            guard parts.count == 2, let key = userID.flatMap(LinkKey.init(hex:)),
+                !joinPort.visitors.contains(parts[0]), joinPort.visitors.count < Self.visitorLimit,
+                joinPort.guardian.maySpeak(now: now())
+            else {
+                statistics.count { $0.joinPortRefusals += 1 }
+                continue
+            }
+            joinPort.visitors.insert(parts[0])
+            statistics.count { $0.joinPortRequests += 1 }
+            tell(
+                .joinRequest(
+                    JoinRequest(
+                        key: key, octets: parts[1],
+                        visitor: JoinPortVisitor(route: parts[0], joinPort: joinPort.number)))
+            )
+        }
+    }
+
+    func answer(_ visitor: JoinPortVisitor, _ octets: [UInt8]) {
+        guard let joinPort, joinPort.number == visitor.joinPort,
+            joinPort.visitors.remove(visitor.route) != nil
+        else {
+            return
+        }
+        _ = joinPort.socket.send(to: visitor.route, octets)
+    }
+}
