@@ -2,32 +2,50 @@ package import AdminProtocol
 import FoundationEssentials
 import Glibc
 
-/// The other end of the admin socket. One request a connection; calls block, because a command has nothing
-/// else to do.
+/// Client of the admin socket. Each request uses its own connection and blocks until it is answered.
 package struct AdminClient: Sendable {
     package enum Failure: Error, Sendable, Equatable, CustomStringConvertible {
-        /// Nobody answers at the socket.
+        /// The connection failed or timed out.
         case unreachable(path: String, reason: String)
-        /// Somebody answers, but it makes no sense.
+        /// The node's process uses no CPU time, although a request is waiting.
+        case frozen(path: String, process: Int32)
+        /// The node has left so many connections waiting that the kernel queues no more.
+        case backlogFull(path: String)
+        /// A change got no answer. The node may have made it, or may make it later.
+        indirect case unconfirmed(Failure)
+        /// The answer is not valid HTTP, or not the expected JSON.
         case notUnderstood(path: String, detail: String)
         case problem(AdminProblem)
 
         package var description: String {
             switch self {
             case .unreachable(let path, let reason): "cannot reach the node at \(path): \(reason)"
-            case .notUnderstood(let path, let detail): "what answers at \(path) makes no sense: \(detail)"
+            case .notUnderstood(let path, let detail): "invalid answer from \(path): \(detail)"
+            case .frozen(let path, let process):
+                "the node at \(path) is frozen (process \(process) does not answer and uses no CPU time)"
+            case .backlogFull(let path): "the node at \(path) accepts no connections"
+            case .unconfirmed(let cause): cause.description
             case .problem(let problem): problem.description
             }
         }
     }
 
-    package let path: String
-    /// Silence of the node after which we give up.
-    package let timeout: Duration
+    package static let timeoutDefault: Duration = .seconds(60)
+    package static let frozenAfterDefault: Duration = .seconds(5)
 
-    package init(path: String = AdminAPI.socketPath, timeout: Duration = .seconds(60)) {
+    package let path: String
+    /// How long a running node may stay silent.
+    package let timeout: Duration
+    /// How long a silent node may use no CPU time before it counts as frozen.
+    package let frozenAfter: Duration
+
+    package init(
+        path: String = AdminAPI.socketPath, timeout: Duration = timeoutDefault,
+        frozenAfter: Duration = frozenAfterDefault
+    ) {
         self.path = path
         self.timeout = timeout
+        self.frozenAfter = frozenAfter
     }
 
     package func get<Answer: Decodable>(
@@ -48,10 +66,19 @@ package struct AdminClient: Sendable {
         guard let octets = try? encoder.encode(body) else {
             throw .notUnderstood(path: path, detail: "the request cannot be written as JSON")
         }
-        return try decoded(answer(method, resource, query: [], body: Array(octets)))
+        // A change sent to a frozen node would wait in the socket and take effect long after the command has failed.
+        _ = try answer("GET", "version", query: [], body: [])
+        do throws(Failure) {
+            return try decoded(answer(method, resource, query: [], body: Array(octets)))
+        } catch {
+            switch error {
+            case .frozen, .unreachable: throw .unconfirmed(error)
+            case .backlogFull, .unconfirmed, .notUnderstood, .problem: throw error
+            }
+        }
     }
 
-    /// A text as one step of a resource's path.
+    /// Percent-encodes a text for use as one path segment.
     package static func escaped(_ text: String) -> String { HTTPRequestText.escaped(text) }
 
     /// The body of the answer as it came.
@@ -66,7 +93,8 @@ package struct AdminClient: Sendable {
     ) throws(Failure) -> [UInt8] {
         let request = HTTPRequestText.octets(
             method: method, path: AdminAPI.root + "/" + resource, query: query, body: body)
-        let received = try UnixConnection.exchange(request, path: path, timeout: timeout)
+        let received = try UnixConnection(path: path, timeout: timeout, frozenAfter: frozenAfter).exchange(
+            request)
         let response: HTTPAnswer
         do {
             response = try HTTPAnswer(received)

@@ -25,8 +25,20 @@ struct Complaint: Error, CustomStringConvertible {
                 default: "the node runs, but may be overloaded. See: journalctl -u chappe"
                 }
             self.init("cannot reach the node at \(path) (\(reason)): \(advice)", .unreachable)
-        case .notUnderstood(let path, let detail):
-            self.init("what answers at \(path) makes no sense: \(detail)", .unreachable)
+        case .frozen(_, let process):
+            self.init(
+                "\(failure). Resume it with `kill -CONT \(process)`, or run `systemctl restart chappe`",
+                .unreachable)
+        case .backlogFull:
+            self.init(
+                "\(failure): it is frozen or out of file descriptors. See `journalctl -u chappe`, "
+                    + "or run `systemctl restart chappe`", .unreachable)
+        case .unconfirmed(let cause):
+            self.init(
+                "\(Complaint(cause).message). The change may still take effect: check before you repeat it",
+                .unreachable)
+        case .notUnderstood:
+            self.init("\(failure). Check --socket and `chappe version`", .unreachable)
         case .problem(let problem):
             self.init(problem)
         }

@@ -68,7 +68,7 @@ struct NodeOptions: ParsableArguments {
         help: "Exit with 4 if something is not found and with 5 for an error of the node, instead of 1.")
     var detailedExitCodes = false
 
-    var client: AdminClient { AdminClient(path: path) }
+    var client: AdminClient { .standard(path: path) }
 
     private var path: String {
         if let socket { return socket }

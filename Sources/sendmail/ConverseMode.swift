@@ -13,6 +13,11 @@ enum ConverseMode {
         do throws(InsideSocket.Failure) {
             let handle = try InsideSocket.connect(to: try InsideSocket.address())
             defer { close(handle) }
+            let deadline = SystemMoment.now + InsideSocket.greetingTimeout
+            guard InsideSocket.wait(handle, for: POLLIN, until: deadline) else {
+                throw InsideSocket.Failure(
+                    message: "the node sends no greeting: it is frozen or overloaded. Run: chappe status")
+            }
             return pass(handle) ? .accepted : .temporary
         } catch {
             Output.say("421 4.3.2 Mail relay not available, try again later\r\n")

@@ -89,7 +89,7 @@ struct DeliverMode {
         }
         defer { session.end() }
         if let error = session.open() {
-            failure = "\(error)"
+            failure = "\(error). To check the node, run: chappe status"
             return recipients
         }
         let size = min(Self.recipientsPerTransaction, max(1, session.capabilities.recipientMaximum ?? .max))

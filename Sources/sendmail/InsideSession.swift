@@ -24,7 +24,7 @@ struct InsideSession {
             ? String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
             : "localhost"
         var timeouts = ClientTimeouts()
-        timeouts.greeting = .seconds(60)
+        timeouts.greeting = InsideSocket.greetingTimeout
         timeouts.opening = .seconds(60)
         // The node answers slowly where it has reason to, and in time.
         timeouts.command = .seconds(120)

@@ -5,6 +5,8 @@ import MailValues
 /// Where the node is, and a connection to it.
 enum InsideSocket {
     static let connectTimeout: Duration = .seconds(10)
+    /// Long, because callers such as cron drop a message that is not accepted.
+    static let greetingTimeout: Duration = .seconds(60)
     private static let fileOctets = 256
 
     struct Failure: Error, CustomStringConvertible {

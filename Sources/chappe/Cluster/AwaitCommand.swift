@@ -35,6 +35,8 @@ struct AwaitCommand: NodeCommand {
     @Option(name: .long, help: "How long to wait.") var timeout = Span(seconds: 600)
 
     private static let pause: Duration = .seconds(1)
+    /// The last check gets this long for its answer, even if less time is left.
+    private static let requestTimeoutShortest: Duration = .seconds(1)
 
     private struct Answer: Encodable {
         var schema = AdminAPI.schema
@@ -53,15 +55,17 @@ struct AwaitCommand: NodeCommand {
         var missing: [String] = []
         var now: Timestamp? = screen.now
         while let time = now {
+            let start = ContinuousClock.now
             do throws(AdminClient.Failure) {
-                missing = try look(client)
+                missing = try look(limited(client, to: end - time))
                 isReached = true
                 if missing.isEmpty { break }
             } catch {
                 missing = [Complaint(error).message]
                 isReached = false
             }
-            now = time < end ? screen.pause(Self.pause) : nil
+            let elapsed: Duration = ContinuousClock.now - start
+            now = time + elapsed < end ? screen.pause(Self.pause) : nil
         }
         try screen.answer(
             form, Answer(isSo: missing.isEmpty, missing: missing),
@@ -69,7 +73,13 @@ struct AwaitCommand: NodeCommand {
         return missing.isEmpty ? .ok : isReached ? .partial : .unreachable
     }
 
-    /// What is not yet so.
+    /// Keeps a request from outlasting --timeout. `--timeout 0` checks once, with the limit of `chappe status`.
+    private func limited(_ client: AdminClient, to remaining: Duration) -> AdminClient {
+        guard timeout.seconds > 0 else { return client.quick }
+        return client.with(timeout: min(client.timeout, max(remaining, Self.requestTimeoutShortest)))
+    }
+
+    /// The conditions that are not met yet.
     private func look(_ client: AdminClient) throws(AdminClient.Failure) -> [String] {
         let status: NodeStatus = try client.get("status")
         let members = status.cluster?.members ?? []

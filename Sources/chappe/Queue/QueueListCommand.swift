@@ -46,7 +46,7 @@ struct QueueListCommand: NodeCommand {
             var query = filter.pairs
             query.append(("limit", "\(min(left, 1000))"))
             if let cursor { query.append(("cursor", cursor)) }
-            let page: QueuePage = try client.get("queue", query: query)
+            let page: QueuePage = try client.longRunning.get("queue", query: query)
             for entry in page.entries { try body(entry) }
             left -= page.entries.count
             cursor = page.next

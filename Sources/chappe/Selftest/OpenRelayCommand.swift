@@ -51,7 +51,7 @@ struct OpenRelayCommand: ScreenCommand {
     }
 
     func perform(on screen: Screen) throws -> Outcome {
-        let facts = try? node.client.get("selftest") as SelftestFacts
+        let facts = nodeFacts(on: screen)
         // A pattern, such as `.example.org`, is no domain to write to.
         let relayed = facts?.relayDomains.first { !$0.hasPrefix(".") && !$0.contains("*") }
         guard let address = IPAddress(host), let domain = ownDomain ?? relayed ?? facts?.hostname else {
@@ -77,6 +77,16 @@ struct OpenRelayCommand: ScreenCommand {
             tricks + tenants(facts, attack, parties, on: screen))
         try SelftestPage.tell(results, form, on: screen)
         return SelftestPage.outcome(results)
+    }
+
+    /// Nil if the local node does not answer. That is no error, because the tested node may be on another machine.
+    private func nodeFacts(on screen: Screen) -> SelftestFacts? {
+        do throws(AdminClient.Failure) {
+            return try node.client.with(timeout: .seconds(timeout)).get("selftest") as SelftestFacts
+        } catch {
+            if case .frozen = error { screen.warn("chappe: \(Complaint(error).message)") }
+            return nil
+        }
     }
 
     /// Foreign tenants of shared networks. They can only be played where XCLIENT says who we are.

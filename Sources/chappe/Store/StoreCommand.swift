@@ -28,7 +28,8 @@ struct StoreBackupCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try StorePage.tell(
-            client.send(StoreTaskRequest(directory: directory), to: "store/backup"), form, on: screen)
+            client.longRunning.send(StoreTaskRequest(directory: directory), to: "store/backup"), form,
+            on: screen)
     }
 }
 
@@ -49,7 +50,8 @@ struct StoreUpgradeCommand: NodeCommand {
             throw Complaint(
                 "nothing was changed: say --yes, there is no way back to an older version", .refused)
         }
-        return try StorePage.tell(client.send(StoreTaskRequest(), to: "store/upgrade"), form, on: screen)
+        return try StorePage.tell(
+            client.longRunning.send(StoreTaskRequest(), to: "store/upgrade"), form, on: screen)
     }
 }
 

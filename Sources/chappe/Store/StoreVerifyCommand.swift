@@ -19,8 +19,8 @@ struct StoreVerifyCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard let directory else {
-            let patient = AdminClient(path: client.path, timeout: .seconds(3600))
-            return try StorePage.tell(patient.send(StoreTaskRequest(), to: "store/verify"), form, on: screen)
+            return try StorePage.tell(
+                client.longRunning.send(StoreTaskRequest(), to: "store/verify"), form, on: screen)
         }
         let gauge = Gauge(on: screen)
         let verification: StoreVerification
