@@ -199,4 +199,15 @@ struct QueueCommandTests {
         let run = try await CommandRun.of(["queue", "ls"] + arguments)
         #expect(run.outcome == .usage)
     }
+
+    @Test(
+        "an age without a unit means seconds, and the command warns of it",
+        arguments: [["ls"], ["summary"], ["delete", "--reason", "test"]], ["--older-than", "--younger-than"])
+    func ageWithoutUnit(_ command: [String], _ option: String) async throws {
+        let bare = try await CommandRun.of(["queue"] + command + [option, "5"], .holding(2))
+        let explicit = try await CommandRun.of(["queue"] + command + [option, "5s"], .holding(2))
+        #expect(bare.errors == "chappe: \(option) 5 is read as 5 seconds. Add a unit: s, m, h, d or w\n")
+        #expect(explicit.errors.isEmpty)
+        #expect(bare.output == explicit.output && bare.outcome == explicit.outcome)
+    }
 }

@@ -31,7 +31,19 @@ struct FilterOptions: ParsableArguments {
     @Flag(name: .long, help: "Every message.")
     var all = false
 
-    /// One for each id, or one alone.
+    /// An age without a unit means seconds. An operator who meant days would select almost the whole queue.
+    func warnOfMissingUnits(on screen: Screen) {
+        for (option, text) in [("--older-than", olderThan), ("--younger-than", youngerThan)] {
+            guard let text, text.last?.isNumber == true, let span = Span(text), span.seconds > 0 else {
+                continue
+            }
+            screen.warn(
+                "chappe: \(option) \(text) is read as \(Wording.count(span.seconds, "second")). "
+                    + "Add a unit: s, m, h, d or w")
+        }
+    }
+
+    /// One filter for each id, or a single filter if no id is given.
     var filters: [QueueFilter] {
         get throws {
             let pairs: [(String, String?)] = [

@@ -35,6 +35,7 @@ extension QueueChangeCommand {
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        change.filter.warnOfMissingUnits(on: screen)
         let filters = try change.filter.filters
         guard !filters.contains(where: \.isEmpty) else {
             throw Complaint("no message is named: give ids, a filter, or --all", .usage)

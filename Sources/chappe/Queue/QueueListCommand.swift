@@ -20,6 +20,7 @@ struct QueueListCommand: NodeCommand {
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        filter.warnOfMissingUnits(on: screen)
         var entries: [QueueEntry] = []
         var isMore = false
         for filter in try filter.filters {

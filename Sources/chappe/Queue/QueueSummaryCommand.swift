@@ -22,6 +22,7 @@ struct QueueSummaryCommand: NodeCommand {
     var limit = 50
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        filter.warnOfMissingUnits(on: screen)
         let filters = try filter.filters
         guard filters.count == 1 else { throw Complaint("a summary takes one id at most", .usage) }
         let query = filters[0].pairs + [("by", grouping.rawValue), ("limit", "\(limit)")]
