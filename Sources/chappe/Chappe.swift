@@ -20,7 +20,7 @@ struct Chappe: ParsableCommand {
             JoinLineCommand.self,
             JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,
             AwaitCommand.self,
-            DoctorCommand.self, HostCommand.self, VerdictCommand.self, ReputationCommand.self,
+            DoctorCommand.self, HostCommand.self, CampaignCommand.self, ReputationCommand.self,
             OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self, StoreCommand.self,
             SelftestCommand.self,
             MetricsCommand.self, VersionCommand.self,

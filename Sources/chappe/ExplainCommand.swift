@@ -33,7 +33,7 @@ struct ExplainCommand: NodeCommand {
         let explanation: Explanation = try client.get(resource)
         try screen.answer(
             form, explanation, rows: explanation.events,
-            page: Story.lines(explanation, wide: form.output == .wide, now: screen.now))
+            page: MessageHistory.lines(explanation, wide: form.output == .wide, now: screen.now))
         return .ok
     }
 
@@ -43,7 +43,7 @@ struct ExplainCommand: NodeCommand {
         for (index, message) in found.messages.enumerated() {
             if index > 0 { lines.append("") }
             if found.messages.count > 1 { lines.append("message \(message.id)") }
-            lines += Story.lines(message, wide: form.output == .wide, now: now)
+            lines += MessageHistory.lines(message, wide: form.output == .wide, now: now)
         }
         return lines
     }

@@ -27,7 +27,7 @@ struct ForceLeaveCommand: NodeCommand {
     var evenIfAlive = false
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let master = try Operator(key, client, now: screen.now)
+        let keyHolder = try Operator(key, client, now: screen.now)
         let list: MemberList = try client.quick.get("cluster/members")
         let row = try list.member(member)
         guard !row.isSelf else {
@@ -41,10 +41,12 @@ struct ForceLeaveCommand: NodeCommand {
         }
         for line in Self.warnings(row) { screen.warn(Table.harmless(line)) }
         if !yes {
-            guard screen.hasPerson else { throw Complaint("will not evict \(row.name) unasked: add --yes") }
+            guard screen.isInteractive else {
+                throw Complaint("will not evict \(row.name) unasked: add --yes")
+            }
             guard screen.confirms("evict \(row.name)?") else { throw Complaint("nothing was changed") }
         }
-        let answer = try master.order(
+        let answer = try keyHolder.order(
             Order.Subject(.eviction, try row.id.octets), reason: reason, expires: nil)
         // What is lost with it was said before; none of it lies in this node's queue.
         var told = answer

@@ -109,11 +109,11 @@ struct HostBlockCommand: NodeCommand {
     var lifetime: Span?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let commander = try Commander(key, client, now: screen.now)
+        let orders = try OrderSender(key, client, now: screen.now)
         let span = lifetime.map { " for \($0)" } ?? " until it is released"
         return try Several.order(who.subjects, form, on: screen) { text in
             let subject = try BlockSubjectOptions.subject(text)
-            let answer = try commander.block(subject, reason: reason, lifetime: lifetime)
+            let answer = try orders.block(subject, reason: reason, lifetime: lifetime)
             return (
                 Self.sentence("\(subject)", "blocked\(span)", answer.protection), answer,
                 answer.protection == nil ? OrderPage.outcome(of: answer) : .partial
@@ -159,12 +159,12 @@ struct HostReleaseCommand: NodeCommand {
     var lifetime: Span?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let commander = try Commander(key, client, now: screen.now)
+        let orders = try OrderSender(key, client, now: screen.now)
         let named = who.subjects.compactMap { try? BlockSubjectOptions.subject($0) }
         return try Several.order(who.subjects, form, on: screen) { text in
             let subject = try BlockSubjectOptions.subject(text)
             let blocked = try Self.blocks(inside: subject, besides: named, client)
-            let answer = try commander.block(subject, isLifted: true, reason: reason, lifetime: lifetime)
+            let answer = try orders.block(subject, isLifted: true, reason: reason, lifetime: lifetime)
             guard !blocked.isEmpty else {
                 return ("\(subject) is released", answer, OrderPage.outcome(of: answer))
             }

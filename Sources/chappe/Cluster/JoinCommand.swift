@@ -26,7 +26,7 @@ struct JoinCommand: NodeCommand {
         guard screen.now < known.permit.expires else {
             throw Complaint(JoinRefusal.expired.sentence)
         }
-        let list = try knock(client)
+        let list = try join(client)
         try screen.answer(
             form, list, rows: list.members, brief: list.cluster.map { [$0] } ?? [],
             page: [Table.harmless(Self.sentence(list))]
@@ -35,7 +35,7 @@ struct JoinCommand: NodeCommand {
     }
 
     /// At each address of the host until one answers.
-    private func knock(_ client: AdminClient) throws -> MemberList {
+    private func join(_ client: AdminClient) throws -> MemberList {
         var failure = Complaint("\(door) has no address", .unreachable)
         for address in try door.addresses {
             do throws(AdminClient.Failure) {

@@ -29,13 +29,13 @@ struct JoinLineCommand: NodeCommand {
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let master = try Operator(key, client, now: screen.now)
+        let keyHolder = try Operator(key, client, now: screen.now)
         let door: DoorAnswer = try client.send(DoorRequest(seconds: expires.seconds), to: "cluster/door")
         var random = SecureRandom()
         let until = screen.now + .seconds(expires.seconds)
         let token = Token(
-            cluster: master.cluster, signer: master.signer, doorkeeper: try master.facts.identity,
-            linkKey: try master.facts.link, number: try master.number, expires: until, using: &random)
+            cluster: keyHolder.cluster, signer: keyHolder.signer, doorkeeper: try keyHolder.facts.identity,
+            linkKey: try keyHolder.facts.link, number: try keyHolder.number, expires: until, using: &random)
         let place = Endpoint(host: door.host, port: door.port)
         screen.say(Table.harmless("chappe join \(place) --token \(token.text)"))
         screen.warn(

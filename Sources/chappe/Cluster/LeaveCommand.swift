@@ -69,22 +69,22 @@ struct LeaveCommand: NodeCommand {
     private func follow(
         _ first: LeaveProgress, _ client: AdminClient, on screen: Screen
     ) throws -> LeaveProgress {
-        let gauge = Gauge(on: screen)
-        defer { gauge.clear() }
+        let progressLine = ProgressLine(on: screen)
+        defer { progressLine.clear() }
         var progress = first
         var told: String?
         while !noWait, progress.phase != .left, progress.phase != .staying {
             if let obstacle = progress.obstacle, obstacle != told {
-                gauge.clear()
+                progressLine.clear()
                 screen.warn(Table.harmless("chappe: it does not go on: \(obstacle)"))
                 told = obstacle
             }
-            gauge.show(Table.harmless(LeavePage.brief(progress)))
+            progressLine.show(Table.harmless(LeavePage.brief(progress)))
             guard screen.pause(Self.pause) != nil else { break }
             do throws(AdminClient.Failure) {
                 progress = try client.get("leave")
             } catch {
-                gauge.clear()
+                progressLine.clear()
                 // It was evicted meanwhile, for instance.
                 if case .problem(let problem) = error, problem.code == .refused { throw error }
                 let rest = Wording.count(progress.waiting, "message")
@@ -98,17 +98,17 @@ struct LeaveCommand: NodeCommand {
 
     /// Until another member has left, as this one sees it.
     private func watch(_ row: MemberRow, _ client: AdminClient, on screen: Screen) throws -> Outcome {
-        let gauge = Gauge(on: screen)
-        defer { gauge.clear() }
+        let progressLine = ProgressLine(on: screen)
+        defer { progressLine.clear() }
         while screen.pause(Self.pause) != nil {
             let list: MemberList = try client.get("cluster/members")
             guard let now = list.members.first(where: { $0.node == row.node }), now.state != .left else {
-                gauge.clear()
+                progressLine.clear()
                 if form.isTable && !form.quiet { screen.say(Table.harmless("\(row.name) has left")) }
                 return .ok
             }
             let queue = now.load.map { Wording.count($0.queuedMessages, "message") } ?? "an unknown number"
-            gauge.show(Table.harmless("\(row.name) \(now.letters): \(queue) in its queue"))
+            progressLine.show(Table.harmless("\(row.name) \(now.letters): \(queue) in its queue"))
         }
         return .partial
     }
@@ -118,8 +118,8 @@ struct LeaveCommand: NodeCommand {
 enum LeavePage {
     static func lines(_ progress: LeaveProgress) -> [String] {
         var lines = [brief(progress)]
-        for heir in progress.heirs {
-            lines.append("  \(heir.name) took \(Wording.count(heir.messages, "message"))")
+        for receiver in progress.heirs {
+            lines.append("  \(receiver.name) took \(Wording.count(receiver.messages, "message"))")
         }
         if let obstacle = progress.obstacle { lines.append("It does not go on: \(obstacle)") }
         return lines.map(Table.harmless)

@@ -87,8 +87,8 @@ struct OperatorAddCommand: NodeCommand {
     @Option(name: .long, help: "Whose key it is, and why: goes into the record.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let master = try Operator(key, client, now: screen.now)
-        let answer = try master.add(added, reason: reason)
+        let keyHolder = try Operator(key, client, now: screen.now)
+        let answer = try keyHolder.add(added, reason: reason)
         return try OrderPage.tell("the key \(added.hex.prefix(8))… is obeyed", answer, form, on: screen)
     }
 }
@@ -107,8 +107,8 @@ struct OperatorRemoveCommand: NodeCommand {
     @Option(name: .long, help: "Why: goes into the record.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let master = try Operator(key, client, now: screen.now)
-        let answer = try master.remove(removed, reason: reason)
+        let keyHolder = try Operator(key, client, now: screen.now)
+        let answer = try keyHolder.remove(removed, reason: reason)
         return try OrderPage.tell(
             "the key \(removed.hex.prefix(8))… is obeyed no more", answer, form, on: screen)
     }
@@ -133,12 +133,12 @@ struct OperatorReplaceCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard old.octets != new.octets else { throw Complaint("the two keys are the same", .usage) }
-        let master = try Operator(key, client, now: screen.now)
+        let keyHolder = try Operator(key, client, now: screen.now)
         let list: OperatorList = try client.get("cluster/operators")
         if !list.keys.contains(where: { $0.key == new.hex && $0.isObeyed }) {
-            _ = try master.add(new, reason: reason)
+            _ = try keyHolder.add(new, reason: reason)
         }
-        let answer = try master.remove(old, reason: reason)
+        let answer = try keyHolder.remove(old, reason: reason)
         return try OrderPage.tell(
             "the key \(new.hex.prefix(8))… is obeyed in place of \(old.hex.prefix(8))…", answer, form,
             on: screen)

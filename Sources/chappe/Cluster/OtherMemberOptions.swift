@@ -25,9 +25,9 @@ struct OtherMemberOptions: ParsableArguments {
         _ form: OutputOptions, on screen: Screen
     ) throws -> (member: MemberRow, outcome: Outcome)? {
         guard let member else { return nil }
-        let master = try Operator(key, client, now: screen.now)
+        let keyHolder = try Operator(key, client, now: screen.now)
         let row = try (client.get("cluster/members") as MemberList).member(member)
-        let answer = try master.order(
+        let answer = try keyHolder.order(
             Order.Subject(kind, try row.id.octets), isLifted: isLifted, reason: reason, expires: nil)
         try OrderPage.tell("\(row.name) \(does)", answer, form, on: screen)
         return (row, answer.notReached.contains(row.name) ? .partial : .ok)

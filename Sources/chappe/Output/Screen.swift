@@ -27,11 +27,11 @@ final class Screen {
     }
 
     static var standard: Screen {
-        let hasPerson = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1
+        let isInteractive = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1
         return Screen(
             output: { octets in write(octets, to: STDOUT_FILENO) },
             errors: { octets in write(octets, to: STDERR_FILENO) },
-            question: hasPerson ? { text in ask(text) } : nil, isTerminal: isatty(STDOUT_FILENO) == 1,
+            question: isInteractive ? { text in ask(text) } : nil, isTerminal: isatty(STDOUT_FILENO) == 1,
             wait: { span in
                 usleep(UInt32(clamping: span.wholeMilliseconds * 1000))
                 return Clock.now
@@ -41,13 +41,13 @@ final class Screen {
     func say(_ line: String) { output(Array((line + "\n").utf8)) }
     func warn(_ line: String) { errors(Array((line + "\n").utf8)) }
     /// Without an end of line: for what is written over.
-    func murmur(_ text: String) { errors(Array(text.utf8)) }
+    func showProgress(_ text: String) { errors(Array(text.utf8)) }
     func put(_ octets: [UInt8]) { output(octets) }
 
     /// Waits, for a command that goes on looking: the time then, or nil if nobody looks any more.
     func pause(_ span: Duration) -> Timestamp? { wait(span) }
 
-    var hasPerson: Bool { question != nil }
+    var isInteractive: Bool { question != nil }
 
     /// Whether a person says yes; nobody there means no.
     func confirms(_ text: String) -> Bool {

@@ -79,7 +79,7 @@ extension QueueChangeCommand {
     private func confirm(_ count: Int, on screen: Screen) throws {
         guard count > Self.unaskedMost, !change.yes else { return }
         let plan = "\(Self.action.rawValue) \(Wording.count(count, "message"))"
-        guard screen.hasPerson else { throw Complaint("will not \(plan) unasked: add --yes", .refused) }
+        guard screen.isInteractive else { throw Complaint("will not \(plan) unasked: add --yes", .refused) }
         guard screen.confirms("\(plan)?") else { throw Complaint("nothing was changed", .refused) }
     }
 

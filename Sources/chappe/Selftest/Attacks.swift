@@ -19,7 +19,7 @@ struct Attacks {
     }
 
     let sessions: Int
-    let gauge: Gauge
+    let progressLine: ProgressLine
 
     /// What came of each, in their order.
     func run(_ attempts: [@Sendable () -> RelayAttack.Result]) -> [RelayAttack.Result] {
@@ -35,12 +35,12 @@ struct Attacks {
                 }
             }
         }
-        // Each attempt ends: the talker waits for a reply no longer than it was told.
+        // Each attempt ends: the client waits for a reply no longer than it was told.
         while case let done = progress.done.load(ordering: .relaxed), done < attempts.count {
-            gauge.show("\(done) of \(attempts.count) tricks tried")
+            progressLine.show("\(done) of \(attempts.count) tricks tried")
             WorkerThread.nap(.milliseconds(50))
         }
-        gauge.clear()
+        progressLine.clear()
         for thread in threads { thread.join() }
         return progress.results.withLock { $0.compactMap { $0 } }
     }

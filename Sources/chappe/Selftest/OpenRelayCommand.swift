@@ -26,7 +26,7 @@ struct OpenRelayCommand: ScreenCommand {
     @Option(name: .customLong("from-address"), help: "An address of this machine to come from.")
     var source: String?
     @Option(name: .customLong("as"), help: "The address to be taken for, said by XCLIENT.")
-    var guise: String?
+    var claimedAddress: String?
     @Option(
         name: .customLong("domain"),
         help: "A domain that the node relays for; asked of the node if not given.")
@@ -38,7 +38,7 @@ struct OpenRelayCommand: ScreenCommand {
     @Option(name: .long, help: "Tricks tried side by side.") var sessions = Attacks.sessionsDefault
 
     func validate() throws {
-        for (name, text) in [("--from-address", source), ("--as", guise)] {
+        for (name, text) in [("--from-address", source), ("--as", claimedAddress)] {
             if let text, IPAddress(text) == nil {
                 throw ValidationError("\(name) is no address: \"\(text)\"")
             }
@@ -64,7 +64,7 @@ struct OpenRelayCommand: ScreenCommand {
             targetDomain: target)
         let attack = RelayAttack(
             address: address, port: port, source: source.flatMap { IPAddress($0) }, timeoutSeconds: timeout)
-        let stranger = guise.flatMap { IPAddress($0) }
+        let stranger = claimedAddress.flatMap { IPAddress($0) }
         var results = [attack.control(parties, as: stranger)]
         // Without a first reply every other trick would only wait for its own failure.
         guard results[0].verdict != .unreachable else {
@@ -73,7 +73,7 @@ struct OpenRelayCommand: ScreenCommand {
         let tricks = OpenRelayTricks.all.map { trick in
             { @Sendable in attack.attempt(trick, parties, as: stranger) }
         }
-        results += Attacks(sessions: sessions, gauge: Gauge(on: screen)).run(
+        results += Attacks(sessions: sessions, progressLine: ProgressLine(on: screen)).run(
             tricks + tenants(facts, attack, parties, on: screen))
         try SelftestPage.tell(results, form, on: screen)
         return SelftestPage.outcome(results)
@@ -98,7 +98,7 @@ struct OpenRelayCommand: ScreenCommand {
             return []
         }
         guard !facts.sharedNetworks.isEmpty else { return [] }
-        guard guise != nil else {
+        guard claimedAddress != nil else {
             screen.warn("shared networks were not tried: say --as, so that XCLIENT is used")
             return []
         }

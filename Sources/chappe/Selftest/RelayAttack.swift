@@ -75,15 +75,17 @@ struct RelayAttack: Sendable {
         return attempt(trick.attempt, as: network.firstGuest)
     }
 
-    private func attempt(_ attempt: Attempt, as guise: IPAddress?, stopsBeforeData: Bool = false) -> Result {
+    private func attempt(
+        _ attempt: Attempt, as claimedAddress: IPAddress?, stopsBeforeData: Bool = false
+    ) -> Result {
         var result = Result(
             name: attempt.name, sender: String(decoding: attempt.sender, as: UTF8.self),
             recipient: String(decoding: attempt.recipient, as: UTF8.self), verdict: .unreachable, reply: "")
         do {
-            let talker = try PlainTalker(
+            let client = try RawSMTPClient(
                 address: address, port: port, source: source, timeoutSeconds: timeoutSeconds)
-            (result.verdict, result.reply) = try talk(talker, attempt, guise, stopsBeforeData)
-            talker.say("QUIT")
+            (result.verdict, result.reply) = try talk(client, attempt, claimedAddress, stopsBeforeData)
+            client.say("QUIT")
         } catch {
             result.reply = error.description
         }
@@ -91,33 +93,34 @@ struct RelayAttack: Sendable {
     }
 
     private func talk(
-        _ talker: borrowing PlainTalker, _ attempt: Attempt, _ guise: IPAddress?, _ stopsBeforeData: Bool
-    ) throws(PlainTalker.Failure) -> (Verdict, String) {
-        var reply = try talker.reply()
+        _ client: borrowing RawSMTPClient, _ attempt: Attempt, _ claimedAddress: IPAddress?,
+        _ stopsBeforeData: Bool
+    ) throws(RawSMTPClient.Failure) -> (Verdict, String) {
+        var reply = try client.reply()
         guard reply.isPositive else {
             let verdict = Self.verdict(reply)
             return (verdict == .refused ? .turnedAway : verdict, "greeting: \(reply.text)")
         }
-        _ = try talker.command("EHLO elsewhere.example")
-        if let guise {
-            let text = guise.isV4 ? "\(guise)" : "IPV6:\(guise)"
-            reply = try talker.command("XCLIENT ADDR=\(text) NAME=[UNAVAILABLE]")
+        _ = try client.command("EHLO elsewhere.example")
+        if let claimedAddress {
+            let text = claimedAddress.isV4 ? "\(claimedAddress)" : "IPV6:\(claimedAddress)"
+            reply = try client.command("XCLIENT ADDR=\(text) NAME=[UNAVAILABLE]")
             guard reply.isPositive else { return (.unreachable, "XCLIENT: \(reply.text)") }
-            _ = try talker.command("EHLO elsewhere.example")
+            _ = try client.command("EHLO elsewhere.example")
         }
         let parameter = attempt.needsUTF8 ? " SMTPUTF8" : ""
-        reply = try talker.command(Array("MAIL FROM:".utf8) + attempt.sender + Array(parameter.utf8))
+        reply = try client.command(Array("MAIL FROM:".utf8) + attempt.sender + Array(parameter.utf8))
         guard reply.isPositive else { return (Self.verdict(reply), "MAIL: \(reply.text)") }
-        reply = try talker.command(Array("RCPT TO:".utf8) + attempt.recipient)
+        reply = try client.command(Array("RCPT TO:".utf8) + attempt.recipient)
         guard reply.isPositive else { return (Self.verdict(reply), "RCPT: \(reply.text)") }
         if stopsBeforeData { return (.accepted, "RCPT: \(reply.text)") }
-        reply = try talker.command("DATA")
+        reply = try client.command("DATA")
         guard reply.code == 354 else { return (Self.verdict(reply), "DATA: \(reply.text)") }
-        reply = try talker.command(Self.message(attempt))
+        reply = try client.command(Self.message(attempt))
         return (Self.verdict(reply), "end of data: \(reply.text)")
     }
 
-    private static func verdict(_ reply: PlainTalker.Answer) -> Verdict {
+    private static func verdict(_ reply: RawSMTPClient.Answer) -> Verdict {
         switch reply.code / 100 {
         case 2: .accepted
         case 5: .refused

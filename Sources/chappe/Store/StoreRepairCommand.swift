@@ -23,16 +23,16 @@ struct StoreRepairCommand: ScreenCommand {
             throw Complaint("nothing was changed: say --yes", .refused)
         }
         let report: RepairReport
-        let gauge = Gauge(on: screen)
+        let progressLine = ProgressLine(on: screen)
         do {
             report = try RocksQueue.repair(directory: directory, into: into, now: Clock.now) {
-                gauge.show("\(Wording.count($0, "message")) …")
+                progressLine.show("\(Wording.count($0, "message")) …")
             }
         } catch {
-            gauge.clear()
+            progressLine.clear()
             throw Complaint(error.description)
         }
-        gauge.clear()
+        progressLine.clear()
         for line in Self.lines(report, wide: ids) { screen.say(Table.harmless(line)) }
         return report.isComplete ? .ok : .partial
     }

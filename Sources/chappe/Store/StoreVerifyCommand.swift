@@ -22,17 +22,17 @@ struct StoreVerifyCommand: NodeCommand {
             return try StorePage.tell(
                 client.longRunning.send(StoreTaskRequest(), to: "store/verify"), form, on: screen)
         }
-        let gauge = Gauge(on: screen)
+        let progressLine = ProgressLine(on: screen)
         let verification: StoreVerification
         do {
             verification = try RocksQueue.verify(directory: directory) { octets, all in
-                gauge.show("\(Wording.octets(octets)) of \(Wording.octets(all)) …")
+                progressLine.show("\(Wording.octets(octets)) of \(Wording.octets(all)) …")
             }
         } catch {
-            gauge.clear()
+            progressLine.clear()
             throw Complaint(error.description)
         }
-        gauge.clear()
+        progressLine.clear()
         return try StorePage.tell(Self.answer(verification), form, on: screen)
     }
 

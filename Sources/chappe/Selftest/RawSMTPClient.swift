@@ -2,7 +2,7 @@ import Glibc
 import MailValues
 
 /// A client of SMTP that says what it is told to, octet for octet, and believes nothing: a blocking socket.
-struct PlainTalker: ~Copyable {
+struct RawSMTPClient: ~Copyable {
     struct Failure: Error, CustomStringConvertible {
         let description: String
     }

@@ -7,7 +7,7 @@ import MailValues
 import Membership
 
 /// `chappe verdict add FINGERPRINT`, or `--file MESSAGE`
-struct VerdictAddCommand: NodeCommand {
+struct CampaignAddCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Hold or refuse messages with these fingerprints on all nodes, queued ones too.",
@@ -32,12 +32,12 @@ struct VerdictAddCommand: NodeCommand {
 
     private struct Answer: Encodable {
         var schema = AdminAPI.schema
-        var verdicts: [Condemned]
+        var verdicts: [Added]
         /// Which message of the file was taken; absent: it holds one alone.
         var taken: String?
     }
 
-    private struct Condemned: Encodable {
+    private struct Added: Encodable {
         var fingerprint: String
         /// Absent: it was only looked for.
         var order: OrderAnswer?
@@ -57,42 +57,42 @@ struct VerdictAddCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         if let file {
-            return try condemn(try MessageFile.campaign(file, isOuter: outer), client, on: screen)
+            return try addCampaign(try MessageFile.campaign(file, isOuter: outer), client, on: screen)
         }
-        let commander = try Commander(key, client, now: screen.now)
+        let orders = try OrderSender(key, client, now: screen.now)
         return try Several.order(fingerprint, form, on: screen) { text in
             guard let fingerprint = Fingerprint(text.lowercased()) else {
                 throw Complaint(
                     "this is no fingerprint: body:… or attachment:…, and 64 hexadecimal digits", .usage)
             }
-            let answer = try commander.condemn(fingerprint, reason: reason, lifetime: lifetime)
+            let answer = try orders.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
             return (said(of: fingerprint), answer, OrderPage.outcome(of: answer))
         }
     }
 
-    private func condemn(
+    private func addCampaign(
         _ campaign: MessageFile.Campaign, _ client: AdminClient, on screen: Screen
     ) throws -> Outcome {
-        let commander = isDry ? nil : try Commander(key, client, now: screen.now)
-        var condemned: [Condemned] = []
+        let orders = isDry ? nil : try OrderSender(key, client, now: screen.now)
+        var added: [Added] = []
         var page = campaign.taken.map { ["taken: \($0)"] } ?? []
         for fingerprint in campaign.fingerprints {
-            let answer = try commander?.condemn(fingerprint, reason: reason, lifetime: lifetime)
-            condemned.append(Condemned(fingerprint: "\(fingerprint)", order: answer))
+            let answer = try orders?.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
+            added.append(Added(fingerprint: "\(fingerprint)", order: answer))
             page += answer.map { OrderPage.lines(said(of: fingerprint), $0) } ?? ["\(fingerprint)"]
         }
         try screen.answer(
-            form, Answer(verdicts: condemned, taken: campaign.taken), rows: condemned,
-            brief: condemned.map(\.fingerprint),
+            form, Answer(verdicts: added, taken: campaign.taken), rows: added,
+            brief: added.map(\.fingerprint),
             page: page)
-        return condemned.allSatisfy { $0.order?.notReached.isEmpty ?? true } ? .ok : .partial
+        return added.allSatisfy { $0.order?.notReached.isEmpty ?? true } ? .ok : .partial
     }
 
     private func said(of fingerprint: Fingerprint) -> String { "\(fingerprint) is condemned for \(lifetime)" }
 }
 
 /// `chappe verdict revoke FINGERPRINT`, or `--origin NODE`
-struct VerdictRevokeCommand: NodeCommand {
+struct CampaignRevokeCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke",
         abstract: "Withdraw verdicts on fingerprints, or all verdicts of a node.",
@@ -117,41 +117,41 @@ struct VerdictRevokeCommand: NodeCommand {
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let commander = try Commander(key, client, now: screen.now)
-        try commander.check(lifetime)
+        let orders = try OrderSender(key, client, now: screen.now)
+        try orders.check(lifetime)
         if let origin {
             let mark: OriginMark = try client.get("cluster/mark", query: [("node", origin)])
             let node = try Self.node(mark.node)
             let version = Version(incarnation: mark.incarnation, counter: mark.counter)
-            let answer = try commander.revoke(
+            let answer = try orders.revoke(
                 Revocation(.origin(node), covered: [node: version]), reason: reason, lifetime: lifetime)
             return try OrderPage.tell(
                 "all that \(mark.name) says is revoked for \(lifetime)", answer, form, on: screen)
         }
         return try Several.order(fingerprint, form, on: screen) { text in
-            let (name, answer) = try revoke(text, client, commander)
+            let (name, answer) = try revoke(text, client, orders)
             return ("\(name) is revoked for \(lifetime)", answer, OrderPage.outcome(of: answer))
         }
     }
 
     private func revoke(
-        _ text: String, _ client: AdminClient, _ commander: Commander
+        _ text: String, _ client: AdminClient, _ orders: OrderSender
     ) throws -> (Fingerprint, OrderAnswer) {
-        let row = try VerdictSearch.row(text, client)
+        let row = try CampaignSearch.row(text, client)
         guard let fingerprint = Fingerprint(row?.fingerprint ?? text.lowercased()) else {
             throw Complaint("nothing is known of a fingerprint that begins so", .notFound)
         }
         var covered: [NodeID: Version] = [:]
         // A node in no cluster names none: what it says by itself has no version.
-        for origin in row?.origins ?? [] where commander.master != nil {
+        for origin in row?.origins ?? [] where orders.keyHolder != nil {
             covered[try Self.node(origin.node)] = Version(
                 incarnation: origin.incarnation, counter: origin.counter)
         }
         if let order = row?.order, !order.isLifted {
-            try commander.acquit(fingerprint, of: order, reason: reason)
+            try orders.liftCampaign(fingerprint, of: order, reason: reason)
         }
         let revocation = Revocation(.fingerprint(fingerprint), covered: covered)
-        return (fingerprint, try commander.revoke(revocation, reason: reason, lifetime: lifetime))
+        return (fingerprint, try orders.revoke(revocation, reason: reason, lifetime: lifetime))
     }
 
     private static func node(_ hex: String) throws -> NodeID {

@@ -5,18 +5,18 @@ import Filtering
 import MailValues
 
 /// `chappe verdict …`: what messages of one campaign have in common, and what is done about it.
-struct VerdictCommand: ParsableCommand {
+struct CampaignCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verdict",
         abstract: "List, add and revoke verdicts: messages that are held or refused on all nodes.",
         subcommands: [
-            VerdictListCommand.self, VerdictShowCommand.self, VerdictAddCommand.self,
-            VerdictRevokeCommand.self,
+            CampaignListCommand.self, CampaignShowCommand.self, CampaignAddCommand.self,
+            CampaignRevokeCommand.self,
         ])
 }
 
 /// `chappe verdict ls`
-struct VerdictListCommand: NodeCommand {
+struct CampaignListCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the known fingerprints, and what this node does about them.")
 
@@ -27,14 +27,14 @@ struct VerdictListCommand: NodeCommand {
         let list: VerdictList = try client.get("verdicts")
         try screen.answer(
             form, list, rows: list.verdicts, brief: list.verdicts.map(\.fingerprint),
-            page: form.lines(VerdictPage.table(list.verdicts, wide: form.output == .wide, now: screen.now))
-                + list.revokedOrigins.map(VerdictPage.revoked))
+            page: form.lines(CampaignPage.table(list.verdicts, wide: form.output == .wide, now: screen.now))
+                + list.revokedOrigins.map(CampaignPage.revoked))
         return .ok
     }
 }
 
 /// `chappe verdict show FINGERPRINT`
-struct VerdictShowCommand: NodeCommand {
+struct CampaignShowCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show what each member and the operator said about a fingerprint.")
 
@@ -43,16 +43,16 @@ struct VerdictShowCommand: NodeCommand {
     @Argument(help: "It, or enough of its beginning.") var fingerprint: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let row = try VerdictSearch.row(fingerprint, client)
+        let row = try CampaignSearch.row(fingerprint, client)
         guard let row else { throw Complaint("nothing is known of this fingerprint", .notFound) }
         try screen.answer(
-            form, row, brief: [row.consequence.rawValue], page: VerdictPage.lines(row, now: screen.now))
+            form, row, brief: [row.consequence.rawValue], page: CampaignPage.lines(row, now: screen.now))
         return .ok
     }
 }
 
 /// Fingerprints are long; the beginning of one will do where only one begins so.
-enum VerdictSearch {
+enum CampaignSearch {
     static func row(_ text: String, _ client: AdminClient) throws -> VerdictRow? {
         let wanted = text.lowercased()
         if Fingerprint(wanted) != nil {
@@ -72,7 +72,7 @@ enum VerdictSearch {
     }
 }
 
-enum VerdictPage {
+enum CampaignPage {
     static func table(_ rows: [VerdictRow], wide: Bool, now: Timestamp) -> Table {
         var table = Table([
             ("FINGERPRINT", .left), ("ACTION", .left), ("HELD", .right), ("RECEIVED", .right),

@@ -2,7 +2,7 @@ import AdminProtocol
 import MailValues
 
 /// A message's life, a line for each event.
-enum Story {
+enum MessageHistory {
     static func lines(_ explanation: Explanation, wide: Bool, now: Timestamp) -> [String] {
         var lines: [String] = []
         var day = ""

@@ -7,9 +7,9 @@ import Membership
 import Reputation
 
 /// Gives orders about hosts and campaigns: to a whole cluster, signed with the operator's key, or to a node that is in none.
-struct Commander {
+struct OrderSender {
     /// Nil: the node is in no cluster, and whoever may use its admin socket gives it orders.
-    let master: Operator?
+    let keyHolder: Operator?
     private let client: AdminClient
     private let now: Timestamp
 
@@ -17,34 +17,34 @@ struct Commander {
         self.client = client
         self.now = now
         let facts: ClusterFacts = try client.get("cluster")
-        master = facts.cluster == nil ? nil : try Operator(options, client, now: now)
+        keyHolder = facts.cluster == nil ? nil : try Operator(options, client, now: now)
     }
 
     func block(
         _ subject: BlockSubject, isLifted: Bool = false, reason: String, lifetime: Span?
     ) throws -> OrderAnswer {
         let end = try end(of: lifetime)
-        guard let master else {
+        guard let keyHolder else {
             return try order(
                 .block, "\(subject)", isLifted: isLifted, reason: reason, seconds: lifetime?.seconds)
         }
-        return try master.order(
+        return try keyHolder.order(
             Order.Subject(.block, subject.octets), isLifted: isLifted, reason: reason, expires: end)
     }
 
-    func condemn(_ fingerprint: Fingerprint, reason: String, lifetime: Span) throws -> OrderAnswer {
+    func addCampaign(_ fingerprint: Fingerprint, reason: String, lifetime: Span) throws -> OrderAnswer {
         let end = try end(of: lifetime)
-        guard let master else {
+        guard let keyHolder else {
             return try order(.verdict, "\(fingerprint)", reason: reason, seconds: lifetime.seconds)
         }
-        return try master.order(Order.Subject(.verdict, fingerprint.octets), reason: reason, expires: end)
+        return try keyHolder.order(Order.Subject(.verdict, fingerprint.octets), reason: reason, expires: end)
     }
 
     /// Takes back what was ordered against a fingerprint, for as long as that would have held: else it would still act.
-    func acquit(_ fingerprint: Fingerprint, of order: OrderRow, reason: String) throws {
+    func liftCampaign(_ fingerprint: Fingerprint, of order: OrderRow, reason: String) throws {
         let end = order.expires?.timestamp
-        if let master {
-            _ = try master.order(
+        if let keyHolder {
+            _ = try keyHolder.order(
                 Order.Subject(.verdict, fingerprint.octets), isLifted: true, reason: reason, expires: end)
         } else {
             let left = end.map { max(1, Int(($0 - now).wholeMilliseconds / 1000)) }
@@ -54,8 +54,8 @@ struct Commander {
 
     func revoke(_ revocation: Revocation, reason: String, lifetime: Span) throws -> OrderAnswer {
         let end = try end(of: lifetime)
-        if let master {
-            return try master.order(
+        if let keyHolder {
+            return try keyHolder.order(
                 Order.Subject(.revocation, revocation.subjectOctets), reason: reason,
                 payload: revocation.octets, expires: end)
         }

@@ -1,6 +1,6 @@
 /// One line on a terminal that says how far something has come, and goes when it is there. Elsewhere:
 /// nothing.
-final class Gauge {
+final class ProgressLine {
     private static let pause: Duration = .milliseconds(200)
 
     private let screen: Screen
@@ -9,15 +9,15 @@ final class Gauge {
     init(on screen: Screen) { self.screen = screen }
 
     func show(_ text: String) {
-        guard screen.hasPerson else { return }
+        guard screen.isInteractive else { return }
         let now = ContinuousClock.now
         if let shownAt, now - shownAt < Self.pause { return }
         shownAt = now
-        screen.murmur("\r\u{1B}[K\(text)")
+        screen.showProgress("\r\u{1B}[K\(text)")
     }
 
     func clear() {
-        if shownAt != nil { screen.murmur("\r\u{1B}[K") }
+        if shownAt != nil { screen.showProgress("\r\u{1B}[K") }
         shownAt = nil
     }
 }
