@@ -23,6 +23,6 @@ struct Chappe: ParsableCommand {
             DoctorCommand.self, HostCommand.self, CampaignCommand.self, ReputationCommand.self,
             OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self, StoreCommand.self,
             SelftestCommand.self,
-            MetricsCommand.self, VersionCommand.self,
+            MetricsCommand.self, VersionCommand.self, VerdictCommand.self,
         ])
 }

@@ -6,7 +6,7 @@ import Filtering
 import MailValues
 import Membership
 
-/// `chappe verdict add FINGERPRINT`, or `--file MESSAGE`
+/// `chappe campaign add FINGERPRINT`, or `--file MESSAGE`
 struct CampaignAddCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
@@ -91,7 +91,7 @@ struct CampaignAddCommand: NodeCommand {
     private func said(of fingerprint: Fingerprint) -> String { "\(fingerprint) is condemned for \(lifetime)" }
 }
 
-/// `chappe verdict revoke FINGERPRINT`, or `--origin NODE`
+/// `chappe campaign revoke FINGERPRINT`, or `--origin NODE`
 struct CampaignRevokeCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke",

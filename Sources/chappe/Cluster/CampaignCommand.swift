@@ -4,18 +4,29 @@ import ArgumentParser
 import Filtering
 import MailValues
 
-/// `chappe verdict …`: what messages of one campaign have in common, and what is done about it.
+/// `chappe campaign …`: what messages of one campaign have in common, and what is done about it.
 struct CampaignCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verdict",
+        commandName: "campaign",
         abstract: "List, add and revoke verdicts: messages that are held or refused on all nodes.",
+        discussion: """
+            A campaign is a group of messages that share a fingerprint: a hash of the text or of an attachment. \
+            The `verdicts` setting of each listener decides whether such messages are held or refused.
+            """,
         subcommands: [
             CampaignListCommand.self, CampaignShowCommand.self, CampaignAddCommand.self,
             CampaignRevokeCommand.self,
         ])
 }
 
-/// `chappe verdict ls`
+/// `chappe verdict …`: the released name. An alias would be missing from `--experimental-dump-help` as a command.
+struct VerdictCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verdict", abstract: "Older name of `chappe campaign`.", shouldDisplay: false,
+        subcommands: CampaignCommand.configuration.subcommands)
+}
+
+/// `chappe campaign ls`
 struct CampaignListCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the known fingerprints, and what this node does about them.")
@@ -33,7 +44,7 @@ struct CampaignListCommand: NodeCommand {
     }
 }
 
-/// `chappe verdict show FINGERPRINT`
+/// `chappe campaign show FINGERPRINT`
 struct CampaignShowCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show what each member and the operator said about a fingerprint.")
