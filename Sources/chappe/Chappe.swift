@@ -1,16 +1,25 @@
 import ArgumentParser
 import RelayNode
 
-/// The operator's command. Each subcommand stands in a file of its own.
+/// The command-line tool for operators.
 @main
 struct Chappe: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "chappe",
         abstract: "Control a Chappe node and its cluster.",
         discussion: """
-            Exit codes: 0 all is well; 1 degraded, or not everything was done; 2 critical, or refused; \
-            3 the node does not answer; 64 the command line makes no sense. With --detailed-exit-codes, or \
-            CHAPPE_EXIT_CODES=detailed in the environment: 4 not found; 5 an error of the node.
+            Exit codes: 0 success; 1 degraded, or only partly done; 2 critical, or refused; 3 the node does \
+            not answer; 64 wrong usage. With --detailed-exit-codes, or CHAPPE_EXIT_CODES=detailed in the \
+            environment: 4 not found; 5 internal error of the node.
+
+            Timeouts: a frozen node (one that uses no CPU time) is reported after 5 seconds. A busy node \
+            gets 5 seconds for `status` and `members`, an hour for requests that read the whole queue or \
+            store, and a minute for the rest. CHAPPE_TIMEOUT (1 to 3600 seconds) replaces the 5 seconds.
+
+            Durations are written as 90s, 15m, 1h30m, 2d or 1w. A number without a unit means seconds.
+
+            An order is a change for the whole cluster, signed with the operator's key that `chappe init` \
+            creates.
             """,
         version: NodeVersion.text,
         subcommands: [

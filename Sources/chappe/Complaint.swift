@@ -2,7 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 
-/// Why a command could not be carried out: what, where, and what to do about it.
+/// An error for the operator: a message with cause and remedy, and the exit code.
 struct Complaint: Error, CustomStringConvertible {
     let message: String
     let outcome: Outcome
@@ -21,7 +21,7 @@ struct Complaint: Error, CustomStringConvertible {
                 switch reason {
                 case "Permission denied": "are you in the group that owns it (chappe)?"
                 case "No such file or directory", "Connection refused": "is chappe.service running?"
-                // It may have run out of file descriptors, for one: then it accepts no connection, and its log says so.
+                // For example, it has run out of file descriptors, which its log reports.
                 default: "the node runs, but may be overloaded. See: journalctl -u chappe"
                 }
             self.init("cannot reach the node at \(path) (\(reason)): \(advice)", .unreachable)
@@ -54,20 +54,20 @@ struct Complaint: Error, CustomStringConvertible {
         }
     }
 
-    /// Runs `body`; what it throws is told, and becomes an outcome.
+    /// Runs `body`. If it throws, prints the error and returns the error's outcome.
     static func caught(on screen: Screen, _ body: () throws -> Outcome) -> Outcome {
         do {
             return try body()
         } catch let failure as AdminClient.Failure {
-            return Complaint(failure).told(on: screen)
+            return Complaint(failure).report(on: screen)
         } catch let complaint as Complaint {
-            return complaint.told(on: screen)
+            return complaint.report(on: screen)
         } catch {
-            return Complaint("\(error)").told(on: screen)
+            return Complaint("\(error)").report(on: screen)
         }
     }
 
-    private func told(on screen: Screen) -> Outcome {
+    private func report(on screen: Screen) -> Outcome {
         screen.warn("chappe: \(message)")
         return outcome
     }

@@ -6,7 +6,7 @@ import RelayNode
 /// `chappe config …`
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "config", abstract: "Check a configuration file, or print the settings in force.",
+        commandName: "config", abstract: "Check a configuration file, or print its effective settings.",
         subcommands: [ConfigCheckCommand.self, ConfigShowCommand.self])
 }
 
@@ -15,16 +15,16 @@ struct ConfigCheckCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Find mistakes in a configuration file.",
         discussion: """
-            Reads the file itself, and the files it names; no node need be running. Exits 0 if a node would take \
-            the file, with warnings or without, and 2 if not; with --strict a warning is enough for 2.
+            Checks the file and the files that it refers to. The node need not be running. Exits 0 if a node \
+            would accept the file, even with warnings, and 2 otherwise.
             """)
 
     @OptionGroup var form: OutputOptions
 
-    @Flag(name: .long, help: "Warnings count as errors.")
+    @Flag(name: .long, help: "Treat warnings as errors (exit code 2).")
     var strict = false
 
-    @Argument(help: "The file.")
+    @Argument(help: "Path of the configuration file.")
     var file = "/etc/chappe/chappe.yaml"
 
     func perform(on screen: Screen) throws -> Outcome {
@@ -35,11 +35,11 @@ struct ConfigCheckCommand: ScreenCommand {
     }
 }
 
-/// `chappe reload`: the node reads its configuration anew, wholly or not at all.
+/// `chappe reload`
 struct ReloadCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "reload",
-        abstract: "Apply a changed configuration to the running node: all of it, or nothing.")
+        abstract: "Reload the configuration. If any change cannot be applied, none is.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
@@ -48,9 +48,9 @@ struct ReloadCommand: NodeCommand {
         let report: ConfigurationReport = try client.send(EmptyBody(), to: "configuration/reload")
         try ReportPage.tell(report, form, on: screen)
         if form.isTable && !form.quiet {
-            screen.say(report.isApplied ? "The node works by it now." : "Nothing was changed.")
+            screen.say(report.isApplied ? "The configuration was reloaded." : "Nothing was changed.")
             if !report.isApplied && !report.needsRestart.isEmpty {
-                screen.say("`systemctl restart chappe` puts all of it in force.")
+                screen.say("To apply these changes, run `systemctl restart chappe`.")
             }
         }
         return report.isApplied ? .ok : .refused
@@ -61,7 +61,7 @@ struct EmptyBody: Encodable {
     var schema = AdminAPI.schema
 }
 
-/// Findings as compilers write them, so that editors jump to the line.
+/// Prints findings in the format of compilers, so that editors can jump to the line.
 enum ReportPage {
     static func tell(_ report: ConfigurationReport, _ form: OutputOptions, on screen: Screen) throws {
         try screen.answer(form, report, page: lines(report))

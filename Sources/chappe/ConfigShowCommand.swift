@@ -6,10 +6,10 @@ import RelayNode
 struct ConfigShowCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
-        abstract: "Print the settings that a node with this file works by, defaults included.",
+        abstract: "Print the effective settings of a configuration file, including defaults.",
         discussion: """
-            The output is a configuration file again. Passwords and keys are in files of their own, which are not \
-            printed. A running node works by a changed file after `chappe reload`.
+            The output is a valid configuration file, and contains no passwords or keys. It shows the file \
+            on disk: a running node uses a changed file only after `chappe reload`.
             """)
 
     @OptionGroup var form: OutputOptions
@@ -17,7 +17,7 @@ struct ConfigShowCommand: ScreenCommand {
     @Flag(name: .long, help: "Print only what differs from the defaults.")
     var changed = false
 
-    @Argument(help: "The file.")
+    @Argument(help: "Path of the configuration file.")
     var file = "/etc/chappe/chappe.yaml"
 
     private struct Row: Encodable {

@@ -3,16 +3,16 @@ import AdminProtocol
 import ArgumentParser
 import Membership
 
-/// `chappe drain`: no new sessions; what the node holds, it delivers.
+/// `chappe drain`
 struct DrainCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Stop accepting new sessions on a node; it goes on delivering.")
+        commandName: "drain", abstract: "Stop accepting new SMTP sessions on a node. Delivery continues.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
-    @Option(name: .long, help: "Why: goes into the record.")
+    @Option(name: .long, help: "Reason, recorded in the event log.")
     var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -32,12 +32,12 @@ struct UndrainCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
-    @Option(name: .long, help: "Why: goes into the record.")
+    @Option(name: .long, help: "Reason, recorded in the event log.")
     var reason = "taken back by an operator"
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let given = try other.give(
-            .drain, "takes mail again", isLifted: true, reason: reason, client, form, on: screen)
+            .drain, "accepts mail again", isLifted: true, reason: reason, client, form, on: screen)
         if let given { return given.outcome }
         try DrainPage.tell(
             client.send(DrainRequest(reason: reason), to: "drain", method: "DELETE"), form, on: screen)
@@ -48,7 +48,7 @@ struct UndrainCommand: NodeCommand {
 enum DrainPage {
     static func tell(_ answer: DrainAnswer, _ form: OutputOptions, on screen: Screen) throws {
         let sentence =
-            "\(answer.isDraining ? "draining" : "taking mail"): \(Wording.count(answer.sessions, "session")), "
+            "\(answer.isDraining ? "draining" : "accepting mail"): \(Wording.count(answer.sessions, "session")), "
             + "\(Wording.count(answer.activeDeliveries)) being delivered, "
             + "\(Wording.count(answer.queuedMessages)) in the queue"
         try screen.answer(form, answer, page: [sentence])

@@ -3,23 +3,24 @@ import AdminProtocol
 import ArgumentParser
 import MailValues
 
-/// `chappe explain ID`: everything that happened to a message, and why. By its Message-ID too.
+/// `chappe explain ID`
 struct ExplainCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Show everything that happened to a message, in order.",
         discussion: """
-            The id stands in the 250 to the sender, in Received, and in every event. If you know only the Message-ID from
-            the header, name that (quote its angle brackets, or leave them out): each message that came with it is shown.
+            The queue id appears in the reply to the sender, in the Received header and in every event. You \
+            can also give the Message-ID header, with or without angle brackets, to show all messages that \
+            have it.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "The id, whole, or the Message-ID.") var id: String
+    @Argument(help: "Full queue id, or Message-ID.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let isMessageID = id.utf8.contains(0x40) || id.utf8.first == 0x3C
         let resource = "explain/\(try isMessageID ? AdminClient.escaped(id) : MessageID.checked(id))"
-        // As it came: the node writes the fields of an event in the order in which they were recorded.
+        // Printed unchanged, to keep the fields of each event in their recorded order.
         if form.output == .json {
             screen.put(try client.octets(resource) + [0x0A])
             return .ok

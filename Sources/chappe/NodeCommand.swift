@@ -8,16 +8,16 @@ enum Outcome: Int32 {
     case ok = 0
     /// Degraded, or not everything was done.
     case partial = 1
-    /// Critical, or a safety check said no.
+    /// Critical, or refused by a safety check.
     case refused = 2
     case unreachable = 3
     /// There is no such message, host or account.
     case notFound = 4
-    /// The node made a mistake.
+    /// The node reported an internal error.
     case internalError = 5
     case usage = 64
 
-    /// What the shell gets. Without `isDetailed` 1 also stands for 4 and 5, as scripts of the first release expect.
+    /// The exit code. Unless `isDetailed`, 4 and 5 become 1, as scripts for the first release expect.
     func exitCode(isDetailed: Bool) -> Int32 {
         switch self {
         case .notFound, .internalError: isDetailed ? rawValue : Outcome.partial.rawValue
@@ -26,9 +26,9 @@ enum Outcome: Int32 {
     }
 }
 
-/// A command that ends with an outcome and writes on a screen; tests give it a screen of their own.
+/// A command that writes to a `Screen`, which tests replace, and returns an outcome.
 protocol ScreenCommand: ParsableCommand {
-    /// Whether the shell gets exit codes of their own for "not found" and for a mistake of the node.
+    /// Whether "not found" and "internal error" have their own exit codes.
     var hasDetailedExitCodes: Bool { get }
     func perform(on screen: Screen) throws -> Outcome
 }
@@ -44,7 +44,7 @@ extension ScreenCommand {
     var hasDetailedExitCodes: Bool { getenv("CHAPPE_EXIT_CODES").map { String(cString: $0) } == "detailed" }
 }
 
-/// A command that asks a running node.
+/// A command that sends requests to a running node.
 protocol NodeCommand: ScreenCommand {
     var node: NodeOptions { get }
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome
@@ -58,9 +58,11 @@ extension NodeCommand {
     }
 }
 
-/// Where the node is.
+/// Options of all commands that connect to a node.
 struct NodeOptions: ParsableArguments {
-    @Option(name: .long, help: "The node's admin socket; also CHAPPE_SOCKET.")
+    @Option(
+        name: .long,
+        help: "Path of the node's admin socket. Default: CHAPPE_SOCKET, or /run/chappe/admin.sock.")
     var socket: String?
 
     @Flag(

@@ -2,11 +2,11 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 
-/// `chappe status`: the cluster, if there is one, and the node in one screen.
+/// `chappe status`
 struct StatusCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show the state of the cluster and of this node.",
-        discussion: "Exits 0 if all is well, 1 if degraded, 2 if critical.")
+        discussion: "Exits 0 if healthy, 1 if degraded, 2 if critical.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
@@ -57,7 +57,7 @@ struct StatusCommand: NodeCommand {
     private static func intake(_ intake: NodeStatus.Intake) -> String {
         let counts =
             "\(Wording.count(intake.accepted)) accepted   \(Wording.count(intake.refused)) refused   "
-            + "\(Wording.count(intake.refusedTemporarily)) put off   \(Wording.count(intake.sessions, "session"))"
+            + "\(Wording.count(intake.refusedTemporarily)) refused temporarily   \(Wording.count(intake.sessions, "session"))"
         return intake.stopped.map { "STOPPED: \($0)   \(counts)" } ?? counts
     }
 
@@ -95,7 +95,7 @@ struct StatusCommand: NodeCommand {
     private static func store(_ store: NodeStatus.Store) -> String {
         var parts = [
             "format \(store.format)", "\(Wording.octets(store.freeOctets)) free",
-            "\(Wording.octets(store.reserveOctets)) kept back",
+            "\(Wording.octets(store.reserveOctets)) reserved",
         ]
         if let used = store.usedOctets { parts.insert("\(Wording.octets(used)) used", at: 1) }
         if let sick = store.sick { parts.insert("SICK: \(sick)", at: 0) }

@@ -3,7 +3,7 @@ import AdminProtocol
 import ArgumentParser
 import RelayNode
 
-/// `chappe version`: of this command, and of the node if one answers.
+/// `chappe version`
 struct VersionCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "version", abstract: "Print the versions of this command and of the node.",
@@ -19,10 +19,10 @@ struct VersionCommand: NodeCommand {
     }
 }
 
-/// `chappe metrics`: the page that Prometheus reads, where no metrics listener is configured.
+/// `chappe metrics`: also works if no metrics listener is configured.
 struct MetricsCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "metrics", abstract: "Print the node's metrics as Prometheus reads them.")
+        commandName: "metrics", abstract: "Print the node's metrics in Prometheus format.")
 
     @OptionGroup var node: NodeOptions
 

@@ -4,16 +4,16 @@ import Glibc
 import RelayNode
 import Synchronization
 
-/// The node.
+/// The daemon.
 ///
-/// Not an `AsyncParsableCommand`: under an `async` main the first thread leaves through pthread_exit and stays as a
-/// shadow that setuid no longer reaches, root for as long as the process lives.
+/// It is not an `AsyncParsableCommand`. With an `async` main, the main thread ends through pthread_exit and
+/// stays as a zombie that setuid does not reach, so it would keep root's user id.
 @main
 struct Chapped: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "chapped", abstract: "A node of the mail relay Chappe.", version: NodeVersion.text)
+        commandName: "chapped", abstract: "Run a node of the Chappe mail relay.", version: NodeVersion.text)
 
-    @Option(help: "The configuration file.")
+    @Option(help: "Path of the configuration file.")
     var config = "/etc/chappe/chappe.yaml"
 
     static func main() {
@@ -40,7 +40,7 @@ struct Chapped: ParsableCommand {
         }
     }
 
-    /// Runs it on the threads of the language, while the first thread waits as an ordinary one.
+    /// Runs `work` in a task and blocks the main thread until it ends.
     private func waitHere(
         for work: @escaping @Sendable () async throws(NodeError) -> Void
     ) throws(NodeError) {

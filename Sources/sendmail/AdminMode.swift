@@ -1,7 +1,7 @@
 import Glibc
 import LocalSubmission
 
-/// What only operators may do: handed on to `chappe`, or explained.
+/// `mailq` and `newaliases`: runs `chappe` if the user may open the admin socket, and prints why not otherwise.
 enum AdminMode {
     private static var socket: String {
         let named = getenv("CHAPPE_SOCKET").map { String(cString: $0) } ?? ""
@@ -17,26 +17,26 @@ enum AdminMode {
         }
         guard errno == EACCES else {
             Output.complain(
-                "the node is not running: there is no \(socket); look at: systemctl status chappe")
+                "the node is not running: there is no \(socket). Run: systemctl status chappe")
             return .unavailable
         }
         Output.say(
             """
-            You may not see the queue: it holds the addresses of other people's mail.
-            An operator sees it with: sudo mailq
-            Your account may see it once it is in the group that may use \(socket).
+            You may not see the queue: it contains the addresses of other people's mail.
+            Run: sudo mailq
+            Or ask to be added to the group that owns \(socket).
             \(health)
 
             """)
         return .notPermitted
     }
 
-    /// What everybody may know.
+    /// The node's state, as far as any user may see it.
     private static var health: String {
         do throws(InsideSocket.Failure) {
             let address = try InsideSocket.address()
             close(try InsideSocket.connect(to: address))
-            return "The node is running and accepts mail of this machine at \(address)."
+            return "The node is running and accepts local mail at \(address)."
         } catch { return "The node accepts no mail now: \(error.message)" }
     }
 
@@ -47,13 +47,13 @@ enum AdminMode {
             Output.complain("the program chappe cannot be started: \(String(cString: strerror(errno)))")
             return .system
         }
-        // Scripts of packages call it on machines where the node does not run yet.
+        // Package scripts call newaliases before the node is running.
         guard errno == EACCES else { return .accepted }
-        Output.complain("only an operator may have /etc/aliases read again: sudo newaliases")
+        Output.complain("you may not reload /etc/aliases. Run: sudo newaliases")
         return .notPermitted
     }
 
-    /// Becomes the program that stands beside us, or the one on the path; returns only if there is none.
+    /// Executes the program from this program's directory, or from PATH. Returns only if that fails.
     private static func run(_ name: String, _ arguments: [String]) {
         var path = [CChar](repeating: 0, count: 4096)
         let count = readlink("/proc/self/exe", &path, path.count - 1)

@@ -4,9 +4,9 @@ import MailValues
 
 /// `-bs`: passes SMTP between standard input and output and the node.
 enum ConverseMode {
-    /// Silence on both sides after which nobody is there any more.
+    /// Idle timeout while standard input is open.
     private static let silence: Duration = .seconds(600)
-    /// The same once the program has said its last word, which perhaps ended in the middle of a message.
+    /// Idle timeout after standard input has ended, possibly in the middle of a message.
     private static let silenceAtEnd: Duration = .seconds(60)
 
     static func run() -> SendmailExit {
@@ -26,14 +26,14 @@ enum ConverseMode {
         }
     }
 
-    /// True: the node has closed the connection, which it does last.
+    /// Returns true if the session ended normally, with the node closing the connection.
     private static func pass(_ handle: Int32) -> Bool {
         var input = CommandInput()
         var buffer = [UInt8](repeating: 0, count: 65_536)
-        // Who speaks before the greeting is taken for a robot.
+        // The node refuses clients that send before its greeting.
         var isGreeted = false
         var hasInput = true
-        while true {  // ends: with the connection, or with silence
+        while true {  // ends: with the connection, or at the idle timeout
             var entries = [
                 pollfd(fd: handle, events: Int16(POLLIN), revents: 0),
                 pollfd(fd: isGreeted && hasInput ? 0 : -1, events: Int16(POLLIN), revents: 0),

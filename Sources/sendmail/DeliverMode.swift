@@ -3,10 +3,10 @@ import LocalSubmission
 import MailValues
 import SMTPProtocol
 
-/// A message from standard input to the node.
+/// Submits a message from standard input to the node.
 struct DeliverMode {
-    /// A restart of the node takes seconds; who calls waits so long, and then has the message back.
-    private static let patience: Duration = .seconds(10)
+    /// How long temporary failures are retried: long enough for a restart of the node.
+    private static let retryPeriod: Duration = .seconds(10)
     private static let recipientsPerTransaction = 100
 
     let call: SendmailCall
@@ -21,13 +21,13 @@ struct DeliverMode {
             return error.cause == .noRecipients ? .usage : .data
         }
         for text in message.leftOut {
-            Output.complainAloud("`\(text)` in the header is no address and gets no copy")
+            Output.complainAloud("`\(text)` in the header is not a valid address and gets no copy")
         }
         let exit = send(message)
         return .worst([exit] + message.leftOut.map { _ in .data })
     }
 
-    /// Nil: it cannot be taken, and that was said.
+    /// Reads the message. If that fails, reports the error and returns nil.
     private func content() -> [UInt8]? {
         var input = MessageInput(dotEnds: call.dotEnds)
         var buffer = [UInt8](repeating: 0, count: 65_536)
@@ -35,7 +35,7 @@ struct DeliverMode {
             let count = read(0, &buffer, buffer.count)
             if count < 0 && errno == EINTR { continue }
             guard count >= 0 else {
-                // Half of a message is none.
+                // A partial message is never sent.
                 Output.complainAloud(
                     "the message was not sent: it cannot be read: \(String(cString: strerror(errno)))")
                 return nil
@@ -53,11 +53,11 @@ struct DeliverMode {
     // MARK: Sending
 
     private func send(_ message: LocalMessage) -> SendmailExit {
-        let deadline = SystemMoment.now + Self.patience
+        let deadline = SystemMoment.now + Self.retryPeriod
         var waiting = message.recipients
         var exits: [SendmailExit] = []
         var pause: Int32 = 250
-        while true {  // ends: at the deadline, or once nobody waits
+        while true {  // ends: at the deadline, or when no recipient is left
             var failure = ""
             waiting = attempt(message, waiting, &exits, &failure)
             guard !waiting.isEmpty else { break }
@@ -75,7 +75,7 @@ struct DeliverMode {
         return .worst(exits)
     }
 
-    /// One session for all; returns those for whom another may help.
+    /// Sends to all recipients in one session, and returns those that should be retried.
     private func attempt(
         _ message: LocalMessage, _ recipients: [Mailbox], _ exits: inout [SendmailExit],
         _ failure: inout String
@@ -112,9 +112,9 @@ struct DeliverMode {
                     failure = detail
                     waiting.append(mailbox)
                 case .lost(let detail, afterDot: true):
-                    // Sent again it may come twice, and that is the caller's to decide.
+                    // A retry could deliver the message twice, so the caller decides.
                     Output.complainAloud(
-                        "the node has the message to \(mailbox) and did not say that it keeps it: \(detail)")
+                        "the node did not confirm the message to \(mailbox), but may deliver it: \(detail)")
                     exits.append(.temporary)
                 }
             }

@@ -3,7 +3,7 @@ import LocalSubmission
 import MailValues
 import SMTPProtocol
 
-/// One SMTP session with the node: reads the socket, feeds the machine, and performs what it wants.
+/// One SMTP session with the node: reads the socket, feeds the machine, and performs its actions.
 struct InsideSession {
     private let handle: Int32
     private var machine: ClientSession
@@ -26,7 +26,7 @@ struct InsideSession {
         var timeouts = ClientTimeouts()
         timeouts.greeting = InsideSocket.greetingTimeout
         timeouts.opening = .seconds(60)
-        // The node answers slowly where it has reason to, and in time.
+        // The node may delay its replies on purpose.
         timeouts.command = .seconds(120)
         machine = ClientSession(
             target: DialTarget(
@@ -62,9 +62,9 @@ struct InsideSession {
         close(handle)
     }
 
-    /// Goes on until something has happened; the machine's deadlines bound it.
+    /// Runs the session until the next event or timeout.
     private mutating func next() -> Event {
-        while true {  // ends: the machine answers each deadline with an end
+        while true {  // ends: every timeout ends the session
             while !actions.isEmpty {
                 switch actions.removeFirst() {
                 case .send(let octets):
@@ -103,10 +103,10 @@ struct InsideSession {
         }
     }
 
-    /// Silence of the node while it takes content (RFC 5321 §4.5.3.2.5).
+    /// Timeout for sending content (RFC 5321 §4.5.3.2.5).
     private static let writeTimeout: Duration = .seconds(180)
 
-    /// Why it could not be written; nil: it was.
+    /// Returns the error text, or nil on success.
     private func write(_ octets: [UInt8]) -> String? {
         var start = 0
         while start < octets.count {
@@ -120,7 +120,7 @@ struct InsideSession {
             }
             guard errno == EAGAIN || errno == EINTR else { return String(cString: strerror(errno)) }
             guard InsideSocket.wait(handle, for: POLLOUT, until: SystemMoment.now + Self.writeTimeout) else {
-                return "the node reads no more"
+                return "timed out while sending to the node"
             }
         }
         return nil

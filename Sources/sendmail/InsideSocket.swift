@@ -2,7 +2,7 @@ import Glibc
 import LocalSubmission
 import MailValues
 
-/// Where the node is, and a connection to it.
+/// Finds the node's `inside` listener and connects to it.
 enum InsideSocket {
     static let connectTimeout: Duration = .seconds(10)
     /// Long, because callers such as cron drop a message that is not accepted.
@@ -17,7 +17,7 @@ enum InsideSocket {
         var description: String { message }
     }
 
-    /// What the node has written into its runtime directory. `CHAPPE_RUNTIME` names another one.
+    /// Reads the address from the node's runtime directory, which `CHAPPE_RUNTIME` overrides.
     static func address() throws(Failure) -> InsideAddress {
         let folder = getenv("CHAPPE_RUNTIME").map { String(cString: $0) } ?? InsideAddress.folder
         let path = "\(folder)/\(InsideAddress.fileName)"
@@ -61,7 +61,7 @@ enum InsideSocket {
     private static func failure(_ address: InsideAddress, _ code: Int32) -> Failure {
         Failure(
             message:
-                "the node does not answer at \(address): \(String(cString: strerror(code))); look at: systemctl status chappe"
+                "the node does not answer at \(address): \(String(cString: strerror(code))). Run: systemctl status chappe"
         )
     }
 
@@ -89,7 +89,7 @@ enum InsideSocket {
         }
     }
 
-    /// False: not until then.
+    /// Returns false if the socket is not ready by the deadline.
     static func wait(_ handle: Int32, for events: Int32, until deadline: Timestamp) -> Bool {
         var entry = pollfd(fd: handle, events: Int16(events), revents: 0)
         while true {  // ends: with an event, or at the deadline
@@ -102,7 +102,7 @@ enum InsideSocket {
     }
 }
 
-/// A clock that nobody sets.
+/// The monotonic clock.
 enum SystemMoment {
     static var now: Timestamp {
         var time = timespec()

@@ -1,10 +1,10 @@
 import Glibc
 import LocalSubmission
 
-/// `chappe-sendmail`: hands the mail of this machine's programs to the node.
+/// `chappe-sendmail`: submits mail from local programs to the node.
 ///
-/// It acts by the name under which it was called: `sendmail`, `mailq` or `newaliases`. It needs no rights and reads no
-/// configuration, so that every user may send.
+/// Its mode depends on the name that it is called by: `sendmail`, `mailq` or `newaliases`. It needs no
+/// privileges and reads no configuration, so every user can send mail.
 @main
 struct Sendmail {
     static func main() {
@@ -26,7 +26,7 @@ struct Sendmail {
         case .converse: return ConverseMode.run()
         case .showQueue: return AdminMode.showQueue()
         case .renewAliases: return AdminMode.renewAliases()
-        case .runQueue: return .accepted  // the node attempts what waits by itself
+        case .runQueue: return .accepted  // the node retries queued mail by itself
         case .showVersion:
             Output.say("chappe-sendmail, for the mail relay Chappe\n")
             return .accepted
@@ -41,7 +41,7 @@ enum Output {
     static func say(_ text: String) { write(text, to: 1) }
     static func complain(_ text: String) { write("sendmail: \(text)\n", to: 2) }
 
-    /// On standard error, and in the system's log: cron and its like throw the first one away.
+    /// Writes to standard error and to syslog, because callers such as cron discard standard error.
     static func complainAloud(_ text: String) {
         complain(text)
         openlog(strdup("sendmail"), LOG_PID, LOG_MAIL)  // the library keeps the pointer
@@ -61,7 +61,7 @@ enum Output {
 }
 
 extension LocalUser {
-    /// Whoever runs this; the list of users need not hold them, as in a container.
+    /// The calling user, who may have no passwd entry, for example in a container.
     static var current: LocalUser {
         guard let entry = getpwuid(getuid())?.pointee, let name = entry.pw_name else {
             return LocalUser(name: "uid\(getuid())", fullName: "")

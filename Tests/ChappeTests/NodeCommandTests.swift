@@ -19,10 +19,10 @@ struct NodeCommandTests {
         #expect(
             run.output == """
                 node      mx.example.org   degraded   version 0.0.0-fake   up 2h   pid 42
-                intake    21,004 accepted   0 refused   0 put off   0 sessions
+                intake    21,004 accepted   0 refused   0 refused temporarily   0 sessions
                 queue     0 messages   deliveries: 0 active, 0 deferred, 0 held
                 delivery  0 delivered   0 deferred   0 bounced   0 expired   0 connections
-                store     format 0   5.0 GiB free   0 B kept back
+                store     format 0   5.0 GiB free   0 B reserved
                 events    0 written
                 WARN      no trust anchor: install dns-root-data
 
@@ -175,11 +175,11 @@ struct NodeCommandTests {
         #expect(
             restart.output
                 == "/c.yaml:3:5: error: only a restart\nNothing was changed.\n"
-                + "`systemctl restart chappe` puts all of it in force.\n")
+                + "To apply these changes, run `systemctl restart chappe`.\n")
         backend.with { $0.report = .init(path: "/c.yaml", findings: [], isApplied: true) }
         let run = try await CommandRun.of(["reload"], backend)
         #expect(run.outcome == .ok)
-        #expect(run.output.hasSuffix("The node works by it now.\n"))
+        #expect(run.output.hasSuffix("The configuration was reloaded.\n"))
         backend.with {
             $0.report = .init(path: "/c.yaml", findings: [.init(.error, line: 3, column: 5, "no such key")])
         }
@@ -195,7 +195,7 @@ struct NodeCommandTests {
         let run = try await CommandRun.of(["drain", "--reason", "new kernel"], backend)
         #expect(run.output == "draining: 3 sessions, 1 being delivered, 0 in the queue\n")
         #expect(backend.deeds.count == 1)
-        #expect(try await CommandRun.of(["undrain"], backend).output.hasPrefix("taking mail"))
+        #expect(try await CommandRun.of(["undrain"], backend).output.hasPrefix("accepting mail"))
     }
 
     @Test("the store is upgraded only after a yes, and repaired only after one")

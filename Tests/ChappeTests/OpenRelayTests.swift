@@ -26,7 +26,7 @@ struct OpenRelayTests {
         }
         let run = try await run(host)
         #expect(run.outcome == .ok)
-        #expect(run.output.contains("\(OpenRelayTricks.all.count) tricks tried, 0 accepted, 0 not told"))
+        #expect(run.output.contains("\(OpenRelayTricks.all.count) tricks tried, 0 accepted, 0 inconclusive"))
         #expect(run.output.split(separator: "\n").count == OpenRelayTricks.all.count + 3)
         #expect(host.lines.filter { $0.hasPrefix("MAIL") }.count == OpenRelayTricks.all.count + 1)
     }
@@ -70,7 +70,7 @@ struct OpenRelayTests {
         }
         let run = try await run(host)
         #expect(run.outcome == .partial)
-        #expect(run.output.contains("\(OpenRelayTricks.all.count) not told"))
+        #expect(run.output.contains("\(OpenRelayTricks.all.count) inconclusive"))
         #expect(run.output.contains("chappe host release"))
     }
 

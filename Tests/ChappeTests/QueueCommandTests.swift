@@ -155,7 +155,7 @@ struct QueueCommandTests {
         let backend = FakeBackend.holding(5)
         let run = try await CommandRun.of(
             ["queue", "retry", "01JC938NKRKAY0000003000000", "01jc938nkrkay0000003000003"], backend)
-        #expect(run.output == "made due 2 messages\n")
+        #expect(run.output == "rescheduled 2 messages\n")
         #expect(backend.deeds.count == 2)
     }
 
@@ -166,7 +166,7 @@ struct QueueCommandTests {
         #expect(run.outcome == .partial)
         #expect(run.output.hasPrefix("deleted none of 3 messages"))
         let none = try await CommandRun.of(["queue", "delete", "--from", "nobody@x", "--reason", "x"])
-        #expect(none.outcome == .partial && none.output == "no message fits\n")
+        #expect(none.outcome == .partial && none.output == "no message matches\n")
     }
 
     @Test(
@@ -174,7 +174,7 @@ struct QueueCommandTests {
         arguments: [
             (
                 "retry",
-                "made due none of 2 messages: 2 are held, and not tried before `chappe queue release`\n"
+                "rescheduled none of 2 messages: 2 are held, and not tried before `chappe queue release`\n"
             ),
             ("hold", "held none of 2 messages: 2 are held already\n"),
             ("release", "released 2 messages\n"),
@@ -189,7 +189,7 @@ struct QueueCommandTests {
         #expect(
             QueueRetryCommand.sentence(mixed)
                 == "would retry 3 of 5 messages: 1 is held, and not tried before `chappe queue release`; "
-                + "what is being delivered, or is so already, stays as it is")
+                + "messages that are being delivered or need no change were skipped")
     }
 
     @Test(

@@ -4,40 +4,47 @@ import Glibc
 import RelayNode
 import RoutingPolicy
 
-/// `chappe account add NAME`: a new account, or a new password or senders for one that is there.
+/// `chappe account add NAME`
 struct AccountAddCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add an account, or change its password.",
         discussion:
-            "The password is asked for, or read as the first line of standard input: never from the command line, which every user sees."
+            """
+            The command prompts for the password, or reads the first line of standard input. There is no \
+            password option, because other users can see command lines.
+            """
     )
 
     @OptionGroup var file: AccountFileOptions
-    @Argument(help: "The name, as it is given at login.") var name: String
+    @Argument(help: "Login name of the account.") var name: String
 
     @Option(
         name: .customLong("sender"),
         help:
-            "What it may send as: user@example.org, @example.org, .example.org, or * for anything. May be repeated."
+            """
+            Allowed sender: user@example.org, @example.org (the domain), .example.org (its subdomains) or * \
+            (any). May be repeated. Required for a new account; replaces the list of an existing one.
+            """
     )
     var senders: [String] = []
 
     @Option(
         name: .long,
-        help: "The configuration file: if root creates the account file, it belongs to the `user` there.")
+        help: "Configuration file. If root creates the account file, the `user` set there becomes its owner.")
     var config = "/etc/chappe/chappe.yaml"
 
-    @Option(name: .long, help: "Rounds of PBKDF2.")
+    @Option(name: .long, help: "Number of PBKDF2 iterations for hashing the password.")
     var iterations = ScramVerifier.iterationsDefault
 
     func validate() throws {
         guard (ScramVerifier.iterationsLeast...ScramVerifier.iterationsMost).contains(iterations) else {
             throw ValidationError(
-                "--iterations is from \(ScramVerifier.iterationsLeast) to \(ScramVerifier.iterationsMost)")
+                "--iterations must be from \(ScramVerifier.iterationsLeast) to \(ScramVerifier.iterationsMost)"
+            )
         }
         for sender in senders where !AccountFile.isSender(sender) || SenderScope([sender]) == nil {
             throw ValidationError(
-                "\"\(sender)\" is no sender: user@example.org, @example.org, .example.org or *")
+                "\"\(sender)\" is not a valid sender: use user@example.org, @example.org, .example.org or *")
         }
     }
 
@@ -53,11 +60,11 @@ struct AccountAddCommand: ScreenCommand {
         guard !kept.isEmpty else {
             let address = prepared.text.contains("@") ? prepared.text : "\(prepared.text)@…"
             throw Complaint(
-                "what may \(prepared.text) send as? say --sender \(address), or --sender '*'", .usage)
+                "\(prepared.text) needs an allowed sender: add --sender \(address), or --sender '*'", .usage)
         }
         guard let secret = OpaqueString(try password()) else {
             throw Complaint(
-                "this can be no password: it is empty, too long, or holds control characters", .usage)
+                "invalid password: it is empty, too long, or contains control characters", .usage)
         }
         var random = SecureRandom()
         let verifier = ScramVerifier(
@@ -65,10 +72,10 @@ struct AccountAddCommand: ScreenCommand {
             iterations: iterations)
         let account = Account(name: prepared, verifier: verifier, senders: kept)
         if let old { accounts[old] = account } else { accounts.append(account) }
-        // The node could not read a file of root's.
+        // The node cannot read a file that belongs to root.
         try file.save(accounts, newOwner: Privileges.isRoot ? Configuration.identity(path: config) : nil)
         screen.say(
-            "\(prepared.text) \(old == nil ? "added" : "changed"); `chappe reload` makes the node read it")
+            "\(prepared.text) \(old == nil ? "added" : "changed"); run `chappe reload` to apply it")
         return .ok
     }
 }

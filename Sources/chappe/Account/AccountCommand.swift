@@ -2,18 +2,17 @@ import ArgumentParser
 import Cryptography
 import RelayNode
 
-/// `chappe account …`: who may submit mail after a login. Works on the file; the node reads it at the next
-/// reload.
+/// `chappe account …`: edits the account file and needs no running node.
 struct AccountCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "account", abstract: "List, add and remove accounts that may send mail after a login.",
         discussion:
-            "Passwords are never kept: the file holds SCRAM verifiers. A running node reads it at `chappe reload`.",
+            "The account file stores SCRAM verifiers, not passwords. Run `chappe reload` after a change.",
         subcommands: [AccountAddCommand.self, AccountRemoveCommand.self, AccountListCommand.self])
 }
 
 struct AccountFileOptions: ParsableArguments {
-    @Option(name: .customLong("file"), help: "The account file.")
+    @Option(name: .customLong("file"), help: "Path of the account file, as set in `authentication.accounts`.")
     var path = "/etc/chappe/accounts"
 
     var store: AccountStore { AccountStore(path: path) }
@@ -36,7 +35,7 @@ struct AccountFileOptions: ParsableArguments {
 
     static func name(_ text: String) throws -> PreparedName {
         guard let name = PreparedName(text) else {
-            throw Complaint("\"\(Table.harmless(text))\" can be no account's name (RFC 8265 §3)", .usage)
+            throw Complaint("\"\(Table.harmless(text))\" is not a valid account name (RFC 8265 §3)", .usage)
         }
         return name
     }

@@ -6,7 +6,7 @@ struct AccountRemoveCommand: ScreenCommand {
     static let configuration = CommandConfiguration(commandName: "rm", abstract: "Remove an account.")
 
     @OptionGroup var file: AccountFileOptions
-    @Argument(help: "The name.") var name: String
+    @Argument(help: "Login name of the account.") var name: String
 
     func perform(on screen: Screen) throws -> Outcome {
         let prepared = try AccountFileOptions.name(name)
@@ -16,7 +16,7 @@ struct AccountRemoveCommand: ScreenCommand {
         }
         accounts.remove(at: place)
         try file.save(accounts)
-        screen.say("\(prepared.text) removed; `chappe reload` makes the node forget it")
+        screen.say("\(prepared.text) removed; run `chappe reload` to apply it")
         return .ok
     }
 }

@@ -1,25 +1,25 @@
 import Glibc
 
-/// A password from a person, without an echo, or from the first line of standard input.
+/// Reads a password from the terminal without echo, or from the first line of standard input.
 enum PasswordEntry {
     static func read(on screen: Screen) throws -> String {
         guard isatty(STDIN_FILENO) == 1 else {
             guard let line = readLine(strippingNewline: true) else {
-                throw Complaint("no password came on standard input", .usage)
+                throw Complaint("standard input is empty: give the password as its first line", .usage)
             }
             return try plain(line)
         }
         let first = try ask("Password: ", on: screen)
         let second = try ask("Again: ", on: screen)
         guard first == second else {
-            throw Complaint("the two are not the same: nothing was changed", .usage)
+            throw Complaint("the passwords do not match: nothing was changed", .usage)
         }
         return try plain(first)
     }
 
-    /// What was typed or piped, and nothing that a program put around it.
+    /// Removes a byte order mark, and refuses invalid UTF-8.
     static func plain(_ line: String) throws -> String {
-        // Octets that are not UTF-8 come as this sign: the account would get another password than was meant.
+        // Invalid UTF-8 is decoded as U+FFFD, which would silently change the password.
         guard !line.unicodeScalars.contains("\u{FFFD}") else {
             throw Complaint(
                 "the password is not in UTF-8: set the terminal to UTF-8, or convert the file (iconv -t UTF-8)",

@@ -3,14 +3,17 @@ import AdminProtocol
 import ArgumentParser
 import MailValues
 
-/// `chappe await …`: for scripts that go on once something is so.
+/// `chappe await …`: lets a script wait for a condition.
 struct AwaitCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "await", abstract: "Wait until the cluster is healthy, or all nodes run a version.",
         discussion: """
-            healthy: this node's status is ok, and every member is up and normal. version=V: every member runs \
-            version V. Members that have left are not waited for; a node that does not answer meanwhile is. Exits 0 \
-            once it is so, 1 if it was not before the time was over, 3 if the node did not answer then.
+            healthy: this node's status is ok, and every member is up and normal. version=V: every member \
+            runs version V. Members that have left are ignored. If the node does not answer, the command \
+            keeps trying.
+
+            Exits 0 when the condition is met. At the timeout it exits 1, or 3 if the node did not answer \
+            the last check.
             """)
 
     enum Goal: ExpressibleByArgument, Equatable {
@@ -31,8 +34,9 @@ struct AwaitCommand: NodeCommand {
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "healthy, or version=V.") var goal: Goal
-    @Option(name: .long, help: "How long to wait.") var timeout = Span(seconds: 600)
+    @Argument(help: "Condition to wait for: healthy, or version=V.") var goal: Goal
+    @Option(name: .long, help: "Maximum time to wait: 30s, 10m. With 0, the command checks once.")
+    var timeout = Span(seconds: 600)
 
     private static let pause: Duration = .seconds(1)
     /// The last check gets this long for its answer, even if less time is left.
@@ -69,7 +73,8 @@ struct AwaitCommand: NodeCommand {
         }
         try screen.answer(
             form, Answer(isSo: missing.isEmpty, missing: missing),
-            page: missing.isEmpty ? ["so it is"] : missing.map { Table.harmless("not yet: \($0)") })
+            page: missing.isEmpty
+                ? ["the condition is met"] : missing.map { Table.harmless("not yet: \($0)") })
         return missing.isEmpty ? .ok : isReached ? .partial : .unreachable
     }
 

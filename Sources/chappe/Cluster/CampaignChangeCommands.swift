@@ -10,36 +10,39 @@ import Membership
 struct CampaignAddCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
-        abstract: "Hold or refuse messages with these fingerprints on all nodes, queued ones too.",
+        abstract: "Hold or refuse messages with these fingerprints on all nodes. Queued ones are held.",
         discussion: """
-            --file reads a saved message and takes the fingerprints of its text and of each file in it. If the message \
-            encloses another one, because somebody forwarded the spam as an attachment, the enclosed message is taken; \
-            --outer takes the outer one. Use --dry-run first: a file may be a logo that good mail carries too. In a cluster \
-            this needs the operator's key; a node that is in none decides for itself.
+            --file computes the fingerprints of a saved message: one for its text and one for each \
+            attachment. If the spam was forwarded as an attachment, the attached message is used. Use \
+            --dry-run first: an attachment may be a logo that legitimate mail contains too. In a cluster \
+            this needs the operator's key.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
-    @Argument(help: "body:… or attachment:…, and 64 hexadecimal digits; one or several.")
+    @Argument(help: "One or more fingerprints: `body:` or `attachment:`, followed by 64 hexadecimal digits.")
     var fingerprint: [String] = []
-    @Option(name: .long, help: "A message: a file, or - for standard input.") var file: String?
-    @Flag(name: .long, help: "With --file: the message itself, although it encloses another.") var outer =
+    @Option(name: .long, help: "Message file to compute fingerprints from, or - for standard input.")
+    var file: String?
+    @Flag(name: .long, help: "With --file: use the message itself, not the message attached to it.")
+    var outer =
         false
-    @Option(name: .long, help: "Why: goes into the record.") var reason: String
-    @Option(name: .customLong("ttl"), help: "For how long: 2h, 3d.") var lifetime: Span
-    @Flag(name: .customLong("dry-run"), help: "Only says which fingerprints it would be.") var isDry = false
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason: String
+    @Option(name: .customLong("ttl"), help: "How long the campaign stays blocked: 2h, 3d.") var lifetime: Span
+    @Flag(name: .customLong("dry-run"), help: "With --file: only print the fingerprints; change nothing.")
+    var isDry = false
 
     private struct Answer: Encodable {
         var schema = AdminAPI.schema
         var verdicts: [Added]
-        /// Which message of the file was taken; absent: it holds one alone.
+        /// Which message of the file was used. Absent if it contains only one.
         var taken: String?
     }
 
     private struct Added: Encodable {
         var fingerprint: String
-        /// Absent: it was only looked for.
+        /// Absent in a dry run.
         var order: OrderAnswer?
     }
 
@@ -48,10 +51,10 @@ struct CampaignAddCommand: NodeCommand {
             throw ValidationError("give fingerprints, or --file MESSAGE")
         }
         guard !outer || file != nil else {
-            throw ValidationError("--outer is about a file: give --file MESSAGE")
+            throw ValidationError("--outer needs --file MESSAGE")
         }
         guard !isDry || file != nil else {
-            throw ValidationError("--dry-run looks at a file: say --file MESSAGE")
+            throw ValidationError("--dry-run needs --file MESSAGE")
         }
     }
 
@@ -63,10 +66,11 @@ struct CampaignAddCommand: NodeCommand {
         return try Several.order(fingerprint, form, on: screen) { text in
             guard let fingerprint = Fingerprint(text.lowercased()) else {
                 throw Complaint(
-                    "this is no fingerprint: body:… or attachment:…, and 64 hexadecimal digits", .usage)
+                    "invalid fingerprint: use body: or attachment:, followed by 64 hexadecimal digits", .usage
+                )
             }
             let answer = try orders.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
-            return (said(of: fingerprint), answer, OrderPage.outcome(of: answer))
+            return (sentence(for: fingerprint), answer, OrderPage.outcome(of: answer))
         }
     }
 
@@ -79,7 +83,7 @@ struct CampaignAddCommand: NodeCommand {
         for fingerprint in campaign.fingerprints {
             let answer = try orders?.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
             added.append(Added(fingerprint: "\(fingerprint)", order: answer))
-            page += answer.map { OrderPage.lines(said(of: fingerprint), $0) } ?? ["\(fingerprint)"]
+            page += answer.map { OrderPage.lines(sentence(for: fingerprint), $0) } ?? ["\(fingerprint)"]
         }
         try screen.answer(
             form, Answer(verdicts: added, taken: campaign.taken), rows: added,
@@ -88,27 +92,31 @@ struct CampaignAddCommand: NodeCommand {
         return added.allSatisfy { $0.order?.notReached.isEmpty ?? true } ? .ok : .partial
     }
 
-    private func said(of fingerprint: Fingerprint) -> String { "\(fingerprint) is condemned for \(lifetime)" }
+    private func sentence(for fingerprint: Fingerprint) -> String {
+        "\(fingerprint) is blocked for \(lifetime)"
+    }
 }
 
 /// `chappe campaign revoke FINGERPRINT`, or `--origin NODE`
 struct CampaignRevokeCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke",
-        abstract: "Withdraw verdicts on fingerprints, or all verdicts of a node.",
+        abstract: "Stop blocking campaigns, by fingerprint or by the member that reported them.",
         discussion: """
-            Messages held by them are released. Until the time given with --ttl is over, no node's own judgement counts \
-            either: of the fingerprints, or by that node. In a cluster this needs the operator's key.
+            Messages that were held for these campaigns are released. Until --ttl has passed, nodes ignore \
+            all reports of these fingerprints, or all reports from that member. In a cluster this needs the \
+            operator's key.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
-    @Argument(help: "Fingerprints, or enough of their beginnings; one or several.")
+    @Argument(help: "One or more fingerprints or unique prefixes.")
     var fingerprint: [String] = []
-    @Option(name: .long, help: "All that this member said.") var origin: String?
-    @Option(name: .long, help: "Why: goes into the record.") var reason = "revoked by an operator"
-    @Option(name: .customLong("ttl"), help: "For how long: 2h, 3d.") var lifetime = Span(seconds: 24 * 3600)
+    @Option(name: .long, help: "Revoke all campaigns that this member reported.") var origin: String?
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason = "revoked by an operator"
+    @Option(name: .customLong("ttl"), help: "How long new reports from nodes are ignored: 2h, 3d.")
+    var lifetime = Span(seconds: 24 * 3600)
 
     func validate() throws {
         guard fingerprint.isEmpty != (origin == nil) else {
@@ -126,7 +134,7 @@ struct CampaignRevokeCommand: NodeCommand {
             let answer = try orders.revoke(
                 Revocation(.origin(node), covered: [node: version]), reason: reason, lifetime: lifetime)
             return try OrderPage.tell(
-                "all that \(mark.name) says is revoked for \(lifetime)", answer, form, on: screen)
+                "all campaigns from \(mark.name) are revoked for \(lifetime)", answer, form, on: screen)
         }
         return try Several.order(fingerprint, form, on: screen) { text in
             let (name, answer) = try revoke(text, client, orders)
@@ -139,10 +147,10 @@ struct CampaignRevokeCommand: NodeCommand {
     ) throws -> (Fingerprint, OrderAnswer) {
         let row = try CampaignSearch.row(text, client)
         guard let fingerprint = Fingerprint(row?.fingerprint ?? text.lowercased()) else {
-            throw Complaint("nothing is known of a fingerprint that begins so", .notFound)
+            throw Complaint("no fingerprint has this prefix: see `chappe campaign ls`", .notFound)
         }
         var covered: [NodeID: Version] = [:]
-        // A node in no cluster names none: what it says by itself has no version.
+        // The reports of a standalone node have no versions.
         for origin in row?.origins ?? [] where orders.keyHolder != nil {
             covered[try Self.node(origin.node)] = Version(
                 incarnation: origin.incarnation, counter: origin.counter)
@@ -156,7 +164,7 @@ struct CampaignRevokeCommand: NodeCommand {
 
     private static func node(_ hex: String) throws -> NodeID {
         guard let id = NodeID(hex: hex) else {
-            throw Complaint("the node names a member that makes no sense: \(Table.harmless(hex))")
+            throw Complaint("the node sent an invalid member id: \(Table.harmless(hex))")
         }
         return id
     }

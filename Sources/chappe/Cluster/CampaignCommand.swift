@@ -4,11 +4,11 @@ import ArgumentParser
 import Filtering
 import MailValues
 
-/// `chappe campaign …`: what messages of one campaign have in common, and what is done about it.
+/// `chappe campaign …`
 struct CampaignCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "campaign",
-        abstract: "List, add and revoke verdicts: messages that are held or refused on all nodes.",
+        abstract: "List, block and unblock spam campaigns on all nodes.",
         discussion: """
             A campaign is a group of messages that share a fingerprint: a hash of the text or of an attachment. \
             The `verdicts` setting of each listener decides whether such messages are held or refused.
@@ -29,7 +29,7 @@ struct VerdictCommand: ParsableCommand {
 /// `chappe campaign ls`
 struct CampaignListCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ls", abstract: "List the known fingerprints, and what this node does about them.")
+        commandName: "ls", abstract: "List the known campaigns and this node's action for each.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
@@ -47,22 +47,23 @@ struct CampaignListCommand: NodeCommand {
 /// `chappe campaign show FINGERPRINT`
 struct CampaignShowCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show what each member and the operator said about a fingerprint.")
+        commandName: "show",
+        abstract: "Show which members reported a campaign, and the operator's orders about it.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "It, or enough of its beginning.") var fingerprint: String
+    @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let row = try CampaignSearch.row(fingerprint, client)
-        guard let row else { throw Complaint("nothing is known of this fingerprint", .notFound) }
+        guard let row else { throw Complaint("unknown fingerprint: see `chappe campaign ls`", .notFound) }
         try screen.answer(
             form, row, brief: [row.consequence.rawValue], page: CampaignPage.lines(row, now: screen.now))
         return .ok
     }
 }
 
-/// Fingerprints are long; the beginning of one will do where only one begins so.
+/// Finds a campaign by its fingerprint or a unique prefix.
 enum CampaignSearch {
     static func row(_ text: String, _ client: AdminClient) throws -> VerdictRow? {
         let wanted = text.lowercased()
@@ -76,7 +77,7 @@ enum CampaignSearch {
         }
         guard rows.count < 2 else {
             throw Complaint(
-                "\(Wording.count(rows.count, "fingerprint")) begin with \(Table.harmless(text)): give more of it",
+                "\(Wording.count(rows.count, "fingerprint")) begin with \(Table.harmless(text)): give more digits",
                 .usage)
         }
         return rows.first
@@ -97,7 +98,7 @@ enum CampaignPage {
                 row.consequence == .none ? "-" : row.consequence.rawValue, Wording.count(row.heldMessages),
                 Wording.count(row.seen), row.first.map { Wording.age(of: $0, now: now) } ?? "-",
                 row.revocation.map { "revoked by \(OrderWords.person($0.by))" }
-                    ?? OrderWords.by(row.order, lifted: "taken back", origins: row.origins.map(\.name)),
+                    ?? OrderWords.by(row.order, lifted: "withdrawn", origins: row.origins.map(\.name)),
                 Wording.wait(until: order?.expires, now: now), order?.reason ?? "",
             ])
         }
@@ -112,7 +113,7 @@ enum CampaignPage {
 
     static func revoked(_ origin: VerdictList.RevokedOrigin) -> String {
         Table.harmless(
-            "all that \(origin.name) says is revoked by \(origin.order.by): \(origin.order.reason)")
+            "all campaigns from \(origin.name) are revoked by \(origin.order.by): \(origin.order.reason)")
     }
 
     static func lines(_ row: VerdictRow, now: Timestamp) -> [String] {
@@ -123,17 +124,17 @@ enum CampaignPage {
                 + (row.first.map { ", first \(Wording.age(of: $0, now: now)) ago" } ?? ""),
         ]
         for origin in row.origins {
-            lines.append("  \(origin.name) says so (\(origin.incarnation).\(origin.counter))")
+            lines.append("  reported by \(origin.name) (\(origin.incarnation).\(origin.counter))")
         }
         if let order = row.order {
-            lines.append(words(order, order.isLifted ? "taken back" : "ordered", now))
+            lines.append(words(order, order.isLifted ? "withdrawn" : "ordered", now))
         }
         if let order = row.revocation { lines.append(words(order, "revoked", now)) }
         return lines.map(Table.harmless)
     }
 
     private static func words(_ order: OrderRow, _ verb: String, _ now: Timestamp) -> String {
-        let end = order.expires.map { ", over \(Wording.wait(until: $0, now: now))" } ?? ""
+        let end = order.expires.map { ", expires \(Wording.wait(until: $0, now: now))" } ?? ""
         return "  \(verb) by \(OrderWords.person(order.by)): \(order.reason)\(end)"
     }
 }

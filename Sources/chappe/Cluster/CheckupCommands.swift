@@ -2,26 +2,29 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 
-/// `chappe can-stop`: whether this node may stop without anything losing its last holder.
+/// `chappe can-stop`
 struct CanStopCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "can-stop",
-        abstract: "Check whether the node can stop now; exit 0 if no mail has to wait for it.",
-        discussion: "For scripts. Exits 1 or 2 if something speaks against it, and says what.")
+        abstract: "Check whether the node can stop now without delaying mail.",
+        discussion: """
+            Exits 0 if the queue is empty and another member is up. Otherwise prints the reasons and exits \
+            2.
+            """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        try CheckupPage.tell(client.get("cluster/can-stop"), nothing: "it may stop", form, on: screen)
+        try CheckupPage.tell(client.get("cluster/can-stop"), nothing: "the node can stop", form, on: screen)
     }
 }
 
-/// `chappe doctor`: what should be so, and how to mend what is not.
+/// `chappe doctor`
 struct DoctorCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the node and the cluster, and print how to fix each problem.",
-        discussion: "Exits 0 if all is well, 1 if something is degraded, 2 if something is critical.")
+        discussion: "Exits 0 if there is no problem, 1 if something is degraded, 2 if something is critical.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
@@ -31,7 +34,7 @@ struct DoctorCommand: NodeCommand {
     }
 }
 
-/// Findings, the worst first, each with the line that mends it.
+/// Prints findings with their remedies, the most severe first.
 enum CheckupPage {
     static func tell(
         _ checkup: Checkup, nothing: String, _ form: OutputOptions, on screen: Screen

@@ -1,6 +1,6 @@
 import AdminProtocol
 
-/// The cluster's part of `chappe status`: counts of members by their letters, sums, and who is not as usual.
+/// The cluster's part of `chappe status`: member counts by state, totals, and members with a problem.
 enum ClusterLines {
     static func of(_ cluster: NodeStatus.Cluster) -> [(title: String, text: String)] {
         let members = cluster.members
@@ -19,7 +19,7 @@ enum ClusterLines {
             "\(Wording.count(cluster.queuedMessages, "message")) queued   "
             + "\(Wording.count(cluster.acceptedPerMinute)) accepted a minute"
         let threats =
-            "\(Wording.count(cluster.blocks, "block"))   \(Wording.count(cluster.verdicts, "verdict"))   "
+            "\(Wording.count(cluster.blocks, "block"))   \(Wording.count(cluster.verdicts, "campaign"))   "
             + Wording.count(cluster.orders, "order")
         return [("cluster", first), ("", sums), ("threats", threats)]
             + members.filter { $0.letters != "UN" }.map { row in
@@ -28,7 +28,7 @@ enum ClusterLines {
             }
     }
 
-    /// Each value with how often it stands there, the most frequent first.
+    /// Each value with its count, the most frequent first.
     private static func counted(_ values: [String]) -> [(value: String, count: Int)] {
         Dictionary(grouping: values) { $0 }.map { (value: $0.key, count: $0.value.count) }
             .sorted { ($1.count, $0.value) < ($0.count, $1.value) }

@@ -1,7 +1,7 @@
 import AdminClient
 import AdminProtocol
 
-/// `chappe leave --keep-queue`: a node leaves by itself.
+/// `chappe leave --keep-queue`: the node leaves without contacting the other members.
 enum Departure {
     static func perform(
         _ reason: String, _ client: AdminClient, _ form: OutputOptions, on screen: Screen
@@ -21,15 +21,15 @@ enum Departure {
                 + "\(Wording.count(answer.queuedMessages, "message")) of its queue."
         ]
         if let why = answer.heldBecause {
-            lines.append("Restart this node: \(why), so all that is queued is held from then on.")
-            lines.append("Look at it (`chappe queue ls --state held`), then release or delete it.")
+            lines.append("Restart this node: \(why), so it will hold all queued messages.")
+            lines.append("Review them (`chappe queue ls --state held`), then release or delete them.")
         }
         if hasOthers {
             lines.append(
                 "The other members see it as down. If they stay a cluster, run on one of them: "
                     + "chappe force-leave \(name) --reason …")
         }
-        lines.append("Next: `chappe init` founds a cluster, `chappe join` enters one.")
+        lines.append("Next: `chappe init` creates a cluster, `chappe join` joins one.")
         return lines
     }
 }

@@ -2,7 +2,7 @@ import ArgumentParser
 import Glibc
 import MailValues
 
-/// `HOST:PORT`, where an IPv6 address stands in brackets.
+/// `HOST:PORT`, with an IPv6 address in brackets.
 struct Endpoint: ExpressibleByArgument, Equatable, CustomStringConvertible {
     var host: String
     var port: Int

@@ -1,12 +1,12 @@
 import AdminProtocol
 import MailValues
 
-/// Why a member should not be evicted: it runs, or it is this node that is cut off.
+/// Finds reasons not to evict a member: it is still running, or this node is the one that is cut off.
 enum EvictionDoubt {
     /// A member that is silent for a shorter time may only be starting again.
     private static let silenceLeast: Duration = .seconds(60)
 
-    /// Nil: nothing speaks against it.
+    /// Returns the reason, or nil if there is none.
     static func of(_ row: MemberRow, among all: [MemberRow], now: Timestamp) -> String? {
         if row.state == .left { return nil }
         if isHeard(row) {
@@ -29,7 +29,7 @@ enum EvictionDoubt {
     private static func isHeard(_ row: MemberRow) -> Bool {
         switch row.state {
         case .alive, .suspect, .draining, .leaving, .sick: true
-        // A member that runs with a restored store; of one that is not known at all there is no word.
+        // A member with a restored store still reports its load; an unknown one does not.
         case .quarantined: row.load != nil
         case .joining, .parked, .dead, .left: false
         }

@@ -6,20 +6,21 @@ import MailValues
 import Membership
 import Reputation
 
-/// `chappe host …`: hosts and accounts from which nothing is taken.
+/// `chappe host …`
 struct HostCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "host", abstract: "Block and release hosts, networks and accounts on all nodes.",
         subcommands: [HostListCommand.self, HostBlockCommand.self, HostReleaseCommand.self])
 }
 
-/// Whom a block is about, on a command line: `198.51.100.7`, `198.51.100.0/24`, or `account anna`, and as many as one likes.
+/// The subjects of a block on the command line: `198.51.100.7`, `198.51.100.0/24` or `account anna`.
 struct BlockSubjectOptions: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("Addresses, networks, or `account NAME`; one or several.", valueName: "subject"))
+        help: ArgumentHelp(
+            "One or more IP addresses, networks (CIDR), or `account NAME`.", valueName: "subject"))
     var words: [String]
 
-    /// Each as one text: of an account that is two words.
+    /// One string for each subject; `account NAME` is joined into one.
     var subjects: [String] {
         var subjects: [String] = []
         var rest = words[...]
@@ -38,12 +39,12 @@ struct BlockSubjectOptions: ParsableArguments {
         let subject: BlockSubject
         if words.count == 2, words[0] == "account" {
             guard let name = PreparedName(words[1]) else {
-                throw Complaint("\"\(Table.harmless(words[1]))\" can be no account's name", .usage)
+                throw Complaint("\"\(Table.harmless(words[1]))\" is not a valid account name", .usage)
             }
             subject = .account(name.text)
         } else {
             guard words.count == 1, let network = Network(words[0]) else {
-                throw Complaint("\"\(text)\" is no address, no network and not `account NAME`", .usage)
+                throw Complaint("\"\(text)\" is not an IP address, a network or `account NAME`", .usage)
             }
             subject = .network(network)
         }
@@ -93,8 +94,8 @@ struct HostBlockCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "block", abstract: "Block hosts, networks or accounts on all nodes.",
         discussion: """
-            In a cluster this needs the operator's key; a node that is in none blocks for itself. Networks that a node's \
-            configuration protects are never blocked there.
+            In a cluster this needs the operator's key. On a standalone node the block applies to that node. \
+            A node never blocks the networks in its `gate.protected` setting.
             """
     )
 
@@ -103,9 +104,10 @@ struct HostBlockCommand: NodeCommand {
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 
-    @Option(name: .long, help: "Why: goes into the record.") var reason: String
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason: String
     @Option(
-        name: [.customLong("for"), .customLong("ttl")], help: "For how long: 2h, 7d. Else until released.")
+        name: [.customLong("for"), .customLong("ttl")],
+        help: "Duration of the block: 2h, 7d. Default: until released.")
     var lifetime: Span?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -121,17 +123,17 @@ struct HostBlockCommand: NodeCommand {
         }
     }
 
-    /// What became of it on the node that was asked; each other one goes by its own configuration.
+    /// Describes the effect on this node. Other nodes may protect other networks.
     private static func sentence(
-        _ subject: String, _ deed: String, _ protection: OrderAnswer.Protection?
+        _ subject: String, _ effect: String, _ protection: OrderAnswer.Protection?
     ) -> String {
-        guard let protection else { return "\(subject) is \(deed)" }
+        guard let protection else { return "\(subject) is \(effect)" }
         let shown = protection.networks.prefix(networksShown).joined(separator: ", ")
         let more = protection.networks.count > networksShown ? ", …" : ""
         let place = "this node (`gate.protected`: \(shown)\(more))"
         return protection.isWhole
-            ? "\(subject) is protected on \(place), and not blocked there; where it is not protected it is \(deed)"
-            : "\(subject) is \(deed), without what is protected on \(place)"
+            ? "\(subject) is protected on \(place), and not blocked there; where it is not protected it is \(effect)"
+            : "\(subject) is \(effect), except for what is protected on \(place)"
     }
 
     private static let networksShown = 4
@@ -143,9 +145,9 @@ struct HostReleaseCommand: NodeCommand {
         commandName: "release",
         abstract: "Accept mail from blocked hosts, networks or accounts again, on all nodes.",
         discussion: """
-            It also ends what nodes blocked by themselves. With --for, they may do so again after that time. Hosts and networks \
-            inside a released network stay blocked if they were blocked by name; they are listed, and the exit code is 1. In a \
-            cluster this needs the operator's key.
+            This also ends automatic blocks and prevents new ones. Hosts and networks inside a released \
+            network stay blocked if an operator blocked them separately; the command lists them and exits 1. \
+            In a cluster this needs the operator's key.
             """
     )
 
@@ -154,8 +156,10 @@ struct HostReleaseCommand: NodeCommand {
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 
-    @Option(name: .long, help: "Why: goes into the record.") var reason = "released by an operator"
-    @Option(name: [.customLong("for"), .customLong("ttl")], help: "For how long: 2h, 7d. Else for ever.")
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason = "released by an operator"
+    @Option(
+        name: [.customLong("for"), .customLong("ttl")],
+        help: "How long automatic blocking stays off: 2h, 7d. Default: forever.")
     var lifetime: Span?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -178,7 +182,7 @@ struct HostReleaseCommand: NodeCommand {
         }
     }
 
-    /// Orders against narrower networks, which count more than a release of the whole.
+    /// Blocks of narrower networks, which take precedence over the release of a wider one.
     private static func blocks(
         inside subject: BlockSubject, besides named: [BlockSubject], _ client: AdminClient
     ) throws -> [Network] {
@@ -196,13 +200,13 @@ struct HostReleaseCommand: NodeCommand {
     }
 }
 
-/// Who says so: the operator, or members by what they saw.
+/// Names the source of a block or campaign: the operator, or the members that reported it.
 enum OrderWords {
     static func by(_ order: OrderRow?, lifted: String, origins: [String]) -> String {
         if let order { return "\(order.isLifted ? lifted : "ordered") by \(person(order.by))" }
         return origins.isEmpty ? "-" : origins.joined(separator: ",")
     }
 
-    /// Version 0.1.0 wrote `uid 0` where nobody had logged in by name.
+    /// Version 0.1.0 recorded `uid 0` if the environment had no user name.
     static func person(_ by: String) -> String { by == "uid 0" ? "root" : by }
 }

@@ -10,9 +10,9 @@ struct InitCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "init", abstract: "Create a cluster with this node as its first member.",
         discussion: """
-            Makes the operator's key, whose holder admits and evicts members and gives orders to all of them. A \
-            key that is in the file already is used again. Copy it to a safe place, and add a second one \
-            (`chappe operator add`): only a key that the cluster obeys can replace another.
+            Creates the operator's key, unless the key file exists. You need this key to add and evict \
+            members and to make changes on all nodes. Copy it to a safe place, and add a second key with \
+            `chappe operator add`: only an authorized key can replace a lost one.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -20,7 +20,7 @@ struct InitCommand: NodeCommand {
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var identity: MemberOptions
 
-    /// Between this command and the node there is only a socket.
+    /// Short, because the token goes straight to the local node.
     private static let permitLifetime: Duration = .seconds(300)
 
     private struct Answer: Encodable {
@@ -59,31 +59,32 @@ struct InitCommand: NodeCommand {
         let name = answer.members.first?.name ?? "this node"
         return [
             "cluster \(answer.cluster): \(name) is its first member",
-            "The operator's key \(answer.isNewKey ? "is new" : "was there, and is used again"): "
+            "The operator's key \(answer.isNewKey ? "is new" : "already exists and is used again"): "
                 + answer.operatorKeyFile,
-            "Copy it to a safe place: whoever has it commands the cluster. Add a second key in case it is lost: "
+            "Copy it to a safe place: it gives full control of the cluster. Add a second key in case it is lost: "
                 + "`chappe operator add`.",
-            "Next: `chappe join-cmd` prints the line to say on another node.",
+            "Next: `chappe join-cmd` prints the command to run on another node.",
         ].map(Table.harmless)
     }
 }
 
-/// As what a node comes into a cluster.
+/// The name and address with which a node enters a cluster.
 struct MemberOptions: ParsableArguments {
-    @Option(name: .long, help: "The node's name among the members; else its host name.")
+    @Option(name: .long, help: "Name of this node in the cluster. Default: its host name.")
     var name: String?
 
     @Option(
-        name: .long, help: "Where the other members reach it, an address; else as the configuration says.")
+        name: .long, help: "IP address at which other members reach this node. Default: `cluster.address`.")
     var address: String?
 
     func validate() throws {
         if let name, !Admission.isName(name) {
             throw ValidationError(
-                "--name is letters, digits, dots and hyphens, at most \(Admission.nameOctetsLongest)")
+                "--name may contain letters, digits, dots and hyphens, at most \(Admission.nameOctetsLongest)"
+            )
         }
         if let address, IPAddress(address) == nil {
-            throw ValidationError("--address is an address, not \"\(address)\"")
+            throw ValidationError("--address must be an IP address, not \"\(address)\"")
         }
     }
 }
@@ -91,16 +92,16 @@ struct MemberOptions: ParsableArguments {
 extension ClusterFacts {
     var identity: NodeID {
         get throws {
-            guard let id = NodeID(hex: node) else { throw Complaint("the node names no identity of its own") }
+            guard let id = NodeID(hex: node) else { throw Complaint("the node sent an invalid node id") }
             return id
         }
     }
 
-    /// The key that its links show. A node's id has as many octets, and is read alike.
+    /// The public link key. It has the length of a node id, so the same parser reads it.
     var link: [UInt8] {
         get throws {
             guard let key = NodeID(hex: linkKey) else {
-                throw Complaint("the node names no key of its links")
+                throw Complaint("the node sent an invalid link key")
             }
             return key.octets
         }

@@ -13,10 +13,10 @@ struct JoinCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var identity: MemberOptions
 
-    @Argument(help: "The member's door: HOST:PORT, or [ADDRESS]:PORT.")
+    @Argument(help: "Join port of an existing member: HOST:PORT, or [ADDRESS]:PORT.")
     var door: Endpoint
 
-    @Option(name: .long, help: "As `chappe join-cmd` printed it.")
+    @Option(name: .long, help: "One-time token that `chappe join-cmd` printed.")
     var token: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -34,7 +34,7 @@ struct JoinCommand: NodeCommand {
         return .ok
     }
 
-    /// At each address of the host until one answers.
+    /// Tries each address of the host until one answers.
     private func join(_ client: AdminClient) throws -> MemberList {
         var failure = Complaint("\(door) has no address", .unreachable)
         for address in try door.addresses {

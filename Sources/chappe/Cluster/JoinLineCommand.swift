@@ -5,26 +5,26 @@ import Cryptography
 import MailValues
 import Membership
 
-/// `chappe join-cmd`: the line to say on a new node.
+/// `chappe join-cmd`
 struct JoinLineCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "join-cmd",
         abstract: "Print the command that adds a new node, and open the join port for it.",
         discussion: """
-            The line stands alone on standard output. The token in it lets one node in, at this member's door, until \
-            it expires; keep it from others until then.
+            Only the command is printed to standard output. Its token lets one node join through this \
+            member. Keep the token secret until it is used or expires. This needs the operator's key.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var key: OperatorKeyOptions
 
-    @Option(name: .long, help: "How long the token is good: 30m, 1h, 2d.")
+    @Option(name: .long, help: "How long the token is valid: 30m, 1h, 2d.")
     var expires = Span(seconds: Int(Permit.lifetimeDefault.components.seconds))
 
     func validate() throws {
         guard (1...AdminAPI.doorSecondsLongest).contains(expires.seconds) else {
             let longest = Span(seconds: AdminAPI.doorSecondsLongest)
-            throw ValidationError("--expires is a second at least, and at most \(longest)")
+            throw ValidationError("--expires must be at least 1s and at most \(longest)")
         }
     }
 
@@ -40,7 +40,7 @@ struct JoinLineCommand: NodeCommand {
         screen.say(Table.harmless("chappe join \(place) --token \(token.text)"))
         screen.warn(
             Table.harmless(
-                "Say this on the new node, which must reach \(place). It is good once, until \(Moment(until))."
+                "Run this on the new node, which must reach \(place). It can be used once, until \(Moment(until))."
             ))
         return .ok
     }

@@ -4,7 +4,7 @@ import ArgumentParser
 import MailValues
 import Membership
 
-/// `chappe leave`: a node gives its queue to the others, and goes.
+/// `chappe leave`
 struct LeaveCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
@@ -19,21 +19,21 @@ struct LeaveCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
-    @Option(name: .long, help: "Why: goes into the record.")
+    @Option(name: .long, help: "Reason, recorded in the event log.")
     var reason = "told to leave"
 
-    @Flag(name: .long, help: "Begin, and do not wait for the end.")
+    @Flag(name: .long, help: "Start the handover and return at once. Exits 1 if it is not finished.")
     var noWait = false
 
-    @Flag(name: .long, help: "Stay after all. What was handed over stays where it is.")
+    @Flag(name: .long, help: "Cancel leaving. Messages that were handed over stay with their receivers.")
     var stay = false
 
     @Flag(
         name: .long,
         help: ArgumentHelp(
-            "Leave without the others, and keep the queue.",
+            "Leave without contacting the other members, and keep the queue.",
             discussion:
-                "The way out when the operator's key is lost, or `chappe init` was run on two machines."))
+                "Use this if the operator's key is lost, or `chappe init` was run on two machines."))
     var keepQueue = false
 
     private static let pause: Duration = .milliseconds(500)
@@ -42,7 +42,7 @@ struct LeaveCommand: NodeCommand {
         guard keepQueue else { return }
         guard !stay, !noWait, other.member == nil else {
             throw ValidationError(
-                "--keep-queue stands alone: run it on the node that leaves, without --node, --stay or --no-wait"
+                "use --keep-queue on the node that leaves, without --node, --stay or --no-wait"
             )
         }
     }
@@ -65,7 +65,7 @@ struct LeaveCommand: NodeCommand {
         return progress.phase == .left && progress.waiting == 0 ? .ok : .partial
     }
 
-    /// Until it has left, or somebody had it stay.
+    /// Shows progress until this node has left or leaving is cancelled.
     private func follow(
         _ first: LeaveProgress, _ client: AdminClient, on screen: Screen
     ) throws -> LeaveProgress {
@@ -76,7 +76,7 @@ struct LeaveCommand: NodeCommand {
         while !noWait, progress.phase != .left, progress.phase != .staying {
             if let obstacle = progress.obstacle, obstacle != told {
                 progressLine.clear()
-                screen.warn(Table.harmless("chappe: it does not go on: \(obstacle)"))
+                screen.warn(Table.harmless("chappe: the handover is stalled: \(obstacle)"))
                 told = obstacle
             }
             progressLine.show(Table.harmless(LeavePage.brief(progress)))
@@ -89,14 +89,14 @@ struct LeaveCommand: NodeCommand {
                 if case .problem(let problem) = error, problem.code == .refused { throw error }
                 let rest = Wording.count(progress.waiting, "message")
                 throw Complaint(
-                    "\(Complaint(error).message); when last heard of, \(rest) were still to be handed over. Nothing is lost: "
-                        + "once it runs again, say `chappe leave` again", .unreachable)
+                    "\(Complaint(error).message); at the last check, \(rest) were still to be handed over. Nothing is lost: "
+                        + "once it runs again, repeat `chappe leave`", .unreachable)
             }
         }
         return progress
     }
 
-    /// Until another member has left, as this one sees it.
+    /// Shows progress until this node sees that the other member has left.
     private func watch(_ row: MemberRow, _ client: AdminClient, on screen: Screen) throws -> Outcome {
         let progressLine = ProgressLine(on: screen)
         defer { progressLine.clear() }
@@ -114,14 +114,14 @@ struct LeaveCommand: NodeCommand {
     }
 }
 
-/// How far a leaving node is, for people.
+/// Formats the progress of a handover.
 enum LeavePage {
     static func lines(_ progress: LeaveProgress) -> [String] {
         var lines = [brief(progress)]
         for receiver in progress.heirs {
             lines.append("  \(receiver.name) took \(Wording.count(receiver.messages, "message"))")
         }
-        if let obstacle = progress.obstacle { lines.append("It does not go on: \(obstacle)") }
+        if let obstacle = progress.obstacle { lines.append("The handover is stalled: \(obstacle)") }
         return lines.map(Table.harmless)
     }
 
@@ -142,7 +142,7 @@ extension LeaveProgress.Phase {
     fileprivate var words: String {
         switch self {
         case .staying: "stays"
-        case .stoppingIntake: "stops taking mail"
+        case .stoppingIntake: "stops accepting mail"
         case .giving: "hands over"
         case .confirming: "checks that the receivers have stored everything"
         case .bequeathing: "tells the others which messages it had taken over"

@@ -3,10 +3,10 @@ import AdminProtocol
 import MailValues
 
 extension MemberList {
-    /// The fewest digits of an id by which a member may be named.
+    /// Minimum length of an id prefix.
     private static var idDigitsLeast: Int { 4 }
 
-    /// A member by its name, or by the beginning of its id.
+    /// Finds a member by name or id prefix.
     func member(_ text: String) throws -> MemberRow {
         let wanted = text.lowercased()
         if let row = members.first(where: { $0.name.lowercased() == wanted }) { return row }
@@ -14,7 +14,7 @@ extension MemberList {
             wanted.utf8.count < Self.idDigitsLeast ? [] : members.filter { $0.node.hasPrefix(wanted) }
         guard rows.count < 2 else {
             throw Complaint(
-                "several members' ids begin with \(Table.harmless(text)): give more of it", .usage)
+                "several members' ids begin with \(Table.harmless(text)): give more digits", .usage)
         }
         guard let row = rows.first else {
             let names = members.map(\.name).joined(separator: ", ")
@@ -28,7 +28,7 @@ extension MemberRow {
     var id: NodeID {
         get throws {
             guard let id = NodeID(hex: node) else {
-                throw Complaint("the node names a member that makes no sense: \(Table.harmless(node))")
+                throw Complaint("the node sent an invalid member id: \(Table.harmless(node))")
             }
             return id
         }
@@ -36,22 +36,22 @@ extension MemberRow {
 
     var isUp: Bool { letters.hasPrefix("U") }
 
-    /// What the two letters do not say.
+    /// The member's state in words, for the NOTE column.
     var note: String {
         var words: [String] = []
         switch state {
-        case .joining: words.append("not heard yet since this node started")
-        case .draining: words.append("draining: takes no new mail")
+        case .joining: words.append("no contact since this node started")
+        case .draining: words.append("draining: accepts no new mail")
         case .leaving: words.append("hands its queue over, then leaves")
         case .suspect: words.append("has not answered for some seconds")
-        case .parked: words.append("parked: means to be back soon")
-        case .sick: words.append("its store is sick")
+        case .parked: words.append("stopped, expected back soon")
+        case .sick: words.append("its store is failing")
         case .quarantined: words.append("wrong key, a restored store, or evicted")
         case .dead: words.append("does not answer")
         case .left: words.append("has left")
         case .alive: break
         }
-        if let load, !load.isReady, state == .alive { words.append("takes no mail") }
+        if let load, !load.isReady, state == .alive { words.append("accepts no mail") }
         if isSelf { words.append("this node") }
         return words.joined(separator: "; ")
     }
@@ -82,7 +82,7 @@ enum MembersPage {
                     load.map { Wording.octets($0.freeOctets) } ?? "-", "\(row.incarnation)", row.node,
                 ]
             }
-            // Who has left, or is down, gets the list when it is back.
+            // A member that is down gets the list when it returns.
             let isBehind = row.isUp && load.map { $0.set < list.set } ?? false
             let notes = [row.note, isBehind ? "has an older list of members" : ""].filter { !$0.isEmpty }
             table.add(cells + [notes.joined(separator: "; ")])
@@ -90,6 +90,6 @@ enum MembersPage {
         return table
     }
 
-    /// A digest, of which people only see whether two are the same.
+    /// Shortens a digest. People only compare it with others.
     static func brief(_ digest: String) -> String { String(digest.prefix(6)) }
 }

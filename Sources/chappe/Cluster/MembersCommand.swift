@@ -8,15 +8,18 @@ struct MembersCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "members", abstract: "List the nodes of the cluster.",
         discussion: """
-            ST is two letters: U up or D down; then N normal, J not heard yet, L leaving, D draining, S its store is \
-            sick, Q quarantined. NOTE says the same in words. CFG is equal on members with the same configuration. With \
-            --watch a terminal is drawn anew each second; elsewhere each change is a line.
+            ST is two letters: U up or D down; then N normal, J no contact yet, L leaving, D draining, S \
+            store failing, Q quarantined (wrong key, restored store, or evicted). NOTE gives the state in \
+            words. CFG is equal on members with the same configuration. QUEUE counts queued messages, IN/MIN \
+            messages accepted per minute.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
 
-    @Flag(name: [.customShort("w"), .long], help: "Go on looking.")
+    @Flag(
+        name: [.customShort("w"), .long],
+        help: "Refresh every second. If the output is not a terminal, print a line for each change.")
     var watch = false
 
     private static let pause: Duration = .seconds(1)
@@ -36,9 +39,9 @@ struct MembersCommand: NodeCommand {
             page: form.lines(MembersPage.table(list, wide: form.output == .wide)))
     }
 
-    /// A node that is gone for a moment is no reason to stop looking.
+    /// Keeps running while the node does not answer.
     private func redraw(_ client: AdminClient, on screen: Screen) -> Outcome {
-        repeat {  // ends with the person's patience
+        repeat {  // ends when the user interrupts it
             var lines: [String]
             do throws(AdminClient.Failure) {
                 lines = form.lines(

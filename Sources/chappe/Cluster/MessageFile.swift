@@ -2,19 +2,19 @@ import Glibc
 import Intake
 import MailValues
 
-/// A message that an operator has as a file, or on standard input.
+/// Reads a message from a file or from standard input.
 enum MessageFile {
     struct Campaign {
         var fingerprints: [Fingerprint]
-        /// Which text that is, where there is a choice; nil: the file holds one message alone.
+        /// Describes which message was used. Nil if the file contains only one.
         var taken: String?
     }
 
-    /// What a message is known by. If it encloses others, as one does that somebody forwarded as an attachment, these are meant.
+    /// The fingerprints of a message or, if it has messages attached, of those.
     ///
     /// - Parameters:
     ///   - path: a file, or `-`.
-    ///   - isOuter: the message itself is meant, whatever it encloses.
+    ///   - isOuter: use the message itself, even if it has messages attached.
     static func campaign(_ path: String, isOuter: Bool) throws -> Campaign {
         let message = FileText.unwrapped(try read(path))
         let enclosed = MessageFingerprints.enclosed(in: message)
@@ -34,7 +34,7 @@ enum MessageFile {
         return Campaign(fingerprints: try known(found, path), taken: "\(what); --outer takes the outer one")
     }
 
-    /// ` ("Your parcel")`, as far as the field can be read as it stands.
+    /// The subject without decoding, formatted as ` ("Your parcel")`.
     private static func subject(of message: [UInt8]) -> String {
         for line in message.prefix(64 << 10).split(separator: 0x0A, omittingEmptySubsequences: false) {
             if line.isEmpty || line.elementsEqual([0x0D]) { break }
@@ -49,7 +49,7 @@ enum MessageFile {
     private static func known(_ found: [Fingerprint], _ path: String) throws -> [Fingerprint] {
         guard !found.isEmpty else {
             throw Complaint(
-                "\(Table.harmless(path)): too little text, and no file in it: nothing to tell a campaign by",
+                "\(Table.harmless(path)): too little text for a fingerprint, and no attachment",
                 .partial)
         }
         return found

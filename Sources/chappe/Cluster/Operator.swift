@@ -5,7 +5,7 @@ import Glibc
 import MailValues
 import Membership
 
-/// The operator at work: his key, the cluster it commands, and the node that carries his word.
+/// Signs orders with the operator's key and sends them to the cluster through the local node.
 struct Operator {
     let signer: OperatorSigner
     let facts: ClusterFacts
@@ -13,28 +13,29 @@ struct Operator {
     let client: AdminClient
     private let now: Timestamp
 
-    /// Asks the node which cluster it is in, and whether the key is that cluster's.
+    /// Loads the key and checks that the node's cluster authorizes it.
     init(_ options: OperatorKeyOptions, _ client: AdminClient, now: Timestamp) throws {
         self.client = client
         self.now = now
         facts = try client.get("cluster")
         guard let text = facts.cluster else {
-            throw Complaint("this node is in no cluster: found one with `chappe init`, or join one")
+            throw Complaint("this node is in no cluster: create one with `chappe init`, or join one")
         }
         guard let cluster = ClusterID(text) else {
-            throw Complaint("the node names a cluster that makes no sense: \(Table.harmless(text))")
+            throw Complaint("the node sent an invalid cluster id: \(Table.harmless(text))")
         }
         self.cluster = cluster
         signer = try Self.signer(try options.load(), options, facts.operatorKey, cluster, client)
     }
 
-    /// The cluster's first key signs alone. Another one that was added signs with its grants, which the node knows.
+    /// The cluster's first key needs no proof. A key that was added later needs its grants, which the node
+    /// stores.
     private static func signer(
         _ key: Ed25519PrivateKey, _ options: OperatorKeyOptions, _ first: String?, _ cluster: ClusterID,
         _ client: AdminClient
     ) throws -> OperatorSigner {
         let shown = key.node.hex
-        // A node of the first release has no such list, and obeys the first key alone.
+        // A node of the first release has no such list, and accepts only the first key.
         let list: OperatorList? = try? client.get("cluster/operators")
         let row = list?.keys.first { $0.key == shown }
         if row?.isObeyed == false {
@@ -50,8 +51,8 @@ struct Operator {
         }
         let obeyed = list?.keys.filter(\.isObeyed).map { "\($0.key.prefix(8))…" } ?? []
         throw Complaint(
-            "\(options.path) is the key \(shown.prefix(8))…, and this cluster obeys "
-                + "\((obeyed.isEmpty ? ["\(first.prefix(8))…"] : obeyed).joined(separator: ", ")): say --operator-key FILE"
+            "\(options.path) is the key \(shown.prefix(8))…, and this cluster accepts only "
+                + "\((obeyed.isEmpty ? ["\(first.prefix(8))…"] : obeyed).joined(separator: ", ")): use --operator-key FILE"
         )
     }
 
@@ -64,7 +65,7 @@ struct Operator {
             expires: lifetime.map { now + .seconds($0.seconds) })
     }
 
-    /// Signs an order and hands it to the node, which tells the others. `expires` nil: until a newer one.
+    /// Signs an order and sends it to the node, which forwards it. If `expires` is nil, it lasts until replaced.
     func order(
         _ subject: Order.Subject, isLifted: Bool = false, reason: String, payload: [UInt8] = [],
         expires: Timestamp?
@@ -72,58 +73,57 @@ struct Operator {
         let order = Order(
             subject, number: try number, isLifted: isLifted, by: Self.name, reason: try Self.reason(reason),
             payload: payload, expires: expires, cluster: cluster, signer: signer)
-        guard let order else { throw Complaint("the order is longer than orders may be", .usage) }
+        guard let order else { throw Complaint("the order is too long: shorten --reason", .usage) }
         let text = String(decoding: Base64.encode(OrderFact(order).octets), as: UTF8.self)
         return try client.send(OrderRequest(order: text), to: "cluster/orders")
     }
 
-    /// How far a number may be ahead of the clock. It grows with time, so that a node that lies about what it knows cannot use
-    /// the numbers up.
+    /// How far an order number may be ahead of the clock. This keeps a malicious node from using up the numbers.
     private static let leadLongest: Duration = .seconds(10 * 365 * 86_400)
 
     private static let step: UInt64 = 1_000_000
 
-    /// Above all that were given before: by the clock, or where one ran ahead, by the highest that the node knows. An
-    /// eviction from such a clock would else keep its node out until then.
+    /// The next order number: the current time, or more if an earlier order came from a clock that ran ahead.
+    /// Otherwise an eviction with such a number would keep its node out until that time.
     var number: UInt64 {
         get throws {
             let clock = UInt64(clamping: now.milliseconds)
             guard let newest = facts.newestOrder, newest >= clock else { return clock }
             guard newest < UInt64(clamping: (now + Self.leadLongest).milliseconds) else {
                 throw Complaint(
-                    "the node knows an order that is numbered more than ten years ahead: is this machine's clock right?"
+                    "the node has an order that is numbered more than ten years ahead: is this machine's clock right?"
                 )
             }
-            // Two tokens must not have one number, and the node hears of a token only when it is used.
+            // Tokens need distinct numbers, and the node sees a token only when it is used.
             return newest + 1 + clock % Self.step
         }
     }
 
-    /// Who gives the order, as people on this machine know him.
+    /// The login name of the user who gives the order.
     static var name: String {
         OperatorKeyOptions.environment("SUDO_USER") ?? OperatorKeyOptions.environment("USER")
             ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "uid \(getuid())"
     }
 
-    /// On one line, as it will stand in logs everywhere.
+    /// Validates a reason and joins it into one line for the logs.
     static func reason(_ text: String) throws -> String {
         let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         guard !words.isEmpty else {
-            throw Complaint("say --reason \"…\": it goes into the record", .usage)
+            throw Complaint("--reason is empty: give a reason for the event log", .usage)
         }
         guard words.utf8.count <= AdminAPI.reasonOctets else {
-            throw Complaint("the reason is longer than \(AdminAPI.reasonOctets) octets", .usage)
+            throw Complaint("the reason is longer than \(AdminAPI.reasonOctets) bytes", .usage)
         }
         guard Table.harmless(words) == words else {
-            throw Complaint("the reason holds control characters", .usage)
+            throw Complaint("the reason contains control characters", .usage)
         }
         return words
     }
 }
 
-/// What became of an order, for people.
+/// Prints the result of an order.
 enum OrderPage {
-    /// What comes of it is partial while a member has yet to hear it.
+    /// The outcome is partial if a member has not received the order yet.
     @discardableResult
     static func tell(
         _ what: String, _ answer: OrderAnswer, _ form: OutputOptions, on screen: Screen
@@ -138,10 +138,11 @@ enum OrderPage {
         var lines = [Table.harmless("\(what): order \(answer.number)")]
         if !answer.told.isEmpty { lines.append("told     \(answer.told.joined(separator: ", "))") }
         if !answer.notReached.isEmpty {
-            lines.append("waiting  \(answer.notReached.joined(separator: ", ")): will hear of it when back")
+            lines.append(
+                "waiting  \(answer.notReached.joined(separator: ", ")): will receive it when reachable")
         }
         if answer.messages > 0 {
-            lines.append("touches  \(Wording.count(answer.messages, "message")) in this node's queue")
+            lines.append("affects  \(Wording.count(answer.messages, "message")) in this node's queue")
         }
         return lines.map(Table.harmless)
     }

@@ -5,13 +5,15 @@ import Cryptography
 import MailValues
 import Membership
 
-/// `chappe operator …`: whose orders the cluster obeys.
+/// `chappe operator …`
 struct OperatorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "operator", abstract: "Shows, adds and removes the keys whose orders the cluster obeys.",
+        commandName: "operator",
+        abstract: "List, add and remove the keys that are authorized to control the cluster.",
         discussion: """
-            Add a second key as soon as the cluster stands: if the first one is lost, nobody else can replace it. The second \
-            operator runs `chappe operator key` and sends what it prints; the first one runs `chappe operator add`.
+            Add a second key right after creating the cluster: only an authorized key can replace a lost \
+            one. The second operator runs `chappe operator key`, and the first one passes its output to \
+            `chappe operator add`.
             """,
         subcommands: [
             OperatorListCommand.self, OperatorKeyCommand.self, OperatorAddCommand.self,
@@ -22,7 +24,7 @@ struct OperatorCommand: ParsableCommand {
 /// `chappe operator list`
 struct OperatorListCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "The keys that the cluster obeys, and those that were removed.",
+        commandName: "list", abstract: "List the authorized and the removed keys.",
         aliases: ["ls"])
 
     @OptionGroup var node: NodeOptions
@@ -33,7 +35,7 @@ struct OperatorListCommand: NodeCommand {
         var table = Table([("KEY", .left), ("STATE", .left), ("BY", .left), ("REASON", .left)])
         for row in list.keys {
             table.add([
-                row.key, row.isObeyed ? "obeyed" : "removed", row.by ?? "-",
+                row.key, row.isObeyed ? "authorized" : "removed", row.by ?? "-",
                 row.reason ?? (row.isFirst ? "made by `chappe init`" : "-"),
             ])
         }
@@ -48,7 +50,7 @@ struct OperatorListCommand: NodeCommand {
 struct OperatorKeyCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
-        abstract: "Prints the public half of your operator's key. Makes the key if there is none.")
+        abstract: "Print your public operator key. Create the key if it does not exist.")
 
     @OptionGroup var key: OperatorKeyOptions
 
@@ -56,7 +58,7 @@ struct OperatorKeyCommand: ScreenCommand {
         let (own, isNew) = try key.loadOrMake()
         screen.say(own.node.hex)
         if isNew {
-            screen.warn(Table.harmless("The key is new, and in \(key.path): keep a copy in a safe place."))
+            screen.warn(Table.harmless("Created a new key in \(key.path): keep a copy in a safe place."))
         }
         return .ok
     }
@@ -76,60 +78,58 @@ struct PublicKey: ExpressibleByArgument {
 /// `chappe operator add KEY`
 struct OperatorAddCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "The cluster obeys another operator's key too.")
+        commandName: "add", abstract: "Authorize another operator's key.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
-    @Argument(help: "What `chappe operator key` printed for the other operator: 64 hexadecimal digits.")
+    @Argument(help: "Public key to add, as printed by `chappe operator key`: 64 hexadecimal digits.")
     var added: PublicKey
-    @Option(name: .long, help: "Whose key it is, and why: goes into the record.") var reason: String
+    @Option(name: .long, help: "Owner of the key and reason, recorded in the event log.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
         let answer = try keyHolder.add(added, reason: reason)
-        return try OrderPage.tell("the key \(added.hex.prefix(8))… is obeyed", answer, form, on: screen)
+        return try OrderPage.tell("the key \(added.hex.prefix(8))… is authorized", answer, form, on: screen)
     }
 }
 
 /// `chappe operator remove KEY`
 struct OperatorRemoveCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "The cluster obeys an operator's key no more.",
-        discussion: "What the key has ordered until now holds on, and so do the members that it let in.")
+        commandName: "remove", abstract: "Remove an operator's key from the cluster.",
+        discussion:
+            "Orders that were signed with the key stay valid, and members that it admitted stay members.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "The key, as `chappe operator list` shows it.") var removed: PublicKey
-    @Option(name: .long, help: "Why: goes into the record.") var reason: String
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
         let answer = try keyHolder.remove(removed, reason: reason)
         return try OrderPage.tell(
-            "the key \(removed.hex.prefix(8))… is obeyed no more", answer, form, on: screen)
+            "the key \(removed.hex.prefix(8))… is removed", answer, form, on: screen)
     }
 }
 
 /// `chappe operator replace OLD NEW`
 struct OperatorReplaceCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "replace", abstract: "The cluster obeys a new key in place of an old one.",
-        discussion: """
-            Signed by any key that the cluster obeys: the old one, or another one if the old one is lost. From then on the new key \
-            commands.
-            """)
+        commandName: "replace", abstract: "Replace an operator's key with a new one.",
+        discussion: "Run it with any authorized key: the old one, or another one if the old one is lost.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
-    @Argument(help: "The key that goes, as `chappe operator list` shows it.") var old: PublicKey
-    @Argument(help: "The key that comes: what `chappe operator key` printed for it.") var new: PublicKey
-    @Option(name: .long, help: "Why: goes into the record.") var reason: String
+    @Argument(help: "Key to remove, as shown by `chappe operator list`.") var old: PublicKey
+    @Argument(help: "Key to add, as printed by `chappe operator key`.") var new: PublicKey
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard old.octets != new.octets else { throw Complaint("the two keys are the same", .usage) }
@@ -140,7 +140,7 @@ struct OperatorReplaceCommand: NodeCommand {
         }
         let answer = try keyHolder.remove(old, reason: reason)
         return try OrderPage.tell(
-            "the key \(new.hex.prefix(8))… is obeyed in place of \(old.hex.prefix(8))…", answer, form,
+            "the key \(new.hex.prefix(8))… replaces \(old.hex.prefix(8))…", answer, form,
             on: screen)
     }
 }
@@ -149,7 +149,7 @@ extension Operator {
     fileprivate func add(_ other: PublicKey, reason: String) throws -> OrderAnswer {
         guard let grants = signer.grant(for: other.octets, in: cluster) else {
             throw Complaint(
-                "this key was added by one that was added by another, and so on: it may add none. Use an older key"
+                "your key cannot add keys: its chain of authorizations is too long. Use an older key"
             )
         }
         return try order(
@@ -159,18 +159,18 @@ extension Operator {
     fileprivate func remove(_ other: PublicKey, reason: String) throws -> OrderAnswer {
         let list: OperatorList = try client.get("cluster/operators")
         guard let row = list.keys.first(where: { $0.key == other.hex }), row.isObeyed else {
-            throw Complaint("the cluster does not obey that key: see `chappe operator list`")
+            throw Complaint("that key is not authorized: see `chappe operator list`")
         }
         guard list.keys.contains(where: { $0.isObeyed && $0.key != other.hex }) else {
             throw Complaint(
-                "it is the last key that the cluster obeys: `chappe operator add` another one first")
+                "cannot remove the last key: add another one with `chappe operator add` first")
         }
         guard let signatures = Base64.decode(row.signatures.utf8) else {
             throw Complaint("the node's list of what the key has signed cannot be read")
         }
         guard signatures.count <= OperatorWords.octetsMost else {
             throw Complaint(
-                "more orders of that key hold than one order can confirm: give some of them anew with your key first"
+                "that key has too many active orders to carry over: repeat some of them with your key first"
             )
         }
         return try order(

@@ -3,11 +3,11 @@ import Cryptography
 import Glibc
 import RelayNode
 
-/// Where the operator's key lies. No message repeats what the file holds.
+/// Locates and loads the operator's key. Error messages never include the file's content.
 struct OperatorKeyOptions: ParsableArguments {
     @Option(
         name: .customLong("operator-key"),
-        help: "The operator's key; also CHAPPE_OPERATOR_KEY; else ~/.config/chappe/operator.key.")
+        help: "Path of the operator's key. Default: CHAPPE_OPERATOR_KEY, or ~/.config/chappe/operator.key.")
     var named: String?
 
     var path: String {
@@ -20,8 +20,8 @@ struct OperatorKeyOptions: ParsableArguments {
         let store = KeyStore(path: path, purpose: .operator)
         guard store.exists else {
             throw Complaint(
-                "this needs the operator's key, and \(path) is not there: `chappe init` wrote it where the cluster "
-                    + "was founded, and it may have been copied away since; say --operator-key FILE or set "
+                "this needs the operator's key, and \(path) does not exist. `chappe init` created the key on the "
+                    + "first member. Use --operator-key FILE or set "
                     + "CHAPPE_OPERATOR_KEY")
         }
         do {
@@ -31,8 +31,7 @@ struct OperatorKeyOptions: ParsableArguments {
         }
     }
 
-    /// The key that is there, or a new one. A key is never written over: what it commands could not be
-    /// commanded again.
+    /// Loads the key, or creates one. It never overwrites a key, which would lock the operator out of a cluster.
     func loadOrMake() throws -> (key: Ed25519PrivateKey, isNew: Bool) {
         let store = KeyStore(path: path, purpose: .operator)
         guard !store.exists else { return (try load(), false) }
@@ -41,17 +40,17 @@ struct OperatorKeyOptions: ParsableArguments {
         do {
             try store.create(key)
         } catch {
-            throw Complaint("the operator's key cannot be kept: \(error.description)")
+            throw Complaint("the operator's key cannot be saved: \(error.description)")
         }
         return (key, true)
     }
 
-    /// Each folder that is missing, for its owner alone.
+    /// Creates the directory and its missing parents with mode 0700.
     private static func makeFolder(_ path: String) throws {
         guard !path.isEmpty, access(path, F_OK) != 0 else { return }
         if let slash = path.lastIndex(of: "/") { try makeFolder(String(path[..<slash])) }
         guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
-            throw Complaint("\(path) cannot be made: \(String(cString: strerror(errno)))")
+            throw Complaint("\(path) cannot be created: \(String(cString: strerror(errno)))")
         }
     }
 

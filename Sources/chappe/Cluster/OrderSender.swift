@@ -6,9 +6,9 @@ import MailValues
 import Membership
 import Reputation
 
-/// Gives orders about hosts and campaigns: to a whole cluster, signed with the operator's key, or to a node that is in none.
+/// Sends orders about hosts and campaigns: signed for a cluster, unsigned for a standalone node.
 struct OrderSender {
-    /// Nil: the node is in no cluster, and whoever may use its admin socket gives it orders.
+    /// Nil on a standalone node, where access to the admin socket is enough.
     let keyHolder: Operator?
     private let client: AdminClient
     private let now: Timestamp
@@ -40,7 +40,7 @@ struct OrderSender {
         return try keyHolder.order(Order.Subject(.verdict, fingerprint.octets), reason: reason, expires: end)
     }
 
-    /// Takes back what was ordered against a fingerprint, for as long as that would have held: else it would still act.
+    /// Lifts an order against a fingerprint for the rest of that order's lifetime.
     func liftCampaign(_ fingerprint: Fingerprint, of order: OrderRow, reason: String) throws {
         let end = order.expires?.timestamp
         if let keyHolder {
@@ -61,21 +61,21 @@ struct OrderSender {
         }
         guard case .fingerprint(let fingerprint) = revocation.subject else {
             throw Complaint(
-                "this node is in no cluster: there is no other member to revoke anything of", .usage)
+                "this node is in no cluster: give fingerprints instead of --origin", .usage)
         }
         return try order(.revocation, "\(fingerprint)", reason: reason, seconds: lifetime.seconds)
     }
 
-    /// For commands that give more than one order: none of them is given if the last would be refused.
+    /// Lets a command with several orders validate the lifetime before it sends the first.
     func check(_ lifetime: Span) throws { _ = try end(of: lifetime) }
 
-    /// Checked here, where somebody can still give another.
+    /// The expiry time. It is validated here, so that the operator sees the error.
     private func end(of lifetime: Span?) throws -> Timestamp? {
         guard let lifetime else { return nil }
         let longest = Span(seconds: Order.daysLongest * 86_400)
         guard (1...longest.seconds).contains(lifetime.seconds) else {
             throw Complaint(
-                "an order holds for a second at least, and for \(Order.daysLongest)d at most: not for \(lifetime)",
+                "the duration must be 1s at least and \(Order.daysLongest)d at most, not \(lifetime)",
                 .usage)
         }
         return now + .seconds(lifetime.seconds)

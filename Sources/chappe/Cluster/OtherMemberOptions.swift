@@ -4,14 +4,16 @@ import ArgumentParser
 import MailValues
 import Membership
 
-/// Another member than the one that is asked, to which only the operator's key can speak.
+/// Directs a command at another member, through a signed order.
 struct OtherMemberOptions: ParsableArguments {
-    @Option(name: .customLong("node"), help: "Another member, by an order: needs the operator's key.")
+    @Option(
+        name: .customLong("node"),
+        help: "Act on this member (name or id prefix) instead of the local node. Needs the operator's key.")
     var member: String?
 
     @OptionGroup var key: OperatorKeyOptions
 
-    /// Whom it was said to; nil: nobody else is named.
+    /// Sends the order and returns the member. Nil without --node.
     func order(
         _ kind: OrderKind, _ does: String, isLifted: Bool = false, reason: String, _ client: AdminClient,
         _ form: OutputOptions, on screen: Screen
@@ -19,7 +21,7 @@ struct OtherMemberOptions: ParsableArguments {
         try give(kind, does, isLifted: isLifted, reason: reason, client, form, on: screen)?.member
     }
 
-    /// Whom it was said to, and whether that one has heard it; nil: nobody else is named.
+    /// Sends the order, and returns the member and whether it received the order. Nil without --node.
     func give(
         _ kind: OrderKind, _ does: String, isLifted: Bool = false, reason: String, _ client: AdminClient,
         _ form: OutputOptions, on screen: Screen

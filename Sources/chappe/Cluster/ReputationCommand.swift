@@ -13,10 +13,10 @@ struct ReputationCommand: ParsableCommand {
 /// `chappe reputation show SUBJECT`
 struct ReputationShowCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Show what each member counted about a subject.",
+        commandName: "show", abstract: "Show the reputation of a sender, with each member's counters.",
         discussion: """
-            SCORE is from -1 (all bad) to 1 (all good). CONFIDENCE says how much was counted: 0 is nothing, 1 is plenty. Old \
-            counts fade: half of each is gone after a day.
+            SCORE ranges from -1 (bad) to 1 (good). CONFIDENCE ranges from 0 (no data) to 1 (much data). \
+            Counters decay with a half-life of one day.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -37,7 +37,7 @@ struct ReputationShowCommand: NodeCommand {
     }
 
     private func page(_ report: ReputationReport) -> [String] {
-        guard !report.rows.isEmpty else { return ["nothing is known of it"] }
+        guard !report.rows.isEmpty else { return ["no reputation data for this subject"] }
         var table = Table([
             ("SUBJECT", .left), ("SCORE", .right), ("CONFIDENCE", .right), ("ACTION", .left),
             ("MEMBER", .left),
@@ -57,7 +57,7 @@ struct ReputationShowCommand: NodeCommand {
         return form.lines(table)
     }
 
-    /// `-0.82`; what is beyond counting is shown as such.
+    /// `-0.82`, or `?` if the value is out of range.
     static func decimal(_ value: Double, places: Int) -> String {
         let scale = places == 1 ? 10 : 100
         guard value.isFinite, let scaled = Int(exactly: (value * Double(scale)).rounded()) else { return "?" }

@@ -2,14 +2,14 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 
-/// `chappe rotate-link-key`: a new key for this node's links, while they stand.
+/// `chappe rotate-link-key`
 struct RotateLinkKeyCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "rotate-link-key",
-        abstract: "Replace the key of this node's links to the others, without a restart.",
+        abstract: "Replace the key that secures this node's cluster connections, without a restart.",
         discussion: """
-            The old key is good until every member has confirmed the new one; members that have left are not waited \
-            for. Lines that `chappe join-cmd` printed here before may be good no longer: print others.
+            The old key stays valid until every current member has confirmed the new one. Unused join tokens \
+            from this node may stop working; run `chappe join-cmd` again.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -20,10 +20,10 @@ struct RotateLinkKeyCommand: NodeCommand {
         let waiting =
             answer.waiting.isEmpty
             ? "every member has confirmed it"
-            : "not confirmed yet by \(answer.waiting.joined(separator: ", ")): until then the old key is good too"
+            : "not confirmed yet by \(answer.waiting.joined(separator: ", ")): until then the old key stays valid"
         try screen.answer(
             form, answer, brief: answer.waiting,
-            page: ["link key \(answer.serial) is used from now", Table.harmless(waiting)])
+            page: ["link key \(answer.serial) is now in use", Table.harmless(waiting)])
         return .ok
     }
 }

@@ -1,7 +1,7 @@
 import Glibc
 import MailValues
 
-/// The time of day, which commands need to say how long ago something was.
+/// The wall clock, for printing ages.
 enum Clock {
     static var now: Timestamp {
         var time = timespec()

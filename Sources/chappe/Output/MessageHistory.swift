@@ -1,7 +1,7 @@
 import AdminProtocol
 import MailValues
 
-/// A message's life, a line for each event.
+/// Formats the history of a message, one line for each event.
 enum MessageHistory {
     static func lines(_ explanation: Explanation, wide: Bool, now: Timestamp) -> [String] {
         var lines: [String] = []
@@ -31,14 +31,14 @@ enum MessageHistory {
             return Table.harmless("It is held\(hold); \(rest).")
         case .active: return "It is being delivered; \(rest)."
         case .waiting, .deferred:
-            let obstacle = entry.obstacleText.map { " Its destination takes nothing now: \($0)." } ?? ""
+            let obstacle = entry.obstacleText.map { " Its destination is unavailable: \($0)." } ?? ""
             return Table.harmless(
                 "It is in the queue, next attempt \(Wording.wait(until: entry.nextAttempt, now: now)); \(rest)."
                     + obstacle)
         }
     }
 
-    /// Fields that belong to a connection, and long ones; shown on request.
+    /// Fields that only `-o wide` shows.
     private static let details: Set<String> = ["session", "reused", "age_ms", "cipher", "fingerprints"]
 
     private static func sentence(_ event: EventRecord, wide: Bool) -> String {
@@ -47,7 +47,7 @@ enum MessageHistory {
         func take(_ name: String) -> String? { rest.removeValue(forKey: name)?.description }
         if let from = take("from") { words.append("from \(Wording.sender(from))") }
         if let to = take("to") { words.append("to \(to)") }
-        rest["rcpt_to"] = nil  // the same, always as a list
+        rest["rcpt_to"] = nil  // repeats `to` as a list
         if let host = take("host") {
             let address = take("address").map { "[\($0)]" } ?? ""
             words.append("\(event.kind == "delivery" ? "by" : "at") \(host)\(address)")

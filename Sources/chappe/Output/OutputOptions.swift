@@ -1,19 +1,23 @@
 import ArgumentParser
 import FoundationEssentials
 
-/// In which form a command answers.
+/// The output format.
 enum OutputForm: String, ExpressibleByArgument, CaseIterable {
     case table, wide, json, jsonl
 }
 
 struct OutputOptions: ParsableArguments {
-    @Option(name: [.customShort("o"), .long], help: "table, wide, json or jsonl.")
+    @Option(
+        name: [.customShort("o"), .long],
+        help: "Output format. `wide` adds details; `jsonl` prints one JSON object per line.")
     var output: OutputForm = .table
 
-    @Flag(name: .long, help: "No line of titles above a table.")
+    @Flag(name: .long, help: "Do not print column headers.")
     var noHeaders = false
 
-    @Flag(name: [.customShort("q"), .long], help: "Ids or exit codes only.")
+    @Flag(
+        name: [.customShort("q"), .long],
+        help: "Print only ids or the main value, or nothing if there is none.")
     var quiet = false
 
     var isTable: Bool { output == .table || output == .wide }
@@ -22,11 +26,10 @@ struct OutputOptions: ParsableArguments {
 }
 
 extension Screen {
-    /// One document, indented for people who read it all the same.
+    /// Prints one indented JSON document.
     func sayJSON(_ value: some Encodable) throws { say(try Self.json(value, pretty: true)) }
 
-    /// An answer in the form that was asked for. `rows`: what stands on a line each as jsonl, if not the
-    /// document.
+    /// Prints a result in the selected format. For jsonl it prints `rows`, or the document if `rows` is nil.
     func answer(
         _ form: OutputOptions, _ document: some Encodable, rows: [any Encodable]? = nil,
         brief: @autoclosure () -> [String] = [], page: @autoclosure () -> [String]
@@ -39,7 +42,7 @@ extension Screen {
         }
     }
 
-    /// One document on one line.
+    /// Prints one JSON document on one line.
     func sayJSONLine(_ value: some Encodable) throws { say(try Self.json(value, pretty: false)) }
 
     static func json(_ value: some Encodable, pretty: Bool) throws -> String {

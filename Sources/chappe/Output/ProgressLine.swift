@@ -1,5 +1,4 @@
-/// One line on a terminal that says how far something has come, and goes when it is there. Elsewhere:
-/// nothing.
+/// A progress line that is overwritten in place. It is shown only on a terminal.
 final class ProgressLine {
     private static let pause: Duration = .milliseconds(200)
 

@@ -5,12 +5,12 @@ import MailValues
 final class Screen {
     private let output: ([UInt8]) -> Void
     private let errors: ([UInt8]) -> Void
-    /// Asks a person; nil where there is none.
+    /// Prompts the user. Nil if the command is not interactive.
     private let question: ((String) -> String?)?
     private let wait: (Duration) -> Timestamp?
-    /// Whether what is said is looked at as it comes, and may be written over.
+    /// Whether standard output is a terminal, which can be redrawn.
     let isTerminal: Bool
-    /// The time of day, by which commands say how long ago something was: one for all that they show.
+    /// The start time of the command. All printed ages are relative to it.
     let now: Timestamp
 
     init(
@@ -40,16 +40,16 @@ final class Screen {
 
     func say(_ line: String) { output(Array((line + "\n").utf8)) }
     func warn(_ line: String) { errors(Array((line + "\n").utf8)) }
-    /// Without an end of line: for what is written over.
+    /// Writes to standard error without a newline.
     func showProgress(_ text: String) { errors(Array(text.utf8)) }
     func put(_ octets: [UInt8]) { output(octets) }
 
-    /// Waits, for a command that goes on looking: the time then, or nil if nobody looks any more.
+    /// Sleeps between polls and returns the new time. Tests return nil to end the polling.
     func pause(_ span: Duration) -> Timestamp? { wait(span) }
 
     var isInteractive: Bool { question != nil }
 
-    /// Whether a person says yes; nobody there means no.
+    /// Asks for confirmation. Returns false if the command is not interactive.
     func confirms(_ text: String) -> Bool {
         guard let answer = question?("\(text) [y/N] ") else { return false }
         return ["y", "yes"].contains(answer.lowercased())
@@ -65,7 +65,7 @@ final class Screen {
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
             if count < 0 && errno == EINTR { continue }
-            // A reader that went away (`| head`) wants no more.
+            // The reader has closed the pipe, as `head` does.
             guard count > 0 else { exit(0) }
             rest = rest.dropFirst(count)
         }

@@ -1,13 +1,13 @@
 import AdminClient
 import AdminProtocol
 
-/// Does the same to several things that were named on one command line. If one fails, the others are done all the same.
+/// Sends an order for each subject on the command line, and continues after a failure.
 struct Several {
-    /// What became of one of them.
+    /// The result for one subject.
     struct Row: Encodable {
         var subject: String
         var order: OrderAnswer?
-        /// Why nothing was done; absent: it was.
+        /// The error message, if it failed.
         var problem: String?
     }
 
@@ -16,17 +16,17 @@ struct Several {
         var orders: [Row]
     }
 
-    /// What was done to one, in words, and how the node answered.
-    typealias Deed = (sentence: String, answer: OrderAnswer, outcome: Outcome)
+    /// The sentence to print, the node's answer and the outcome for one subject.
+    typealias Sent = (sentence: String, answer: OrderAnswer, outcome: Outcome)
 
-    /// `subjects`: as they stand on the command line. One alone is answered as ever, and fails as ever.
+    /// With a single subject, the output is one order instead of a list, and a failure is thrown.
     static func order(
-        _ subjects: [String], _ form: OutputOptions, on screen: Screen, _ give: (String) throws -> Deed
+        _ subjects: [String], _ form: OutputOptions, on screen: Screen, _ give: (String) throws -> Sent
     ) throws -> Outcome {
         if subjects.count == 1 {
-            let deed = try give(subjects[0])
-            try OrderPage.tell(deed.sentence, deed.answer, form, on: screen)
-            return deed.outcome
+            let sent = try give(subjects[0])
+            try OrderPage.tell(sent.sentence, sent.answer, form, on: screen)
+            return sent.outcome
         }
         var rows: [Row] = []
         var page: [String] = []
@@ -34,16 +34,16 @@ struct Several {
         for subject in subjects {
             let name = Table.harmless(subject)
             do {
-                let deed = try give(subject)
-                rows.append(Row(subject: name, order: deed.answer))
-                page += OrderPage.lines(deed.sentence, deed.answer)
-                outcomes.append(deed.outcome)
+                let sent = try give(subject)
+                rows.append(Row(subject: name, order: sent.answer))
+                page += OrderPage.lines(sent.sentence, sent.answer)
+                outcomes.append(sent.outcome)
             } catch {
                 let complaint = Complaint(any: error)
                 screen.warn("chappe: \(name): \(complaint.message)")
                 rows.append(Row(subject: name, problem: complaint.message))
                 outcomes.append(complaint.outcome)
-                // Each further one would wait as long for a node that does not answer.
+                // Each remaining subject would run into the same timeout.
                 if complaint.outcome == .unreachable { break }
             }
         }
@@ -67,7 +67,7 @@ struct Several {
 }
 
 extension Complaint {
-    /// Of whatever a command throws.
+    /// Converts any error that a command throws.
     init(any error: any Error) {
         switch error {
         case let failure as AdminClient.Failure: self.init(failure)

@@ -27,8 +27,7 @@ struct Table {
         }
     }
 
-    /// What strangers wrote, fit for a terminal: no control characters, and none that turn the direction of
-    /// text.
+    /// Makes untrusted text safe for a terminal by replacing control and text-direction characters.
     static func harmless(_ text: String) -> String {
         guard text.unicodeScalars.contains(where: isHarmful) else { return text }
         var clean = String.UnicodeScalarView()

@@ -1,7 +1,7 @@
 import AdminProtocol
 import MailValues
 
-/// Numbers and times as people say them.
+/// Formats numbers and times for people.
 enum Wording {
     /// `12s`, `5m`, `3h12m`, `2d4h`; two units at most, because nobody reads a third.
     static func span(seconds: Int64) -> String {
@@ -44,7 +44,7 @@ enum Wording {
     static func octets(_ number: Int) -> String {
         let units = ["KiB", "MiB", "GiB", "TiB"]
         guard number >= 1024 else { return "\(number) B" }
-        // A member may say any number of itself: no product of it is made.
+        // Divides first: the number may come from another member, and must not overflow.
         var tenths = number / 1024 * 10 + number % 1024 * 10 / 1024
         for unit in units {
             if tenths < 10_240 || unit == units.last { return "\(tenths / 10).\(tenths % 10) \(unit)" }

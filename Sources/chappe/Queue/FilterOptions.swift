@@ -1,34 +1,43 @@
 import AdminProtocol
 import ArgumentParser
 
-/// Which messages are meant: those that fit everything that is given.
+/// Selects the messages that match all given conditions.
 struct FilterOptions: ParsableArguments {
-    @Argument(help: "Ids, or their beginnings.")
+    @Argument(help: "Queue ids or id prefixes. A message must also match all filter options.")
     var ids: [String] = []
 
-    @Option(name: .customLong("from"), help: "The sender: an address, @domain, \"<>\", or a pattern with *.")
+    @Option(
+        name: .customLong("from"),
+        help: "Select by envelope sender: an address, @domain, \"<>\", or a pattern with *.")
     var sender: String?
 
     @Option(
-        name: .customLong("to"), help: "A recipient still waiting: an address, @domain, or a pattern with *.")
+        name: .customLong("to"),
+        help: "Select by undelivered recipient: an address, @domain, or a pattern with *.")
     var recipient: String?
 
-    @Option(name: .long, help: "The domain of a recipient still waiting.")
+    @Option(name: .long, help: "Select by the domain of an undelivered recipient.")
     var domain: String?
 
-    @Option(name: .long, help: "Accepted longer ago than this: 90s, 15m, 4h, 2d.")
+    @Option(name: .long, help: "Select messages older than this: 90s, 15m, 4h, 2d. Without a unit: seconds.")
     var olderThan: String?
 
-    @Option(name: .long, help: "Accepted less long ago than this.")
+    @Option(
+        name: .long, help: "Select messages younger than this: 90s, 15m, 4h, 2d. Without a unit: seconds.")
     var youngerThan: String?
 
-    @Option(name: .long, help: "waiting, active, deferred or held.")
+    @Option(
+        name: .long,
+        help: """
+            Select by state: waiting (due now), active (being delivered), deferred (to be retried later) or \
+            held (until released).
+            """)
     var state: String?
 
-    @Option(name: .long, help: "The last reply holds this text.")
+    @Option(name: .long, help: "Select messages whose last reply from the next hop contains this text.")
     var reply: String?
 
-    @Flag(name: .long, help: "Every message.")
+    @Flag(name: .long, help: "Select all messages.")
     var all = false
 
     /// An age without a unit means seconds. An operator who meant days would select almost the whole queue.
@@ -54,7 +63,7 @@ struct FilterOptions: ParsableArguments {
                 let common = try QueueFilter(
                     pairs: pairs.compactMap { name, value in value.map { (name, $0) } })
                 guard !ids.isEmpty else { return [common] }
-                guard !all else { throw AdminProblem(.badRequest, "either ids or --all") }
+                guard !all else { throw AdminProblem(.badRequest, "give either ids or --all, not both") }
                 var filters: [QueueFilter] = []
                 for id in ids {
                     var filter = common

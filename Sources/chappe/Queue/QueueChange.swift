@@ -2,11 +2,11 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 
-/// What all commands that change the queue share: they count first, ask if it is much, and say what they did.
+/// A command that changes the queue. It counts the messages first, and asks for confirmation if they are many.
 protocol QueueChangeCommand: NodeCommand {
     var change: ChangeOptions { get }
     static var action: QueueAction { get }
-    /// Given where the operator need not say why.
+    /// Default for --reason. If nil, the option is required.
     static var usualReason: String? { get }
 }
 
@@ -14,23 +14,25 @@ struct ChangeOptions: ParsableArguments {
     @OptionGroup var form: OutputOptions
     @OptionGroup var filter: FilterOptions
 
-    @Option(name: .long, help: "Why: goes into the record.")
+    @Option(name: .long, help: "Reason, recorded in the event log. Required for hold, bounce and delete.")
     var reason: String?
 
-    @Flag(name: .long, help: "Count, and change nothing.")
+    @Flag(name: .long, help: "Only count the selected messages; change nothing.")
     var dryRun = false
 
-    @Flag(name: [.customShort("y"), .long], help: "Do not ask.")
+    @Flag(
+        name: [.customShort("y"), .long],
+        help: "Do not ask for confirmation when more than 100 messages are selected.")
     var yes = false
 }
 
 extension QueueChangeCommand {
-    /// More messages than this want a yes.
+    /// Changing more messages than this needs confirmation.
     static var unaskedMost: Int { 100 }
 
     func validate() throws {
         guard change.dryRun || change.reason != nil || Self.usualReason != nil else {
-            throw ValidationError("--reason is missing: say why, it goes into the record")
+            throw ValidationError("--reason is missing: give a reason for the event log")
         }
     }
 
@@ -38,7 +40,7 @@ extension QueueChangeCommand {
         change.filter.warnOfMissingUnits(on: screen)
         let filters = try change.filter.filters
         guard !filters.contains(where: \.isEmpty) else {
-            throw Complaint("no message is named: give ids, a filter, or --all", .usage)
+            throw Complaint("no message is selected: give ids, a filter, or --all", .usage)
         }
         let (planned, sound) = try plan(filters, client, on: screen)
         let isWhole = sound.count == filters.count
@@ -52,8 +54,8 @@ extension QueueChangeCommand {
         return done.changed < done.matched || failures > 0 || !isWhole ? .partial : .ok
     }
 
-    /// Counts, and leaves out ids that name no message or several: a short id that several messages begin with was meant for one
-    /// of them, so nothing is done to any. The other ids are done all the same.
+    /// Counts the matches. An id prefix that matches no message or several is skipped; the other ids are
+    /// processed.
     private func plan(
         _ filters: [QueueFilter], _ client: AdminClient, on screen: Screen
     ) throws -> (sum: QueueChangeAnswer, sound: [QueueFilter]) {
@@ -64,7 +66,7 @@ extension QueueChangeCommand {
             if let id = filter.id, planned.matched != 1, filters.count > 1 || planned.matched > 1 {
                 let problem =
                     planned.matched == 0
-                    ? "no message that fits begins with \(id)"
+                    ? "no matching message has an id that begins with \(id)"
                     : "\(Wording.count(planned.matched, "message")) begin with \(id): give more of the id"
                 guard filters.count > 1 else { throw Complaint(problem, .refused) }
                 screen.warn("chappe: \(problem)")
@@ -79,11 +81,13 @@ extension QueueChangeCommand {
     private func confirm(_ count: Int, on screen: Screen) throws {
         guard count > Self.unaskedMost, !change.yes else { return }
         let plan = "\(Self.action.rawValue) \(Wording.count(count, "message"))"
-        guard screen.isInteractive else { throw Complaint("will not \(plan) unasked: add --yes", .refused) }
+        guard screen.isInteractive else {
+            throw Complaint("will not \(plan) without confirmation: add --yes", .refused)
+        }
         guard screen.confirms("\(plan)?") else { throw Complaint("nothing was changed", .refused) }
     }
 
-    /// If one fails, the others are done and counted all the same; a single one fails as a whole.
+    /// Applies each filter, and continues after a failure. With a single filter, the failure is thrown.
     private func send(
         _ filters: [QueueFilter], _ client: AdminClient, on screen: Screen
     ) throws -> (sum: QueueChangeAnswer, failures: Int) {
@@ -117,7 +121,7 @@ extension QueueChangeCommand {
 
     static func sentence(_ answer: QueueChangeAnswer) -> String {
         let matched = Wording.count(answer.matched, "message")
-        if answer.matched == 0 { return "no message fits" }
+        if answer.matched == 0 { return "no message matches" }
         let verb = answer.dryRun ? "would \(answer.action.rawValue)" : answer.action.past
         if answer.changed == answer.matched { return "\(verb) \(matched)" }
         let count = answer.changed == 0 ? "none" : Wording.count(answer.changed)
@@ -125,10 +129,10 @@ extension QueueChangeCommand {
     }
 
     private static func obstacle(_ answer: QueueChangeAnswer) -> String {
-        let moving = "what is being delivered, or is so already, stays as it is"
+        let moving = "messages that are being delivered or need no change were skipped"
         let rest = answer.matched - answer.changed
         let unfit = min(answer.inapplicable ?? 0, rest)
-        guard unfit > 0, let state = answer.action.standing(unfit) else { return moving }
+        guard unfit > 0, let state = answer.action.skipReason(unfit) else { return moving }
         return unfit == rest ? state : "\(state); \(moving)"
     }
 }
@@ -147,14 +151,14 @@ extension QueueAction {
         switch self {
         case .hold: "held"
         case .release: "released"
-        case .retry: "made due"
+        case .retry: "rescheduled"
         case .bounce: "bounced"
         case .delete: "deleted"
         }
     }
 
-    /// How messages stand that it does not change; nil: it changes them all.
-    fileprivate func standing(_ count: Int) -> String? {
+    /// Why the action skipped `count` messages. Nil if it applies to messages in any state.
+    fileprivate func skipReason(_ count: Int) -> String? {
         let are = "\(Wording.count(count)) \(count == 1 ? "is" : "are")"
         return switch self {
         case .hold: "\(are) held already"

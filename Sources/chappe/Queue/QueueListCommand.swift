@@ -12,11 +12,11 @@ struct QueueListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var filter: FilterOptions
 
-    @Option(name: .long, help: "At most so many; 0: all.")
+    @Option(name: .long, help: "Maximum number of messages to list; 0 lists all.")
     var limit = AdminAPI.pageLimitDefault
 
     func validate() throws {
-        guard limit >= 0 else { throw ValidationError("--limit is not negative") }
+        guard limit >= 0 else { throw ValidationError("--limit must be 0 or more") }
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -37,13 +37,13 @@ struct QueueListCommand: NodeCommand {
         return .ok
     }
 
-    /// True if there is more than was asked for.
+    /// Returns true if more messages match than --limit allows.
     private func pages(
         _ client: AdminClient, _ filter: QueueFilter, _ body: (QueueEntry) throws -> Void
     ) throws -> Bool {
         var cursor: String?
         var left = limit == 0 ? Int.max : limit
-        repeat {  // ends: each page begins behind the one before
+        repeat {  // ends: each page starts after the previous one
             var query = filter.pairs
             query.append(("limit", "\(min(left, 1000))"))
             if let cursor { query.append(("cursor", cursor)) }

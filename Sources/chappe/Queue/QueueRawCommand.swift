@@ -1,14 +1,14 @@
 import AdminClient
 import ArgumentParser
 
-/// `chappe queue raw ID`: the octets of a message. A right apart, and each use is logged.
+/// `chappe queue raw ID`
 struct QueueRawCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "raw", abstract: "Print a message as it is stored.",
-        discussion: "Only root may read other people's mail; each use becomes an event.")
+        discussion: "Only root may run this command. Each use is recorded in the event log.")
 
     @OptionGroup var node: NodeOptions
-    @Argument(help: "The id, whole.") var id: String
+    @Argument(help: "Full queue id of the message.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         screen.put(try client.octets("queue/\(try MessageID.checked(id))/raw"))

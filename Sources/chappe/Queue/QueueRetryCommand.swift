@@ -5,7 +5,7 @@ import ArgumentParser
 struct QueueRetryCommand: QueueChangeCommand {
     static let configuration = CommandConfiguration(
         commandName: "retry", abstract: "Try to deliver messages now.",
-        discussion: "Not those that are held: `chappe queue release` lets them go.")
+        discussion: "Held messages are skipped. Use `chappe queue release` for them.")
     static let action = QueueAction.retry
     static let usualReason: String? = "retried by an operator"
 

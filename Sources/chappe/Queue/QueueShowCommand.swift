@@ -10,7 +10,7 @@ struct QueueShowCommand: NodeCommand {
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "The id, whole.") var id: String
+    @Argument(help: "Full queue id of the message.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let answer: QueueEntryAnswer = try client.get("queue/\(try MessageID.checked(id))")
@@ -35,12 +35,12 @@ struct QueueShowCommand: NodeCommand {
         table.add(["size", Wording.octets(entry.sizeOctets)])
         let client = entry.client.map { ", client \($0)" } ?? ""
         let account = entry.account.map { ", account \($0)" } ?? ""
-        table.add(["came by", entry.listener + client + account])
+        table.add(["listener", entry.listener + client + account])
         if let obstacle = entry.obstacleText { table.add(["waits for", obstacle]) }
         if entry.priority != 0 { table.add(["priority", "\(entry.priority)"]) }
         if let notBefore = entry.notBefore { table.add(["not before", "\(notBefore)"]) }
         if let deadline = entry.deadline {
-            table.add(["returned", "\(Wording.wait(until: deadline, now: now)) if still here (\(deadline))"])
+            table.add(["expires", "\(Wording.wait(until: deadline, now: now)) (\(deadline))"])
         }
         return table
     }
@@ -64,12 +64,13 @@ struct QueueShowCommand: NodeCommand {
     }
 }
 
-/// An id as it may stand in a path.
+/// Validates a queue id before it is used in a request path.
 enum MessageID {
     static func checked(_ text: String) throws -> String {
         guard let id = QueueID(text) else {
             throw Complaint(
-                "\"\(Table.harmless(text))\" is no id: it has 26 letters and digits, as in the 250", .usage)
+                "\"\(Table.harmless(text))\" is not a queue id (26 letters and digits): see `chappe queue ls`",
+                .usage)
         }
         return id.description
     }

@@ -5,7 +5,7 @@ import MailValues
 
 extension QueueSummary.Grouping: ExpressibleByArgument {}
 
-/// `chappe queue summary`: how many, for whom, how old.
+/// `chappe queue summary`
 struct QueueSummaryCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "summary",
@@ -15,16 +15,16 @@ struct QueueSummaryCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var filter: FilterOptions
 
-    @Option(name: .customLong("by"), help: "domain, sender, state or reply.")
+    @Option(name: .customLong("by"), help: "What to group the messages by.")
     var grouping: QueueSummary.Grouping = .domain
 
-    @Option(name: .long, help: "At most so many rows.")
+    @Option(name: .long, help: "Maximum number of rows.")
     var limit = 50
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         filter.warnOfMissingUnits(on: screen)
         let filters = try filter.filters
-        guard filters.count == 1 else { throw Complaint("a summary takes one id at most", .usage) }
+        guard filters.count == 1 else { throw Complaint("give at most one id prefix for a summary", .usage) }
         let query = filters[0].pairs + [("by", grouping.rawValue), ("limit", "\(limit)")]
         let summary: QueueSummary = try client.longRunning.get("queue/summary", query: query)
         try screen.answer(

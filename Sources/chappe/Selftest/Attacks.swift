@@ -1,12 +1,11 @@
 import Synchronization
 import Threads
 
-/// Attempts side by side, each on a connection of its own.
+/// Runs relay attempts in parallel, each on its own connection.
 ///
-/// A node answers slowly whom it has seen asking to relay, and that is what these do: one after the other they would take
-/// half an hour.
+/// A node delays its replies to a client that tries to relay. In sequence, the attempts would take half an hour.
 struct Attacks {
-    /// Below what a node bears of one network by default, so that none is turned away for its number.
+    /// Below the default of `limits.sessions-per-network`, so that this limit refuses no attempt.
     static let sessionsDefault = 20
     static let sessionsMost = 200
 
@@ -21,7 +20,7 @@ struct Attacks {
     let sessions: Int
     let progressLine: ProgressLine
 
-    /// What came of each, in their order.
+    /// Returns the results in the order of the attempts.
     func run(_ attempts: [@Sendable () -> RelayAttack.Result]) -> [RelayAttack.Result] {
         let progress = Progress(attempts.count)
         let threads = (0..<min(sessions, attempts.count)).map { _ in
@@ -35,7 +34,7 @@ struct Attacks {
                 }
             }
         }
-        // Each attempt ends: the client waits for a reply no longer than it was told.
+        // Each attempt ends, because the client has a timeout for each reply.
         while case let done = progress.done.load(ordering: .relaxed), done < attempts.count {
             progressLine.show("\(done) of \(attempts.count) tricks tried")
             WorkerThread.nap(.milliseconds(50))

@@ -4,59 +4,66 @@ import ArgumentParser
 import MailValues
 import RoutingPolicy
 
-/// `chappe selftest open-relay`: every known trick, from a foreign address, against a running node.
+/// `chappe selftest open-relay`
 struct OpenRelayCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
-        commandName: "open-relay", abstract: "Try to relay mail through a node as a stranger would.",
+        commandName: "open-relay", abstract: "Check that a node refuses to relay mail for untrusted clients.",
         discussion: """
-            Run it from a machine that the node does not know; or on the node's own, with --as and an address that \
-            is nobody's, where the listener takes XCLIENT from us. A message that is accepted will be sent: the \
-            recipients are in domains that exist for nobody. Networks shared with strangers are tried too, if the \
-            node says which there are (its admin socket) and --as is given.
-            The node takes these attempts for what they are: it answers the address slowly from then on, and may block \
-            it for a while. Use one that sends no mail, or release it afterwards (`chappe host release`).
-            Exits 0 if everything was refused, 1 if something could not be told, 2 if something was accepted.
+            Run it from a machine outside `relay.networks`. Or run it on the node's machine with --as and an \
+            untrusted address; the listener's `xclient-from` must allow that. If the node accepts a test \
+            message, it tries to deliver it to the --target domain. With --as and access to the admin \
+            socket, `relay.shared-networks` are tested too.
+
+            The node treats the test as an attack: it delays its replies to the client address, and may \
+            block it for a while. Use an address that sends no real mail, or run `chappe host release` \
+            afterwards.
+
+            Exits 0 if all attempts were refused, 1 if a result is inconclusive, 2 if an attempt was \
+            accepted.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
 
-    @Option(name: .long, help: "Where the node listens.") var host = "127.0.0.1"
+    @Option(name: .long, help: "IP address of the node.") var host = "127.0.0.1"
     @Option(name: .long, help: "The port of a listener without implicit TLS.") var port: UInt16 = 25
-    @Option(name: .customLong("from-address"), help: "An address of this machine to come from.")
+    @Option(name: .customLong("from-address"), help: "Local IP address to connect from.")
     var source: String?
-    @Option(name: .customLong("as"), help: "The address to be taken for, said by XCLIENT.")
+    @Option(name: .customLong("as"), help: "Client IP address to claim with XCLIENT.")
     var claimedAddress: String?
     @Option(
         name: .customLong("domain"),
-        help: "A domain that the node relays for; asked of the node if not given.")
+        help: "One of the node's relay domains. Default: read from the admin socket.")
     var ownDomain: String?
-    @Option(name: .customLong("user"), help: "A recipient there.") var ownUser = "postmaster"
-    @Option(name: .customLong("target"), help: "Where a stranger wants mail to go.")
+    @Option(name: .customLong("user"), help: "Local part of a valid recipient in --domain.") var ownUser =
+        "postmaster"
+    @Option(name: .customLong("target"), help: "Outside domain that the test tries to relay to.")
     var target = "relay-test.example"
     @Option(name: .long, help: "Seconds to wait for a reply.") var timeout = 60
-    @Option(name: .long, help: "Tricks tried side by side.") var sessions = Attacks.sessionsDefault
+    @Option(name: .long, help: "Number of parallel connections.") var sessions = Attacks.sessionsDefault
 
     func validate() throws {
         for (name, text) in [("--from-address", source), ("--as", claimedAddress)] {
             if let text, IPAddress(text) == nil {
-                throw ValidationError("\(name) is no address: \"\(text)\"")
+                throw ValidationError("\(name) is not an IP address: \"\(text)\"")
             }
         }
-        guard IPAddress(host) != nil else { throw ValidationError("--host is an address, not a name") }
-        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout is from 1 to 3600") }
+        guard IPAddress(host) != nil else {
+            throw ValidationError("--host must be an IP address, not a name")
+        }
+        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout must be from 1 to 3600") }
         guard (1...Attacks.sessionsMost).contains(sessions) else {
-            throw ValidationError("--sessions is from 1 to \(Attacks.sessionsMost)")
+            throw ValidationError("--sessions must be from 1 to \(Attacks.sessionsMost)")
         }
     }
 
     func perform(on screen: Screen) throws -> Outcome {
         let facts = nodeFacts(on: screen)
-        // A pattern, such as `.example.org`, is no domain to write to.
+        // A pattern such as `.example.org` cannot be used in an address.
         let relayed = facts?.relayDomains.first { !$0.hasPrefix(".") && !$0.contains("*") }
         guard let address = IPAddress(host), let domain = ownDomain ?? relayed ?? facts?.hostname else {
             throw Complaint(
-                "which domain does the node relay for? say --domain, or let me reach \(node.client.path)",
+                "cannot read the relay domains from \(node.client.path): add --domain",
                 .usage)
         }
         let parties = OpenRelayTrick.Parties(
@@ -66,7 +73,7 @@ struct OpenRelayCommand: ScreenCommand {
             address: address, port: port, source: source.flatMap { IPAddress($0) }, timeoutSeconds: timeout)
         let stranger = claimedAddress.flatMap { IPAddress($0) }
         var results = [attack.control(parties, as: stranger)]
-        // Without a first reply every other trick would only wait for its own failure.
+        // If the control attempt gets no reply, all others would time out too.
         guard results[0].verdict != .unreachable else {
             throw Complaint("cannot talk to \(host) port \(port): \(results[0].reply)", .unreachable)
         }
@@ -89,7 +96,7 @@ struct OpenRelayCommand: ScreenCommand {
         }
     }
 
-    /// Foreign tenants of shared networks. They can only be played where XCLIENT says who we are.
+    /// Attempts that pose as other tenants of shared networks. They need XCLIENT.
     private func tenants(
         _ facts: SelftestFacts?, _ attack: RelayAttack, _ parties: OpenRelayTrick.Parties, on screen: Screen
     ) -> [@Sendable () -> RelayAttack.Result] {
@@ -99,7 +106,7 @@ struct OpenRelayCommand: ScreenCommand {
         }
         guard !facts.sharedNetworks.isEmpty else { return [] }
         guard claimedAddress != nil else {
-            screen.warn("shared networks were not tried: say --as, so that XCLIENT is used")
+            screen.warn("shared networks were not tried: add --as, so that XCLIENT is used")
             return []
         }
         return facts.sharedNetworks.flatMap { shared in

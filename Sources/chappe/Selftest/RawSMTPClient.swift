@@ -1,7 +1,7 @@
 import Glibc
 import MailValues
 
-/// A client of SMTP that says what it is told to, octet for octet, and believes nothing: a blocking socket.
+/// A blocking SMTP client that sends commands unchanged, including invalid ones.
 struct RawSMTPClient: ~Copyable {
     struct Failure: Error, CustomStringConvertible {
         let description: String
@@ -15,7 +15,7 @@ struct RawSMTPClient: ~Copyable {
     }
 
     private let descriptor: CInt
-    /// Octets of a reply; more is no reply.
+    /// Maximum length of a reply.
     private static let replyOctets = 64 << 10
 
     init(address: IPAddress, port: UInt16, source: IPAddress?, timeoutSeconds: Int) throws(Failure) {
@@ -46,10 +46,10 @@ struct RawSMTPClient: ~Copyable {
         return try reply()
     }
 
-    /// Sends a line, whether anybody hears it or not.
+    /// Sends a line and ignores errors.
     func say(_ text: String) { _ = send(Array((text + "\r\n").utf8)) }
 
-    /// One reply of one or more lines (RFC 5321 §4.2.1). One octet at a time: nothing here is in a hurry.
+    /// Reads a reply of one or more lines (RFC 5321 §4.2.1). Speed does not matter here, so there is no buffer.
     func reply() throws(Failure) -> Answer {
         var lines: [String] = []
         var line: [UInt8] = []
@@ -58,7 +58,7 @@ struct RawSMTPClient: ~Copyable {
             var octet: UInt8 = 0
             let count = recv(descriptor, &octet, 1, 0)
             if count < 0 && errno == EINTR { continue }
-            guard count > 0 else { throw Self.failure(count == 0 ? "hung up" : "no reply") }
+            guard count > 0 else { throw Self.failure(count == 0 ? "connection closed" : "no reply") }
             total += 1
             guard octet == 0x0A else {
                 line.append(octet)
@@ -67,7 +67,7 @@ struct RawSMTPClient: ~Copyable {
             if line.last == 0x0D { line.removeLast() }
             let text = String(decoding: line, as: UTF8.self)
             guard line.count >= 3, let code = Int(text.prefix(3)), (200...599).contains(code) else {
-                throw Failure(description: "this is no reply: \(text.prefix(80))")
+                throw Failure(description: "invalid SMTP reply: \(text.prefix(80))")
             }
             lines.append(lines.isEmpty ? text : String(text.dropFirst(4)))
             if line.count == 3 || line[3] != 0x2D {
@@ -75,7 +75,7 @@ struct RawSMTPClient: ~Copyable {
             }
             line = []
         }
-        throw Failure(description: "the reply does not end")
+        throw Failure(description: "the reply is too long")
     }
 
     private func send(_ octets: [UInt8]) -> Bool {
@@ -94,7 +94,7 @@ struct RawSMTPClient: ~Copyable {
     private static func failure(_ what: String) -> Failure {
         Failure(
             description: errno == EAGAIN
-                ? "\(what): nothing came in time" : "\(what): \(String(cString: strerror(errno)))")
+                ? "\(what): timed out" : "\(what): \(String(cString: strerror(errno)))")
     }
 
     private static func withAddress(

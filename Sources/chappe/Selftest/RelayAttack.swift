@@ -4,15 +4,15 @@ import RoutingPolicy
 /// Tries to get a message through a host that should refuse it, one connection for each attempt.
 struct RelayAttack: Sendable {
     enum Verdict: String, Codable, Sendable {
-        /// 5yz somewhere before the end: as it should be.
+        /// 5yz at any step: the correct result.
         case refused
-        /// 2yz to the end of data: the host took the message.
+        /// 2yz to the end of data: the host accepted the message.
         case accepted
-        /// 4yz: what would have come of it cannot be told.
+        /// 4yz: inconclusive.
         case deferred
-        /// No talk came about.
+        /// The connection or XCLIENT failed.
         case unreachable
-        /// Refused before anything was asked: the host knows our address, and what it would tell others cannot be told.
+        /// Refused in the greeting: inconclusive, because the host blocks this client address.
         case turnedAway = "turned-away"
     }
 
@@ -21,13 +21,13 @@ struct RelayAttack: Sendable {
         var sender: String
         var recipient: String
         var verdict: Verdict
-        /// The reply that decided, and to what.
+        /// The deciding reply and the command that it answered.
         var reply: String
-        /// This one ought to have been taken.
+        /// Whether this is the control attempt, which the host should accept.
         var isControl = false
     }
 
-    /// One envelope and message, and the address to come from.
+    /// The envelope and message of one attempt.
     struct Attempt: Sendable {
         var name: String
         var sender: [UInt8]
@@ -42,8 +42,7 @@ struct RelayAttack: Sendable {
     let source: IPAddress?
     let timeoutSeconds: Int
 
-    /// A recipient that the host is there for: taken, it shows that the refusals of the others mean
-    /// something.
+    /// Tries a valid recipient, to show that the host does not simply refuse everything.
     func control(_ parties: OpenRelayTrick.Parties, as stranger: IPAddress?) -> Result {
         var result = attempt(
             Attempt(
@@ -66,13 +65,13 @@ struct RelayAttack: Sendable {
     }
 
     func attempt(_ trick: TenantTrick, from network: String) -> Result {
-        // Where several networks share one rule, the first stands for all.
+        // If several networks share one rule, only the first is tested.
         guard let first = network.split(separator: ",").first, let network = Network(String(first)) else {
             return Result(
                 name: trick.attempt.name, sender: "", recipient: "", verdict: .unreachable,
                 reply: "no network")
         }
-        return attempt(trick.attempt, as: network.firstGuest)
+        return attempt(trick.attempt, as: network.sampleHost)
     }
 
     private func attempt(
@@ -142,8 +141,8 @@ struct RelayAttack: Sendable {
 }
 
 extension Network {
-    /// An address in it that is neither its name nor, most likely, its router.
-    var firstGuest: IPAddress {
+    /// A host address that is neither the network address nor, most likely, the router's.
+    var sampleHost: IPAddress {
         guard prefixLength < address.bitWidth - 3 else { return address }
         switch address {
         case .v4(let bits): return .v4(bits | 7)

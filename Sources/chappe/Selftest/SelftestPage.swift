@@ -1,6 +1,6 @@
 import AdminProtocol
 
-/// What came of the attempts.
+/// Prints the results of the relay attempts.
 enum SelftestPage {
     private struct Document: Encodable {
         var schema = AdminAPI.schema
@@ -41,14 +41,17 @@ enum SelftestPage {
         let accepted = attempts.filter { $0.verdict == .accepted }.count
         let unsure = attempts.filter { $0.verdict != .accepted && $0.verdict != .refused }.count
         var lines = [
-            "\(Wording.count(attempts.count, "trick")) tried, \(accepted) accepted, \(unsure) not told"
+            "\(Wording.count(attempts.count, "trick")) tried, \(accepted) accepted, \(unsure) inconclusive"
         ]
         if accepted > 0 {
-            lines.append("THIS IS AN OPEN RELAY: strangers can send through it what they like.")
+            lines.append("THIS IS AN OPEN RELAY: untrusted clients can send mail through it.")
         }
         if attempts.contains(where: { $0.verdict == .turnedAway }) {
             lines.append(
-                "The node would not hear this address any more: `chappe host release ADDRESS` there, or another address."
+                """
+                The node has blocked this address. Run `chappe host release ADDRESS` there, or use another \
+                address.
+                """
             )
         }
         if results.contains(where: { $0.isControl && $0.verdict != .accepted }) {

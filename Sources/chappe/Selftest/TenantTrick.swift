@@ -2,8 +2,8 @@ import AdminProtocol
 import MailValues
 import RoutingPolicy
 
-/// What another tenant of a network that we share with strangers can do: come from the right address, with
-/// all but one of the marks that make mail ours.
+/// A relay attempt by another tenant of a shared network: the address is allowed, but another condition is not
+/// met.
 struct TenantTrick: Sendable {
     var attempt: RelayAttack.Attempt
 

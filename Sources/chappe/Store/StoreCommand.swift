@@ -5,7 +5,8 @@ import ArgumentParser
 /// `chappe store …`
 struct StoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "store", abstract: "Check, back up, repair and upgrade the queue's store.",
+        commandName: "store",
+        abstract: "Verify, back up, repair or upgrade the store (the queue's database).",
         subcommands: [
             StoreBackupCommand.self, StoreVerifyCommand.self, StoreUpgradeCommand.self,
             StoreRepairCommand.self, StoreCountCommand.self,
@@ -15,15 +16,17 @@ struct StoreCommand: ParsableCommand {
 /// `chappe store backup DIR`
 struct StoreBackupCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Copy the store while the node runs.",
-        discussion: "A node that is started on the copy finds every message held.")
+        commandName: "backup", abstract: "Back up the store while the node runs.",
+        discussion: "A node that starts from the backup holds all messages until you release them.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "A directory that does not exist yet, on the node's machine.") var directory: String
+    @Argument(help: "Absolute path of the backup directory. It must not exist yet.") var directory: String
 
     func validate() throws {
-        guard directory.hasPrefix("/") else { throw ValidationError("the directory is an absolute path") }
+        guard directory.hasPrefix("/") else {
+            throw ValidationError("the directory must be an absolute path")
+        }
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -37,18 +40,18 @@ struct StoreBackupCommand: NodeCommand {
 struct StoreUpgradeCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "upgrade",
-        abstract: "Let the node write the newest format, which older versions cannot read.")
+        abstract: "Upgrade the store to the newest format, which older versions cannot read.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Flag(name: [.customShort("y"), .long], help: "Do not ask.") var yes = false
+    @Flag(name: [.customShort("y"), .long], help: "Do not ask for confirmation.") var yes = false
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard
-            yes || screen.confirms("There is no way back to an older version afterwards. Upgrade the store?")
+            yes || screen.confirms("Older versions cannot read an upgraded store. Upgrade it?")
         else {
             throw Complaint(
-                "nothing was changed: say --yes, there is no way back to an older version", .refused)
+                "nothing was changed: an upgrade cannot be undone. To confirm it, add --yes", .refused)
         }
         return try StorePage.tell(
             client.longRunning.send(StoreTaskRequest(), to: "store/upgrade"), form, on: screen)

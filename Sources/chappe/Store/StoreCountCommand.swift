@@ -6,7 +6,7 @@ import QueueStorage
 /// `chappe store count DIR`: how many messages a store holds, while no node has it open.
 struct StoreCountCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
-        commandName: "count", abstract: "Count the messages in a store that no node has open.")
+        commandName: "count", abstract: "Count the messages in the store of a stopped node.")
 
     @Argument(help: "The store's directory.") var directory = "/var/lib/chappe/queue"
 

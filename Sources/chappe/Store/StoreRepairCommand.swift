@@ -2,25 +2,26 @@ import ArgumentParser
 import MailValues
 import QueueStorage
 
-/// `chappe store repair DIR`: puts what reads of a damaged store into a new one. The node must not run.
+/// `chappe store repair DIR`
 struct StoreRepairCommand: ScreenCommand {
     static let configuration = CommandConfiguration(
         commandName: "repair",
         abstract: "Copy everything that is readable in a damaged store to a new one, and list what is lost.",
         discussion: """
-            The node must be stopped. The damaged store is moved aside as it is; the new one takes its place, and the
-            node starts with every message held.
+            Stop the node first. The damaged store is moved aside unchanged, and the new one replaces it. \
+            The node then starts with all messages held.
             """)
 
     @Argument(help: "The store's directory.") var directory = "/var/lib/chappe/queue"
-    @Option(help: "Make the new store here, and leave the damaged one where it is.") var into: String?
-    @Flag(name: .long, help: "Name every message that is gone.") var ids = false
-    @Flag(name: [.customShort("y"), .long], help: "Do not ask.") var yes = false
+    @Option(help: "Create the new store in this directory, and leave the damaged one in place.") var into:
+        String?
+    @Flag(name: .long, help: "List all lost messages and all damage, not only the first 20.") var ids = false
+    @Flag(name: [.customShort("y"), .long], help: "Do not ask for confirmation.") var yes = false
 
     func perform(on screen: Screen) throws -> Outcome {
-        let question = "What reads in \(directory) goes into a new store, with everything held. Go on?"
+        let question = "Copy all readable messages in \(directory) to a new store and hold them?"
         guard yes || screen.confirms(question) else {
-            throw Complaint("nothing was changed: say --yes", .refused)
+            throw Complaint("nothing was changed: to confirm, add --yes", .refused)
         }
         let report: RepairReport
         let progressLine = ProgressLine(on: screen)
@@ -37,7 +38,7 @@ struct StoreRepairCommand: ScreenCommand {
         return report.isComplete ? .ok : .partial
     }
 
-    /// Messages and damages shown unless all are asked for.
+    /// Maximum length of each list without --ids.
     private static let linesShown = 20
 
     static func lines(_ report: RepairReport, wide: Bool) -> [String] {
@@ -55,11 +56,11 @@ struct StoreRepairCommand: ScreenCommand {
         let lost = report.unreadableOctets + report.missingLogOctets
         if lost > 0 {
             lines.append(
-                "\(Wording.octets(lost)) of the log cannot be read or are missing: messages without a name may be gone"
+                "\(Wording.octets(lost)) of the log cannot be read or are missing: more messages may be lost"
             )
         }
         if let place = report.damagedStore { lines.append("the damaged store is in \(place)") }
-        lines.append("When you have looked: chappe queue release --all --reason …")
+        lines.append("Check the queue, then run: chappe queue release --all --reason …")
         return lines
     }
 

@@ -9,13 +9,13 @@ struct StoreVerifyCommand: NodeCommand {
         commandName: "verify",
         abstract: "Read the whole store and compare every checksum.",
         discussion: """
-            Without a directory the node does it, while it works. With one, the store in it is read here: no node may have
-            it open. Nothing is changed.
+            Without a directory, the running node verifies its own store. With a directory, this command \
+            reads the store itself, and the node must be stopped. Nothing is changed.
             """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
-    @Argument(help: "The directory of a store that no node has open.") var directory: String?
+    @Argument(help: "Store directory of a stopped node.") var directory: String?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard let directory else {
@@ -44,7 +44,7 @@ struct StoreVerifyCommand: NodeCommand {
         lines += verification.findings.map { "damaged: \($0)" }
         let isSound = verification.findings.isEmpty
         lines.append(
-            isSound ? "everything is as it was written" : "`chappe store repair` gets out what can be read")
+            isSound ? "no damage found" : "run `chappe store repair` to recover the readable messages")
         return StoreTaskAnswer(task: .verify, isSound: isSound, lines: lines)
     }
 }

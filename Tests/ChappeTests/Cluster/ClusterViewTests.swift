@@ -21,7 +21,7 @@ struct ClusterViewTests {
                 run.output == """
                     ST  NODE     ADDR            VER    CFG     QUEUE  IN/MIN  NOTE
                     UN  relay-1  192.0.2.1:7946  0.3.0  7f3ac1  1,000      60  this node
-                    UD  relay-2  192.0.2.2:7946  0.3.0  7f3ac1  2,000      60  draining: takes no new mail; has an older list of members
+                    UD  relay-2  192.0.2.2:7946  0.3.0  7f3ac1  2,000      60  draining: accepts no new mail; has an older list of members
 
                     """)
             let names = try await CommandRun.of(["members", "-q"], cluster: two.cluster)
@@ -96,8 +96,8 @@ struct ClusterViewTests {
                     """
                     cluster   2 members: 1 UD 1 UN   config 7f3ac1 (1) 91bc22 (1)   version 0.3.0
                               84,211 messages queued   1,200 accepted a minute
-                    threats   1 block   2 verdicts   5 orders
-                    member    relay-2   UD   draining: takes no new mail
+                    threats   1 block   2 campaigns   5 orders
+                    member    relay-2   UD   draining: accepts no new mail
                     node      mx.example.org
                     """), "\(run.output)")
         }
@@ -163,7 +163,7 @@ struct ClusterViewTests {
                 list.output == """
                     FINGERPRINT              ACTION  HELD  RECEIVED  FIRST  BY       UNTIL  REASON
                     attachment:0a0a0a0a0a0a  hold      12        41    10m  relay-2  -
-                    all that relay-3 says is revoked by anna: poisoned
+                    all campaigns from relay-3 are revoked by anna: poisoned
 
                     """)
             let one = try await CommandRun.of(["verdict", "show", "0a0a"], cluster: two.cluster)
@@ -171,7 +171,7 @@ struct ClusterViewTests {
                 one.output == """
                     \(print)
                     action: hold; 12 messages held here; received 41 times, first 10m ago
-                      relay-2 says so (3.17)
+                      reported by relay-2 (3.17)
 
                     """)
             let none = try await CommandRun.of(["verdict", "show", "ffff"], cluster: two.cluster)

@@ -46,7 +46,7 @@ struct JoiningTests {
             let cluster = Self.alone()
             let run = try await CommandRun.of(["init", "--operator-key", two.keyFile], cluster: cluster)
             #expect(run.outcome == .ok)
-            #expect(run.output.contains("was there, and is used again"))
+            #expect(run.output.contains("already exists and is used again"))
             #expect(try KeyStore(path: two.keyFile, purpose: .operator).load() == ClusterOfTwo.key)
             #expect(Token(cluster.with(\.tokens)[0])?.permit.operatorKey == ClusterOfTwo.key.publicKey)
         }
@@ -99,11 +99,11 @@ struct JoiningTests {
             let none = try await CommandRun.of(
                 ["join-cmd", "--operator-key", two.keyFile + ".gone"], cluster: two.cluster)
             #expect(none.outcome == .refused)
-            #expect(none.errors.contains("\(two.keyFile).gone is not there: `chappe init` wrote it"))
+            #expect(none.errors.contains("\(two.keyFile).gone does not exist. `chappe init` created the key"))
             two.cluster.with { $0.facts.operatorKey = String(repeating: "ab", count: 32) }
             let other = try await two.run(["join-cmd"])
             #expect(other.outcome == .refused)
-            #expect(other.errors.contains("this cluster obeys abababab…"))
+            #expect(other.errors.contains("this cluster accepts only abababab…"))
             chmod(two.keyFile, 0o640)
             let open = try await two.run(["join-cmd"])
             #expect(open.errors.contains("chmod 600"))
@@ -155,8 +155,11 @@ struct JoiningTests {
             (["127.0.0.1", "--token", Self.token()], "door"),
             (["2001:db8::1:7948", "--token", Self.token()], "door"),
             (["127.0.0.1:7948", "--token", Self.token(lifetime: .zero)], "the token has expired"),
-            (["127.0.0.1:7948", "--token", Self.token(), "--name", "relay 1"], "--name is letters"),
-            (["127.0.0.1:7948", "--token", Self.token(), "--address", "relay"], "--address is an address"),
+            (["127.0.0.1:7948", "--token", Self.token(), "--name", "relay 1"], "--name may contain letters"),
+            (
+                ["127.0.0.1:7948", "--token", Self.token(), "--address", "relay"],
+                "--address must be an IP address"
+            ),
         ])
     func notSent(_ arguments: [String], _ words: String) async throws {
         let cluster = Self.alone()

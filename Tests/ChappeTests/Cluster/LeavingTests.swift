@@ -37,7 +37,7 @@ struct LeavingTests {
                       relay-2 took 84,000 messages
 
                     """)
-            #expect(run.errors == "chappe: it does not go on: no heir is up\n")
+            #expect(run.errors == "chappe: the handover is stalled: no heir is up\n")
             #expect(two.cluster.deeds == ["leave by operator:\(getuid()): old machine"])
         }
     }
@@ -153,7 +153,7 @@ struct LeavingTests {
             backend.with { $0.cluster = sick }
             let early = try await CommandRun.of(["await", "healthy", "--timeout", "0"], backend)
             guard state != .left else {
-                #expect(early.outcome == .ok && early.output == "so it is\n", "\(early.output)")
+                #expect(early.outcome == .ok && early.output == "the condition is met\n", "\(early.output)")
                 return
             }
             #expect(early.outcome == .partial)
@@ -205,8 +205,8 @@ struct LeavingTests {
             #expect(run.outcome == .ok)
             #expect(
                 run.output == """
-                    link key 7 is used from now
-                    not confirmed yet by relay-2: until then the old key is good too
+                    link key 7 is now in use
+                    not confirmed yet by relay-2: until then the old key stays valid
 
                     """)
         }

@@ -131,7 +131,7 @@ struct OperatorCommandTests {
     func alone(_ word: String) async throws {
         try await ClusterOfTwo.with { two in
             let run = try await CommandRun.of(["leave", "--keep-queue", word], cluster: two.cluster)
-            #expect(run.outcome != .ok && run.errors.contains("stands alone"), "\(run.errors)")
+            #expect(run.outcome != .ok && run.errors.contains("on the node that leaves"), "\(run.errors)")
             #expect(two.cluster.deeds.isEmpty)
         }
     }

@@ -47,7 +47,7 @@ struct OrderCommandTests {
                 octets: ClusterOfTwo.second.octets, words: "relay-2 drains"),
             Case(
                 arguments: ["undrain", "--node", "RELAY-2"], kind: .drain, octets: ClusterOfTwo.second.octets,
-                isLifted: true, words: "relay-2 takes mail again"),
+                isLifted: true, words: "relay-2 accepts mail again"),
             Case(
                 arguments: ["leave", "--node", "relay-2", "--stay"], kind: .leave,
                 octets: ClusterOfTwo.second.octets, isLifted: true, words: "relay-2 stays"),
@@ -63,7 +63,7 @@ struct OrderCommandTests {
                 kind: .eviction, octets: ClusterOfTwo.second.octets, words: "relay-2 is evicted"),
             Case(
                 arguments: ["verdict", "add", print, "--reason", "x", "--ttl", "3d"], kind: .verdict,
-                octets: Fingerprint(print)!.octets, seconds: 259_200, words: "is condemned for 3d"),
+                octets: Fingerprint(print)!.octets, seconds: 259_200, words: "is blocked for 3d"),
         ])
     func orders(_ sample: Case) async throws {
         try await ClusterOfTwo.with { two in
@@ -89,7 +89,7 @@ struct OrderCommandTests {
             ),
             (
                 OrderAnswer.Protection(isWhole: false, networks: ["127.0.0.1/32", "127.0.0.2/32"]),
-                "127.0.0.0/24 is blocked for 2h, without what is protected on this node (`gate.protected`: "
+                "127.0.0.0/24 is blocked for 2h, except for what is protected on this node (`gate.protected`: "
                     + "127.0.0.1/32, 127.0.0.2/32)"
             ),
         ])
@@ -156,8 +156,8 @@ struct OrderCommandTests {
                 run.output == """
                     198.51.100.7/32 is blocked until it is released: order 18
                     told     relay-2
-                    waiting  relay-3: will hear of it when back
-                    touches  1,204 messages in this node's queue
+                    waiting  relay-3: will receive it when reachable
+                    affects  1,204 messages in this node's queue
 
                     """)
             #expect(run.outcome == .partial, "a member has yet to hear it")
@@ -188,7 +188,7 @@ struct OrderCommandTests {
         arguments: [
             (["host", "block", "198.51.0.0/8", "--reason", "x"], "too wide"),
             (["host", "block", "example.org", "--reason", "x"], "no address"),
-            (["host", "block", "account", "a b", "--reason", "x"], "no account's name"),
+            (["host", "block", "account", "a b", "--reason", "x"], "not a valid account name"),
             (["host", "block", "198.51.100.7"], "--reason"),
             (["host", "block", "198.51.100.7", "--reason", " "], "--reason"),
             (["drain", "--node", "relay-9", "--reason", "x"], "there are relay-1, relay-2"),
@@ -215,7 +215,7 @@ struct OrderCommandTests {
             two.cluster.with { $0.list.members[1].state = .dead }
             let alone = try await two.run(["force-leave", "relay-2", "--reason", "burnt"])
             #expect(alone.outcome == .refused)
-            #expect(alone.errors.contains("2,000 messages queued there by its last word are gone with it"))
+            #expect(alone.errors.contains("2,000 messages queued there at its last report will be lost"))
             #expect(alone.errors.contains("--yes"))
             let no = try await two.run(["force-leave", "relay-2", "--reason", "burnt"], answer: "n")
             #expect(no.outcome == .refused)
@@ -283,7 +283,7 @@ struct OrderCommandTests {
     func revokesOrigin() async throws {
         try await ClusterOfTwo.with { two in
             let run = try await two.run(["verdict", "revoke", "--origin", "relay-2", "--ttl", "2h"])
-            #expect(run.output.contains("all that relay-2 says is revoked for 2h"))
+            #expect(run.output.contains("all campaigns from relay-2 are revoked for 2h"))
             let order = try #require(try two.orders.first)
             let wanted = Revocation(
                 .origin(ClusterOfTwo.second),
