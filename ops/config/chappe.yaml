@@ -1,75 +1,82 @@
-# Configuration of a Chappe node: every setting, with its unit and its default.
+# Configuration of a Chappe node. This file shows every setting with its default.
 #
-# To begin, set `hostname`, `postmaster` and `relay.domains`; all else suits the installed service as it is. Then run
-# `chappe config check` and `systemctl enable --now chappe`.
+# To begin, set `hostname`, `postmaster` and `relay.domains`. Then run `chappe config check` and `systemctl enable --now
+# chappe`.
 #
-# Only `hostname`, `postmaster` and `listeners` must be there. `#name: value`, without a space behind the `#`, shows a
-# setting that is off by default. Durations: ms, s, m, h, d, w (`1d12h`). Sizes: B, KiB, MiB, GiB, TiB. Relative paths
-# begin at this file's folder. After a change:
+# Only `hostname`, `postmaster` and `listeners` are required. `#name: value`, with no space after the `#`, is an example of
+# a setting that is not set by default. Durations: ms, s, m, h, d, w (`1d12h`). Sizes: B, KiB, MiB, GiB, TiB. Relative paths
+# start at this file's directory. After a change:
 #
-# - `chappe config check` names each mistake with line and column, also in the files that this one names. Run by root, it
-# reads them as `user` would;
-# - `chappe config show` prints all settings with their defaults; with --changed only those that differ;
-# - `chappe reload` applies the whole file or nothing. If a setting has changed that needs a restart, it names that setting and
-# applies nothing. These are `data-directory`, `user`, `group`, `event-loops`, names and sockets of `listeners`, `dns`,
-# `queue`, `admin`, `cluster`, `events`, and a few single ones.
+# - `chappe config check` reports each error with line and column, also in the files that this one refers to. If root runs
+# it, it reads them with the permissions of `user`.
+# - `chappe config show` prints all effective settings; with --changed, only those that differ from the defaults.
+# - `chappe reload` applies the whole file. If a changed setting needs a restart, it names the setting and applies nothing.
+#
+# These changes need a restart: `data-directory`, `user`, `group`, `event-loops`, `dns`, `queue`, `admin`, `cluster`,
+# `events`; adding or removing a listener, or changing its `name`, `address`, `tls` or `proxy-protocol-from`;
+# `limits.octets-in-flight`, `tls.server-authorities`, `delivery.connect-timeout`, `delivery.concurrency.opening-*`; turning
+# SCRAM-SHA-256-PLUS on or off.
 
-# The name of this node in DNS. It stands in the greeting, in Received and in reports. No default.
+# DNS name of this node, used in the SMTP greeting, in Received headers and in bounces. Required.
 hostname: mx.example.org
 
-# Mail to the postmaster of this node and of each relay domain goes to this address. No default.
+# Address that receives mail for postmaster at this node and at each relay domain. Required.
 postmaster: postmaster@example.org
 
-# Where the queue lives. Its owner is `user`, and nobody else can read it.
+# Directory for the queue and the node's keys. It belongs to `user`, and other users cannot read it.
 data-directory: /var/lib/chappe
 
-# User and group that the node switches to after binding its ports. The user must be able to read this file and all files
-# that it names: the node does not start with a configuration that it could not reload.
+# User and group that the node switches to after binding its ports. If the user cannot read this file and all files that it
+# refers to, the node does not start, because a reload would fail.
 user: chappe
 group: chappe
 
-# Threads for sessions and deliveries. Default: one for each processor.
+# Number of threads for sessions and deliveries. Default: one for each CPU.
 #event-loops: 4
 
-# Where mail comes in. `kind` decides what the client may do and what the other settings are by default:
-# - mx: anybody, for our relay domains;
-# - submission: accounts (RFC 6409); AUTH is offered, and TLS is needed;
-# - inside: our own networks, see `relay.networks`.
+# SMTP listeners. `kind` sets what clients may do, and the defaults of the other settings:
+# - mx: mail from the internet for `relay.domains`;
+# - submission: mail from users who log in (RFC 6409); offers AUTH and requires TLS;
+# - inside: mail from your own machines, listed in `relay.networks`.
 listeners:
-  - name: mx                     # in logs; default: the kind
+  - name: mx                     # name in logs; default: the kind
     kind: mx
-    address: ["0.0.0.0:25", "[::]:25"]   # one or several; brackets need quotes
+    address: ["0.0.0.0:25", "[::]:25"]   # one or several; IPv6 addresses need quotes
     #tls: starttls               # none, starttls or implicit; default: starttls if there is a certificate
-    require-tls: false           # MAIL only after TLS; default: true for submission and implicit
-    min-tls: "1.2"               # 1.0 (only inside), 1.2 or 1.3
+    require-tls: false           # refuse mail without TLS; default: true for submission and implicit TLS
+    min-tls: "1.2"               # oldest TLS version: 1.0 (only on `inside` listeners), 1.2 or 1.3
     authentication: false        # offer AUTH; default: only for submission
-    allow-clear-authentication: false    # AUTH without TLS (only inside)
-    client-certificates: false   # ask for one; default: all but mx, if `relay` lists any
-    proxy-protocol-from: []      # load balancers: their connections must begin with a PROXY header
-    xclient-from: []             # proxies that may say XCLIENT, once a connection; LOGIN in it counts as a login
-    dsn: false                   # offer DSN (RFC 3461); default: all but mx
-    # Whose name an account may write into From: own (its addresses alone), sender (anybody's, if Sender or Resent-From
-    # is its own) or any. What it says in MAIL FROM is always its own.
+    allow-clear-authentication: false    # allow AUTH without TLS (only on `inside` listeners)
+    client-certificates: false   # request a client certificate; default: true if `relay` lists any, except for mx
+    proxy-protocol-from: []      # addresses of load balancers; their connections must start with a PROXY header
+    xclient-from: []             # addresses of proxies that may send XCLIENT, once per connection; its LOGIN counts as a login
+    dsn: false                   # let senders request delivery status notifications (RFC 3461); default: true except for mx
+    # Addresses that an account may use in the From header: own (only its allowed senders), sender (any, if Sender,
+    # Resent-Sender or Resent-From is its own) or any. MAIL FROM must always be one of its allowed senders.
     authors: own
-    # A bare CR or LF: repair, or refuse the message. With repair, an `inside` listener takes commands that end with LF.
+    # Messages with a bare CR or LF: repair or refuse. With repair, an `inside` listener also accepts commands that end in
+    # LF.
     line-endings: repair
-    early-talkers: refuse        # who speaks before our greeting: refuse or allow
-    reverse-lookup: true         # the client's name for Received; default: only for mx
-    hold: false                  # take messages, and hold each until `chappe queue release`
-    # What follows from what is known of a client or an account (see `gate`): off (nothing is asked or counted), note,
-    # slow (answers take their time) or refuse. The operator's own block is obeyed by all but off.
+    early-talkers: refuse        # clients that send before the greeting: refuse or allow
+    reverse-lookup: true         # look up the client's host name for the Received header; default: only for mx
+    hold: false                  # hold every accepted message until `chappe queue release`
+    # Action for clients and accounts with a bad reputation (see `gate`): off (no checks, no counting), note (only record
+    # it), slow (delay replies) or refuse. `chappe host block` applies with every value except off.
     reputation: slow             # default: slow for mx, note for the others
-    # What follows for a message that is known as unwanted: off, note, hold or reject (what only one other node says
-    # is held). What the operator condemned is held by note too.
+    # Action for messages of a known spam campaign (see `chappe campaign`):
+    # - off: do not check;
+    # - note: only record it, but hold the message if the operator added the campaign;
+    # - hold: accept the message and hold it;
+    # - reject: refuse the message, but hold it if only one other node reported the campaign.
     verdicts: reject
-    greeting: ESMTP              # what follows the host name in the greeting
-    limits: {}                   # the session's limits below, where they differ for this listener
+    greeting: ESMTP              # text after the host name in the greeting
+    limits: {}                   # per-session `limits` (see below) that differ for this listener
 
   - name: inside
     kind: inside
     address: 127.0.0.1:2525
 
-  # For the mail programs of people with accounts; these two need a certificate, see `tls`.
+  # Listeners for users' mail clients. Both need a certificate; see `tls`.
   #- name: submission
   #  kind: submission
   #  address: ["0.0.0.0:587", "[::]:587"]
@@ -80,67 +87,71 @@ listeners:
   #  tls: implicit
 
 tls:
-  # PEM, the leaf first; the key's mode must be 0600 or stricter. Which one is shown follows from the names in it and the
-  # name that the client asks for; the first is for all other names. Read again at each reload.
+  # Server certificates in PEM format, each followed by its intermediates. The key file must have mode 0600 or stricter. The
+  # node uses the certificate that matches the name that the client requests (SNI), or else the first one. Each reload reads
+  # the files again.
   #certificates:
   #  - certificate: tls/mx.example.org.crt
   #    key: tls/mx.example.org.key
-  # Let's Encrypt: only root may enter certbot's folder `live`. A deploy hook copies the files after each renewal; as one
-  # line in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh` and with mode 0755:
+  # Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each renewal. Put this command
+  # in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, and give that file mode 0755:
   # install -o chappe -m 600 -t /etc/chappe/tls "$RENEWED_LINEAGE/fullchain.pem" "$RENEWED_LINEAGE/privkey.pem" &&
   # chappe reload
-  # PEM: who may vouch for names in client certificates. Default: nobody.
+  #
+  # CA certificates (PEM) for verifying client certificates. Default: none.
   #client-authorities: tls/clients.pem
-  # PEM: who may vouch for next hops under `tls: verify`. Default: the system's store.
+  # CA certificates (PEM) for verifying next hops with `tls: verify`. Default: the system's CA store.
   #server-authorities: tls/servers.pem
 
 authentication:
-  # Written by `chappe account add`; mode 0600. Default: there are no accounts.
+  # Account file, written by `chappe account add`; mode 0600. Default: no accounts.
   accounts: accounts
-  # In the order in which they are offered. PLAIN and LOGIN only under TLS, EXTERNAL only with a client certificate.
+  # SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate.
   mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN, LOGIN]
 
 limits:
-  # All sessions together.
-  sessions: 20000                # open at a time
-  sessions-per-network: 50       # from one IPv4 /24 or IPv6 /64; relay networks are not counted
-  octets-in-flight: 256MiB       # of messages being received; beyond it we stop reading
-  hops: 100                      # Received fields at which a message goes in circles
-  # One session; each may stand in a listener's `limits` too.
-  message-size: 50MiB            # offered as SIZE; at least 64KiB
-  recipients: 1000               # of one message; at least 100
-  recipients-of-reports: 1000    # of a message with a null sender, where that is fewer
-  transactions: unlimited        # messages in one session
-  header-size: 256KiB            # at most 256KiB
-  line-length: 1MiB              # of a text line; the standard says 998B, real mail differs
-  command-line: 512B             # each extension adds its own
-  authentication-line: 12KiB
-  errors: 20                     # refusals since the last message taken, before 421
-  junk-commands: 100             # commands that carry no mail, before 421
-  command-timeout: 5m            # for the next command; clients may count on 5m
-  content-timeout: 5m            # silence within a message
-  message-timeout: 1h            # for a whole message
-  handshake-timeout: 1m          # TLS
-  answer-timeout: 9m             # for us to decide; clients wait 10m. What the disk may have by then is never refused
-  session-timeout: 4h
-  drain-timeout: 5s              # for the next command, or the next octets of a message, once the node stops
+  # Limits for the whole node.
+  sessions: 20000                # concurrent sessions
+  sessions-per-network: 50       # concurrent sessions from one IPv4 /24 or IPv6 /64; `relay.networks` are exempt
+  octets-in-flight: 256MiB       # memory for messages being received; at the limit, the node pauses reading
+  hops: 100                      # number of Received headers at which a message is refused as a mail loop
+  # Limits per session. A listener's `limits` can override each of them.
+  message-size: 50MiB            # largest message, announced as SIZE; at least 64KiB
+  recipients: 1000               # recipients per message; at least 100
+  recipients-of-reports: 1000    # recipients per message with a null sender, if lower than `recipients`
+  transactions: unlimited        # messages per session
+  header-size: 256KiB            # largest message header; at most 256KiB
+  line-length: 1MiB              # longest line in a message; the standard allows 998B, but real mail has longer lines
+  command-line: 512B             # longest SMTP command, not counting the extra length that extensions allow
+  authentication-line: 12KiB     # longest line in an AUTH exchange
+  errors: 20                     # 5xx replies since the last accepted message; then the session ends with 421
+  junk-commands: 100             # the same for commands such as NOOP, RSET and VRFY
+  command-timeout: 5m            # wait for the next command; RFC 5321 asks for at least 5m
+  content-timeout: 5m            # wait for more data within a message
+  message-timeout: 1h            # time to receive a whole message
+  handshake-timeout: 1m          # time for the TLS handshake
+  answer-timeout: 9m             # time for the node to reply (clients wait 10m); a message that may be stored is never refused
+  session-timeout: 4h            # longest session; a running transaction may finish
+  drain-timeout: 5s              # during shutdown: wait for the next command or for more message data
 
-# What is known of those who come: counted here, told by other nodes, or ordered by the operator.
+# Reputation checks of clients. They use this node's counters, reports from other nodes and the operator's blocks. The
+# `reputation` setting of each listener selects the action.
 gate:
-  # Never slowed down nor refused, not even by an operator's block. Default: loopback and `relay.networks`.
+  # Networks that are never delayed or blocked, even by `chappe host block`. Default: loopback and `relay.networks`.
   #protected: [10.0.0.0/8]
-  follow: true                   # believe what two other nodes say of a host
-  delay: 5s                      # for which slow answers wait
-  waiting: 256                   # answers that wait at a time; beyond it the client hears 421
+  follow: true                   # also act against a host that two other nodes report
+  delay: 5s                      # delay of replies to a client with a bad reputation
+  waiting: 256                   # replies that may be delayed at the same time; further such clients get 421
 
-# Who may send to where. What is not listed is refused.
+# Relay permissions. The node refuses mail that neither this section nor a login allows.
 relay:
-  # Clients that may send to anybody. Default: none. Without loopback here, `inside` listeners refuse mail from cron and
-  # other programs on this machine.
+  # Client networks that may send to any recipient. Default: none. If loopback is not listed, `inside` listeners refuse mail
+  # from cron and other local programs.
   networks: [127.0.0.1, "::1"]
 
-  # Networks that belong to a provider and serve others too. They give a right only to mail that fulfils all of this;
-  # the rest is refused at the end of data.
+  # Provider networks that you share with other customers, such as Microsoft 365. The node relays their mail only if the
+  # envelope sender and the From header have the listed domains, and the given header has the given value. It refuses other
+  # mail at the end of DATA.
   #shared-networks:
   #  - name: office-cloud
   #    networks: [192.0.2.0/24]
@@ -150,17 +161,18 @@ relay:
   #      name: X-OriginatorOrg
   #      value: example.org
 
-  # Client certificates that may send to anybody: by SHA-256 fingerprint, or by a name that one of
-  # `tls.client-authorities` vouches for.
+  # Client certificates that may send to any recipient: by SHA-256 fingerprint, or by name if the certificate is signed by a
+  # CA in `tls.client-authorities`.
   client-certificates:
     fingerprints: []
     names: []
 
-  # Domains whose mail we take from everybody. `.example.org` means every name below it.
-  # - recipients: a list (`user` or `user@domain`), `file:` with one a line, or `any` (makes bounces). Exports of Active
-  # Directory and tables with a column of addresses are read too;
-  # - route: as under `routes`; default: the one that stands there.
-  # postmaster and abuse are always taken. `user+tag` belongs to `user`.
+  # Domains for which the node accepts mail from any client. `.example.org` means all subdomains.
+  # - recipients: a list (`user` or `user@domain`), `file:` with one recipient per line, or `any`. The file may also be an
+  # Active Directory export or a table with a column of addresses. `any` also accepts mail for recipients that do not exist;
+  # the bounces go to forged senders.
+  # - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
+  # Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.
   domains:
     example.org:
       recipients: [anna, bob]
@@ -171,135 +183,138 @@ relay:
     #  route:
     #    lmtp: 127.0.0.1:24
 
-  # Who reads mail for abuse@ of each relay domain. Default: the postmaster.
+  # Address that receives mail for abuse at each relay domain. Default: `postmaster`.
   #abuse: abuse@example.org
 
-  # Addresses that reach this node, for recipients such as postmaster@[192.0.2.1].
+  # IP addresses of this node, for recipients such as postmaster@[192.0.2.1].
   own-addresses: []
 
-# Where mail for names at this node's own `hostname` goes. Nobody has a mailbox there, and `root`, to which cron, printers and
-# monitoring write without a domain, is such a name. A value is one target or several: addresses, or other names.
-# - without an alias, root's mail goes to the postmaster; `postmaster` and `relay.abuse` say where theirs goes;
-# - `*` is every name without an alias, for mail of those who may send to anybody. Without it such mail is refused (550).
-# A name that `relay.domains` has at `hostname` needs no alias.
+# Forwarding for local names: addresses at `hostname`, and names without a domain, such as `root` in mail from cron. The
+# node has no mailboxes. Each value is one or several addresses or other aliases.
+# - Without an alias, mail for root goes to `postmaster`. For postmaster and abuse, set `postmaster` and `relay.abuse`.
+# - `*` matches all other names, but only for clients that may relay. Without it, such mail is refused with 550.
+# If `hostname` is in `relay.domains`, the recipients listed there need no alias.
 aliases:
   #root: admin@example.org
   #backup: [root, storage@example.org]
   #"*": postmaster@example.org
 
-# More of them, as sendmail and Postfix read them; what stands under `aliases` counts first. A path, or none. The usual one
-# need not exist. Targets that are commands, files or `:include:` are left out, and `chappe config check` names them.
+# File with more aliases in sendmail format, or none. `aliases` takes precedence. The default file need not exist. Targets
+# that are commands, files or `:include:` are ignored, and `chappe config check` lists them.
 aliases-file: /etc/aliases
 
-# Where mail goes, by domain; `.example.net` means every name below it.
-# - mx: the hosts that DNS names;
-# - smarthost: one `host:port` or several, tried in order;
-# - lmtp: the same, by LMTP (RFC 2033);
-# - refuse: nobody may send there, and hears this text.
+# Next hop by recipient domain. `.example.net` means all subdomains; `default` applies to all other domains.
+# - mx: deliver to the domain's MX hosts;
+# - smarthost: deliver to one or several `host:port`, tried in order;
+# - lmtp: the same with LMTP (RFC 2033);
+# - refuse: refuse the recipient with this text.
 routes:
   default: mx
   #partner.example:
   #  smarthost: [relay1.partner.example:587, relay2.partner.example:587]
-  #  shuffle: false             # take the hosts in random order
-  #  tls: verify                # none, may (default), require or verify
-  #  implicit-tls: false        # TLS from the first octet (port 465)
-  #  credentials: partner       # see below
-  #  allow-clear-credentials: false       # with `tls: none` alone: may the password be sent without encryption?
+  #  shuffle: false             # try the hosts in random order
+  #  tls: verify                # none, may (default), require or verify; see `delivery.tls`
+  #  implicit-tls: false        # connect with TLS instead of using STARTTLS (port 465)
+  #  credentials: partner       # log in with this entry of `credentials`
+  #  allow-clear-credentials: false       # with `tls: none`: allow sending the password unencrypted
   #old.example:
   #  refuse: This domain has moved to new.example
 
-# Users and passwords for smarthosts, by the name that routes give. The file holds the password alone; mode 0600.
+# Logins for smarthosts, which routes refer to by name. The file contains only the password; mode 0600.
 #credentials:
 #  partner:
 #    user: example.org
 #    password-file: secrets/partner
 
 delivery:
-  # What we say in EHLO. Default: the host name.
+  # Name that the node sends in EHLO. Default: `hostname`.
   #hello-name: out.example.org
-  # Where connections come from. Default: the system chooses.
+  # Source addresses of outgoing connections. Default: chosen by the system.
   #source-v4: 192.0.2.1
   #source-v6: 2001:db8::1
-  address-families: v4-first     # v4-first, v6-first, v4-only or v6-only
-  port: 25                       # of MX hosts
-  connect-timeout: 30s
-  # Further names and addresses under which we are an MX ourselves.
+  address-families: v4-first     # IP versions to use: v4-first, v6-first, v4-only or v6-only
+  port: 25                       # port to connect to on MX hosts
+  connect-timeout: 30s           # time to establish a TCP connection
+  # Other host names and IP addresses of this node. The node recognizes them in MX records, to avoid mail loops.
   own-names: []
   own-addresses: []
   retry:
-    first: 5m                    # wait after the first failure; doubles with each
-    longest: 1h                  # longest wait
-    jitter: 0.2                  # each wait is longer or shorter by up to this share
-    lifetime: 5d                 # then the message is returned
-    lifetime-of-reports: 2d
-    delay-notice: 4h             # when the sender hears that it is late, or never
+    first: 5m                    # wait after the first failed attempt; doubles after each further one
+    longest: 1h                  # longest wait between attempts
+    jitter: 0.2                  # each wait varies randomly by up to this fraction
+    lifetime: 5d                 # time in the queue after which a message is bounced
+    lifetime-of-reports: 2d      # time after which the node stops trying to deliver a bounce
+    delay-notice: 4h             # time after which the sender gets a delay warning, or never
   concurrency:
-    connections: 2000            # in all
-    per-site: 20                 # to one set of MX hosts
-    per-provider: 100            # to all sites of one provider
-    per-route: 50                # to one smarthost or LMTP server
-    first: 2                     # to a site that has answered for the first time; each success adds one
-    messages-per-connection: 1000        # 0: no bound
-    recipients-per-transaction: 1000
-    idle-reuse: 10s              # how long an idle connection is kept
-    # Sites that have not answered yet have a share of their own, so that dead ones cost the living nothing.
-    opening-unknown: 500
-    opening-newest: 50           # where those are taken: for who came last, while it is quick
-    opening-slow: 1500
-    opening-probes: 100
-    opening-probes-slow: 500
-    patience: 75s                # for a connection to open; five times as long after a failure
-    dead-site-rest-first: 1m     # between looks at a dead site; doubles
-    dead-route-rest-first: 1s    # the same for a smarthost or LMTP server that takes no connection
-    dead-site-rest-longest: 15m
-  # How strictly MX hosts must encrypt: none, may, require or verify.
+    connections: 2000            # outgoing connections to responsive destinations, in total
+    per-site: 20                 # connections to one site (a set of MX hosts)
+    per-provider: 100            # connections to all sites of one provider; see `providers`
+    per-route: 50                # connections to one smarthost or LMTP server
+    first: 2                     # initial connection limit of a site; each success adds one
+    messages-per-connection: 1000        # messages sent before a connection is closed; 0: unlimited
+    recipients-per-transaction: 1000 # further recipients are sent in another transaction
+    idle-reuse: 10s              # how long an idle connection stays open for the next message
+    # Connection attempts to new and to unreachable sites have separate limits, so that they do not delay other mail. An
+    # attempt counts as slow after 2 seconds.
+    opening-unknown: 500         # concurrent attempts to new sites, not counting slow ones
+    opening-newest: 50           # extra attempts for the most recently queued sites, if `opening-unknown` is used up
+    opening-slow: 1500           # concurrent slow attempts to new sites
+    opening-probes: 100          # concurrent attempts to sites that were unreachable, not counting slow ones
+    opening-probes-slow: 500     # concurrent slow attempts to sites that were unreachable
+    patience: 75s                # time to open an SMTP session, including the greeting; five times as long after a failure
+    dead-site-rest-first: 1m     # wait before an unreachable site is tried again; doubles after each failure
+    dead-route-rest-first: 1s    # the same for an unreachable smarthost or LMTP server
+    dead-site-rest-longest: 15m  # upper limit for both waits
+  # TLS to MX hosts, by recipient domain: none (never), may (if the host offers it), require (always, with any certificate)
+  # or verify (always, with a valid certificate).
   tls:
     default: may
-  # MX hosts, by the end of their names, that share limits and health.
+  # Maps suffixes of MX host names to providers. The sites of one provider share the `per-provider` limit. Default: none.
   providers:
     mail.protection.outlook.com: microsoft
     google.com: google
     yahoodns.net: yahoo
-  # 8-bit content for a host without 8BITMIME: as-it-is, or bounce. By domain.
+  # Action for 8-bit mail if the next hop lacks 8BITMIME, by recipient domain: as-it-is (send it unchanged) or bounce.
   eight-bit:
     default: as-it-is
-  double-bounces-to: nobody      # an address, or nobody
-  return-message-up-to: 64KiB    # failed messages are returned whole up to this, where the sender asked for it
+  double-bounces-to: nobody      # address that receives undeliverable bounces, or nobody
+  return-message-up-to: 64KiB    # largest message that a bounce includes in full, if the sender requested that
 
 dns:
-  # Resolvers to ask; empty: we ask the authoritative servers ourselves. Validation is ours in any case.
+  # Resolvers to forward queries to. If empty, the node resolves names itself. In both cases it validates DNSSEC itself, so
+  # the resolvers must support DNSSEC.
   forward: []
-  # Zones that only certain servers know.
+  # Internal zones and their name servers.
   #stub-zones:
   #  corp.example: ["10.0.0.53"]
-  # Names that DNS is not asked for.
+  # Fixed addresses for host names, used instead of DNS.
   #hosts:
   #  relay.corp.example: 10.0.0.25
-  # DNSSEC's root key (Debian: dns-root-data), or none: then nothing is validated, and DANE is off.
+  # File with the DNSSEC root key (Debian package dns-root-data), or none to turn validation off.
   trust-anchor: /usr/share/dns/root.key
-  # Look-ups at a time while they are quick; slow ones have a share of their own.
+  # Concurrent DNS lookups. Slow lookups are counted separately.
   #lookups: 256
 
 queue:
-  ledger-size: 1GiB              # decision records and attempts, for `chappe explain`
-  ledger-age: 14d
-  log-size: 128MiB               # write-ahead log: read again after a crash; at most 128MiB
-  content-buffer: 32MiB          # content in memory; what is delivered before it is full is never written to a table
-  block-cache: 16MiB
+  ledger-size: 1GiB              # disk space for the message history that `chappe explain` shows
+  ledger-age: 14d                # how long that history is kept
+  log-size: 128MiB               # size of the write-ahead log, which is replayed after a crash; at most 128MiB
+  content-buffer: 32MiB          # write buffer for message content; mail delivered before it fills is written only to the log
+  block-cache: 16MiB             # memory for the store's read cache
 
 admin:
-  socket: /run/chappe/admin.sock
-  group: chappe                  # who may use it; `user` must be in it
+  socket: /run/chappe/admin.sock # Unix socket that the `chappe` command connects to
+  group: chappe                  # group that may use the socket; `user` must be a member
   metrics: none                  # address and port of /metrics, /healthz/live and /healthz/ready, such as 127.0.0.1:9125
 
-# How other nodes reach this one, once `chappe init` or `chappe join` has put it in a cluster; until then nobody listens.
+# Address and ports for cluster traffic. The node opens them only after `chappe init` or `chappe join`.
 cluster:
-  #address: 10.0.0.11            # our own; without it the one that `chappe init --address` named, or that leads to the cluster
-  port: 7946                     # and the four above it: mail handed over, the join port, two for the next link key
+  #address: 10.0.0.11            # this node's address; default: the one given with --address, or the one that routes to the cluster
+  port: 7946                     # first of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`
 
 events:
-  file: /var/log/chappe/events.jsonl     # one JSON line for each thing that happened, or none
-  waiting: 8MiB                  # lines that wait for the disk; beyond it they are dropped and counted
+  file: /var/log/chappe/events.jsonl     # event log with one JSON object per line, or none
+  waiting: 8MiB                  # buffer for unwritten events; if it is full, events are dropped and counted
 
 shutdown:
-  grace: 30s                     # for transactions and deliveries in hand, together, after SIGTERM; then they are cut off
+  grace: 30s                     # time after SIGTERM for running transactions and deliveries to finish; then they are aborted
