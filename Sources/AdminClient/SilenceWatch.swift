@@ -27,7 +27,9 @@ struct SilenceWatch {
     mutating func check(waited: Duration, cpuTime current: Duration?) -> Decision {
         let isActive = current == nil || current != cpuTime
         if isActive { (cpuTime, activeAt, hasProbed) = (current, waited, false) }
-        if hasProbed, waited - activeAt >= frozenAfter { return .frozen }
+        // The wait ends at the timeout anyway, so a node that froze just after the request is named as frozen too.
+        let idleLimit = waited >= timeout ? frozenAfter * 0.75 : frozenAfter
+        if hasProbed, waited - activeAt >= idleLimit { return .frozen }
         if waited >= timeout { return .timedOut }
         if isActive || hasProbed { return .wait }
         hasProbed = true
