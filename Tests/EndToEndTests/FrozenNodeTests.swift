@@ -17,9 +17,10 @@ struct FrozenNodeTests {
 
     /// Runs the commands in parallel and returns the output of each, followed by its exit code.
     private static func run(_ commands: [String], _ node: NodeProcess, limit: Int) throws -> [String] {
-        let jobs = commands.enumerated().map { "(timeout 50 ./\($1); echo exit $?) >out\($0) 2>&1 &" }
+        let jobs = commands.enumerated().map { "(timeout 50 ./\($1); echo exit $?) >out\($0) 2>&1" }
         let setup = "cd \(node.folder); export CHAPPE_SOCKET=admin.sock CHAPPE_TIMEOUT=\(limit)"
-        _ = try node.run("/bin/sh", "-c", "\(setup); \(jobs.joined(separator: " ")) wait")
+        // A pipeline, because `wait` hangs in dash if SIGCHLD is blocked, as it is in the threads of tests.
+        _ = try node.run("/bin/sh", "-c", "\(setup); \(jobs.joined(separator: " | "))")
         return commands.indices.map { Folder.text("\(node.folder)/out\($0)") ?? "" }
     }
 
