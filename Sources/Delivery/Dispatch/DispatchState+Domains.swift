@@ -90,7 +90,7 @@ extension DispatchState {
         let limits = settings.limits
         let wait = min(limits.siteRestFirst * (1 << min(failures - 1, 16)), limits.siteRestLongest)
         let until = now + wait * Double.random(in: 0.8...1.2, using: &random)
-        if case .site(let site, _) = domains[place].kind, sites[site].concurrency.health == .living,
+        if case .site(let site, _) = domains[place].kind, sites[site].concurrency.health == .reachable,
             failures < 6
         {
             domains[place].kind = .site(site, until: until)
@@ -150,7 +150,7 @@ extension DispatchState {
             domains[Int(domain.rawValue)].isQueued = true
             sites[site].queue.append(domain)
         }
-        pump(site, now: now, &effects)
+        assignWork(site, now: now, &effects)
     }
 
     // MARK: Entries that cannot go
@@ -173,23 +173,23 @@ extension DispatchState {
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)
             counters.suspended += 1
         }
-        if scheduler.readyCount(of: domain) > 0 { awaken(domain) }
+        if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
     }
 
     private mutating func settleAll(
-        _ domain: DomainIndex, _ cause: Matter.Cause, now: Timestamp, _ effects: inout Effects
+        _ domain: DomainIndex, _ cause: PendingOutcome.Cause, now: Timestamp, _ effects: inout Effects
     ) {
         for _ in 0..<Self.suspensionBatch {
             guard let slot = scheduler.take(from: domain) else { return }
             settle(slot, cause, now: now, &effects)
         }
-        if scheduler.readyCount(of: domain) > 0 { awaken(domain) }
+        if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
     }
 
     private mutating func settle(
-        _ slot: Slot, _ cause: Matter.Cause, now: Timestamp, _ effects: inout Effects
+        _ slot: Slot, _ cause: PendingOutcome.Cause, now: Timestamp, _ effects: inout Effects
     ) {
-        settle(Matter(work: work(slot, takingFresh: true), cause: cause), now: now, &effects)
+        settle(PendingOutcome(work: work(slot, takingFresh: true), cause: cause), now: now, &effects)
     }
 
     mutating func work(_ slot: Slot, takingFresh: Bool) -> Work {

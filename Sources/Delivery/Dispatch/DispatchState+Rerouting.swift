@@ -18,17 +18,17 @@ extension DispatchState {
         refusedLogins = []
         fresh.octetLimit = settings.freshOctetLimit
         expireKnowledge()
-        let isOtherwise = settings.reachesOtherwise(than: before)
-        guard isOtherwise || settings.mayRouteElsewhere(than: before) else { return [] }
+        let affectsAll = settings.connectsDifferently(than: before)
+        guard affectsAll || settings.mayRouteElsewhere(than: before) else { return [] }
         var rerouted: Set<DomainIndex> = []
         for place in domains.indices {
             let index = DomainIndex(rawValue: UInt32(place))
-            if isOtherwise || settings.routesElsewhere(scheduler.domain(index), than: before) {
+            if affectsAll || settings.routesElsewhere(scheduler.domain(index), than: before) {
                 rerouted.insert(index)
             }
         }
         leaveSites(rerouted, now: now)
-        takeBackMatters(of: rerouted)
+        requeuePendingOutcomes(of: rerouted)
         return rerouted
     }
 
@@ -44,7 +44,7 @@ extension DispatchState {
             }
             domains[place].kind = .unknown
             domains[place].lookUpFailures = 0
-            if scheduler.readyCount(of: domain) > 0 { awaken(domain) }
+            if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
         }
         for site in left {
             sites[site].queue.removeAll { leaving.contains($0) }
@@ -52,33 +52,35 @@ extension DispatchState {
             sites[site].concurrency.endRest(now: now)
             // Or from another address, which the hosts may not refuse.
             sites[site].refusals = nil
-            retire(site)
+            removeIfUnused(site)
         }
     }
 
     /// What was to be settled because of the old way, and is not on its way to the disk yet, has another
     /// chance.
-    private mutating func takeBackMatters(of rerouted: Set<DomainIndex>) {
-        var takenBack: [Matter] = []
-        func keep(_ group: [Matter]) -> [Matter] {
-            group.filter { matter in
-                guard rerouted.contains(scheduler.domainIndex(matter.work.slot)) else { return true }
-                takenBack.append(matter)
+    private mutating func requeuePendingOutcomes(of rerouted: Set<DomainIndex>) {
+        var takenBack: [PendingOutcome] = []
+        func keep(_ group: [PendingOutcome]) -> [PendingOutcome] {
+            group.filter { outcome in
+                guard rerouted.contains(scheduler.domainIndex(outcome.work.slot)) else { return true }
+                takenBack.append(outcome)
                 return false
             }
         }
-        matters = Deque(matters.map(keep).filter { !$0.isEmpty })
-        gathered = gathered.mapValues(keep).filter { !$0.value.isEmpty }
+        pendingOutcomes = Deque(pendingOutcomes.map(keep).filter { !$0.isEmpty })
+        failureGroups = failureGroups.mapValues(keep).filter { !$0.value.isEmpty }
         // The last first: each goes to the head of its domain.
-        for matter in takenBack.reversed() {
-            scheduler.putBack(matter.work.slot)
-            if let message = matter.work.fresh { fresh.insert(message, for: matter.work.slot, entryCount: 1) }
-            awaken(scheduler.domainIndex(matter.work.slot))
+        for outcome in takenBack.reversed() {
+            scheduler.putBack(outcome.work.slot)
+            if let message = outcome.work.fresh {
+                fresh.insert(message, for: outcome.work.slot, entryCount: 1)
+            }
+            wakeLater(scheduler.domainIndex(outcome.work.slot))
         }
     }
 
     /// Forgets a site that no domain leads to any more, unless a connection still does.
-    mutating func retire(_ site: Int) {
+    mutating func removeIfUnused(_ site: Int) {
         guard sites[site].domainCount == 0, !sites[site].concurrency.isInUse, !sites[site].isWaiting else {
             return
         }
@@ -89,7 +91,7 @@ extension DispatchState {
 
 extension Dispatcher {
     /// Entries that are looked at in one step.
-    private static let hasteBatch = 4_096
+    private static let scanBatch = 4_096
 
     /// New settings, from the next look-up and connection on. Where they send a domain's mail elsewhere, what
     /// waits because of the old hosts goes at once. Limits of shares take effect at the next start.
@@ -100,14 +102,14 @@ extension Dispatcher {
         var start = 0
         while true {
             let end = state.withLock { state in
-                let end = min(start + Self.hasteBatch, state.scheduler.slotEnd)
+                let end = min(start + Self.scanBatch, state.scheduler.slotEnd)
                 guard start < end else { return state.scheduler.slotEnd }
                 var ready: Set<DomainIndex> = []
-                state.scheduler.hasten(start..<end, of: rerouted) { ready.insert($0) }
-                for domain in ready { state.awaken(domain) }
+                state.scheduler.retryDeferred(start..<end, of: rerouted) { ready.insert($0) }
+                for domain in ready { state.wakeLater(domain) }
                 return state.scheduler.slotEnd
             }
-            start += Self.hasteBatch
+            start += Self.scanBatch
             if start >= end { break }
         }
     }
@@ -115,7 +117,7 @@ extension Dispatcher {
 
 extension DeliverySettings {
     /// Whether hosts of any domain are chosen or met in another way.
-    fileprivate func reachesOtherwise(than other: DeliverySettings) -> Bool {
+    fileprivate func connectsDifferently(than other: DeliverySettings) -> Bool {
         hostName != other.hostName || helloName != other.helloName || ownNames != other.ownNames
             || ownAddresses != other.ownAddresses || sourceV4 != other.sourceV4 || sourceV6 != other.sourceV6
             || addressFamilies != other.addressFamilies || port != other.port

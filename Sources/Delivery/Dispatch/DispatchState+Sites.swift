@@ -6,11 +6,12 @@ import SMTPProtocol
 extension DispatchState {
     /// Gives a site's ready entries to its idle connections, and wishes for more connections where that is
     /// not enough.
-    mutating func pump(_ site: Int, now: Timestamp, _ effects: inout Effects) {
+    mutating func assignWork(_ site: Int, now: Timestamp, _ effects: inout Effects) {
         guard mayDeliver else { return }
         while let place = sites[site].idle.indices.last {
             guard let work = take(site) else { return }
-            let worker = sites[site].idle.remove(at: idlePlace(site, near: effects.home) ?? place).worker
+            let worker = sites[site].idle.remove(at: idlePlace(site, near: effects.executorIndex) ?? place)
+                .worker
             guard case .idle(_, let continuation) = workers[worker].phase else {
                 preconditionFailure("whoever stands among the idle is idle")
             }
@@ -22,20 +23,19 @@ extension DispatchState {
 
     /// Of the idle connections last used, one that is served where the caller runs: a message that changes
     /// threads costs a wake-up, and the processor's cache of it.
-    private func idlePlace(_ site: Int, near home: Int?) -> Int? {
-        guard let home else { return nil }
-        return sites[site].idle.lastIndex { $0.home == home }
+    private func idlePlace(_ site: Int, near executorIndex: Int?) -> Int? {
+        guard let executorIndex else { return nil }
+        return sites[site].idle.lastIndex { $0.executorIndex == executorIndex }
     }
 
     /// As many connections on their way as entries wait, within what the site may have.
     ///
     /// - Parameter spokenFor: entries that a connection without work is about to take.
-    private mutating func openMore(_ site: Int, spokenFor: Int = 0, now: Timestamp, _ effects: inout Effects)
-    {
+    private mutating func openMore(_ site: Int, claimed: Int = 0, now: Timestamp, _ effects: inout Effects) {
         guard !isStopping, mayDeliver, !sites[site].queue.isEmpty, !sites[site].isWaiting,
             case .open = sites[site].concurrency.permission(now: now)
         else { return }
-        var ready = -spokenFor
+        var ready = -claimed
         for domain in sites[site].queue {
             ready += scheduler.readyCount(of: domain)
             if ready > sites[site].concurrency.ceiling { break }
@@ -62,20 +62,20 @@ extension DispatchState {
         switch share {
         case .unknown: return openingUnknown.hasRoomForNewest
         case .probe: return openingProbes.hasRoom
-        case .living:
+        case .reachable:
             if let provider = sites[site].destination.provider,
                 providerCounts[provider, default: 0] >= settings.limits.connectionsPerProvider
             {
                 return false
             }
-            return livingCount < settings.limits.connectionsTotal
+            return reachableCount < settings.limits.connectionsTotal
         }
     }
 
     private mutating func wait(_ site: Int, for share: SiteConcurrency.Share) {
         sites[site].isWaiting = true
         switch share {
-        case .living: waitingLiving.append(site)
+        case .reachable: waitingReachable.append(site)
         case .unknown: waitingUnknown.append(site)
         case .probe: waitingProbes.append(site)
         }
@@ -87,9 +87,9 @@ extension DispatchState {
         sites[site].concurrency.openingBegan()
         let provider = sites[site].destination.provider
         if let provider { providerCounts[provider, default: 0] += 1 }
-        var place = PatienceShare.Place.quick
+        var place = TieredLimit.Tier.quick
         switch share {
-        case .living: livingCount += 1
+        case .reachable: reachableCount += 1
         case .unknown: place = openingUnknown.enter()
         case .probe: place = openingProbes.enter()
         }
@@ -100,8 +100,8 @@ extension DispatchState {
 
     /// Sites that waited for a place get what has become free.
     mutating func openWaiting(now: Timestamp, _ effects: inout Effects) {
-        for _ in 0..<min(waitingLiving.count, 64) where livingCount < settings.limits.connectionsTotal {
-            guard let site = waitingLiving.popFirst() else { break }
+        for _ in 0..<min(waitingReachable.count, 64) where reachableCount < settings.limits.connectionsTotal {
+            guard let site = waitingReachable.popFirst() else { break }
             openWaiting(site, now: now, &effects)
         }
         while openingUnknown.hasRoom, let site = nextUnknown() {
@@ -120,12 +120,12 @@ extension DispatchState {
     private mutating func nextUnknown() -> Int? {
         takesNewestUnknown.toggle()
         if takesNewestUnknown, let newest = waitingUnknown.popLast() { return newest }
-        return waitingAgain.popFirst() ?? waitingUnknown.popFirst()
+        return waitingPreempted.popFirst() ?? waitingUnknown.popFirst()
     }
 
     private mutating func openWaiting(_ site: Int, now: Timestamp, _ effects: inout Effects) {
         sites[site].isWaiting = false
-        pump(site, now: now, &effects)
+        assignWork(site, now: now, &effects)
     }
 
     /// The next entry for a site: its domains take turns.
@@ -148,20 +148,20 @@ extension DispatchState {
 
     /// The connection stands.
     mutating func opened(
-        _ worker: Int, _ connection: any ClientConnection, at home: Int?, now: Timestamp,
+        _ worker: Int, _ connection: any ClientConnection, at executorIndex: Int?, now: Timestamp,
         _ effects: inout Effects
     ) {
         endOpening(worker)
         let site = workers[worker].site
-        if workers[worker].share != .living { livingCount += 1 }
-        workers[worker].share = .living
+        if workers[worker].share != .reachable { reachableCount += 1 }
+        workers[worker].share = .reachable
         workers[worker].phase = .busy
         workers[worker].connection = connection
-        workers[worker].home = home
+        workers[worker].executorIndex = executorIndex
         sites[site].concurrency.opened()
         sites[site].lastFailure = nil
         sites[site].refusals = nil
-        openMore(site, spokenFor: 1, now: now, &effects)
+        openMore(site, claimed: 1, now: now, &effects)
         openWaiting(now: now, &effects)
     }
 
@@ -171,15 +171,15 @@ extension DispatchState {
         _ worker: Int, _ failure: HostFailure, isRefusalByAll: Bool, now: Timestamp, _ effects: inout Effects
     ) {
         endOpening(worker)
-        let (site, gaveWay) = (workers[worker].site, workers[worker].gaveWay)
-        if workers[worker].share == .living { livingCount -= 1 }
+        let (site, isPreempted) = (workers[worker].site, workers[worker].isPreempted)
+        if workers[worker].share == .reachable { reachableCount -= 1 }
         forget(worker)
         if isStopping {
             sites[site].concurrency.openingAbandoned()
-        } else if gaveWay {
+        } else if isPreempted {
             sites[site].concurrency.openingAbandoned()
             sites[site].isWaiting = true
-            waitingAgain.append(site)
+            waitingPreempted.append(site)
         } else if sites[site].concurrency.openingFailed(
             spoke: !failure.isOurWord, now: now, limits: settings.limits, using: &random)
         {
@@ -193,19 +193,19 @@ extension DispatchState {
             if let refusals, now - refusals.since >= patience {
                 for _ in 0..<Self.suspensionBatch {
                     guard let work = take(site) else { break }
-                    settle(Matter(work: work, cause: .returned(failure)), now: now, &effects)
+                    settle(PendingOutcome(work: work, cause: .returned(failure)), now: now, &effects)
                 }
             } else if let work = take(site) {
-                settle(Matter(work: work, cause: .failed(failure)), now: now, &effects)
+                settle(PendingOutcome(work: work, cause: .failed(failure)), now: now, &effects)
             }
             rest(site, now: now)
         }
-        retire(site)
+        removeIfUnused(site)
         openWaiting(now: now, &effects)
     }
 
     /// The site greeted us and then turned us away, at all its hosts.
-    mutating func turnedAway(_ site: Int, _ failure: HostFailure, now: Timestamp) {
+    mutating func refusedByAllHosts(_ site: Int, _ failure: HostFailure, now: Timestamp) {
         sites[site].concurrency.rest(now: now, limits: settings.limits, using: &random)
         sites[site].lastFailure = failure
         rest(site, now: now)
@@ -215,7 +215,7 @@ extension DispatchState {
     private mutating func rest(_ site: Int, now: Timestamp) {
         for domain in sites[site].queue {
             domains[Int(domain.rawValue)].isQueued = false
-            awaken(domain)
+            wakeLater(domain)
         }
         sites[site].queue.removeAll()
     }
@@ -235,7 +235,7 @@ extension DispatchState {
         }
         workers[worker].dialling = nil
         switch workers[worker].share {
-        case .living: break
+        case .reachable: break
         case .unknown: openingUnknown.leave(place)
         case .probe: openingProbes.leave(place)
         }
@@ -245,11 +245,11 @@ extension DispatchState {
     mutating func closed(_ worker: Int, now: Timestamp, _ effects: inout Effects) {
         let site = workers[worker].site
         sites[site].concurrency.closed()
-        livingCount -= 1
+        reachableCount -= 1
         workers[worker].connection = nil
         forget(worker)
-        pump(site, now: now, &effects)
-        retire(site)
+        assignWork(site, now: now, &effects)
+        removeIfUnused(site)
         openWaiting(now: now, &effects)
     }
 

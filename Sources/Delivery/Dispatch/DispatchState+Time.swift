@@ -8,7 +8,7 @@ extension DispatchState {
     /// Entries that become due in one step.
     static let dueBatch = 1_024
     /// Domains that are looked at in one step.
-    static let awakenBatch = 16
+    static let wakeBatch = 16
     /// Domains without mail that are remembered, so that the next message needs no look-up.
     static let idleDomainLimit = 8_192
 
@@ -23,7 +23,7 @@ extension DispatchState {
             nextRound = now + Self.round
             watchOpenings(now: now, &effects)
             watchLookUps(now: now)
-            dismissIdle(now: now, &effects)
+            closeIdleConnections(now: now, &effects)
         }
         guard !isStopping else {
             if let abortAt, now >= abortAt { abortAll(&effects) }
@@ -36,18 +36,18 @@ extension DispatchState {
                 if ready.last != $0 { ready.append($0) }
             }
             for domain in ready { wake(domain, now: now, &effects) }
-            for _ in 0..<min(resting.count, Self.awakenBatch) {
-                guard let domain = resting.popFirst() else { break }
-                domains[Int(domain.rawValue)].isAwaited = false
+            for _ in 0..<min(wakeQueue.count, Self.wakeBatch) {
+                guard let domain = wakeQueue.popFirst() else { break }
+                domains[Int(domain.rawValue)].isInWakeQueue = false
                 wake(domain, now: now, &effects)
             }
-            endGatherings(now: now, &effects)
+            closeDueGroups(now: now, &effects)
             startSettlers(&effects)
-            isMore = isMore || !resting.isEmpty
+            isMore = isMore || !wakeQueue.isEmpty
             // What waited for the store, or for a share, and was woken by nobody.
             if isRound {
                 for site in sites.places where sites.holds(site) && !sites[site].queue.isEmpty {
-                    pump(site, now: now, &effects)
+                    assignWork(site, now: now, &effects)
                 }
             }
         }
@@ -68,28 +68,29 @@ extension DispatchState {
             if place != .slow && age >= limits.patienceQuick {
                 if becameSlow(workers[number].share, place) {
                     workers[number].phase = .opening(since: since, .slow)
-                } else if place == .kept {
-                    workers[number].gaveWay = true
+                } else if place == .reserved {
+                    workers[number].isPreempted = true
                 }
             }
             let isPressed =
                 switch workers[number].share {
-                case .living: false
-                case .unknown: openingUnknown.isCrowded && !(waitingUnknown.isEmpty && waitingAgain.isEmpty)
+                case .reachable: false
+                case .unknown:
+                    openingUnknown.isCrowded && !(waitingUnknown.isEmpty && waitingPreempted.isEmpty)
                 case .probe: openingProbes.isCrowded && !waitingProbes.isEmpty
                 }
-            if isStopping || workers[number].gaveWay || age >= limits.patience(of: workers[number].share)
+            if isStopping || workers[number].isPreempted || age >= limits.patience(of: workers[number].share)
                 || (isPressed && age >= limits.patienceUnderPressure)
             {
-                workers[number].isGivenUp = true
+                workers[number].isCancelled = true
                 if let task = workers[number].dialling { effects.givenUp.append(task) }
             }
         }
     }
 
-    private mutating func becameSlow(_ share: SiteConcurrency.Share, _ place: PatienceShare.Place) -> Bool {
+    private mutating func becameSlow(_ share: SiteConcurrency.Share, _ place: TieredLimit.Tier) -> Bool {
         switch share {
-        case .living: false
+        case .reachable: false
         case .unknown: openingUnknown.becameSlow(place)
         case .probe: openingProbes.becameSlow(place)
         }
@@ -103,9 +104,9 @@ extension DispatchState {
         }
     }
 
-    private mutating func dismissIdle(now: Timestamp, _ effects: inout Effects) {
+    private mutating func closeIdleConnections(now: Timestamp, _ effects: inout Effects) {
         // Where living sites wait for a place, whoever has nothing to do makes room.
-        let isCrowded = !waitingLiving.isEmpty && livingCount >= settings.limits.connectionsTotal
+        let isCrowded = !waitingReachable.isEmpty && reachableCount >= settings.limits.connectionsTotal
         for number in workers.places where workers.holds(number) {
             if isStopping, case .awaitingRecord(let continuation) = workers[number].phase {
                 workers[number].phase = .busy
@@ -113,7 +114,7 @@ extension DispatchState {
             }
             guard case .idle(let since, _) = workers[number].phase else { continue }
             if isStopping || isCrowded || now - since >= settings.limits.idleReuse {
-                dismiss(number, &effects)
+                closeIfIdle(number, &effects)
             }
         }
     }
@@ -125,10 +126,10 @@ extension DispatchState {
         isStopping = true
         abortAt = moment
         resolveQueue.removeAll()
-        resting.removeAll()
-        endAllGatherings(&effects)
+        wakeQueue.removeAll()
+        closeAllGroups(&effects)
         watchOpenings(now: now, &effects)
-        dismissIdle(now: now, &effects)
+        closeIdleConnections(now: now, &effects)
     }
 
     private mutating func abortAll(_ effects: inout Effects) {
@@ -138,13 +139,13 @@ extension DispatchState {
     }
 
     /// Nobody runs any more, and no outcome is on its way to the disk.
-    var isAtRest: Bool { workers.count == 0 && settlerCount == 0 && lookUps.isEmpty }
+    var hasNothingRunning: Bool { workers.count == 0 && settlerCount == 0 && lookUps.isEmpty }
 
     private mutating func forgetIdle() {
         var forgotten: [DomainIndex] = []
         scheduler.forgetIdleDomains { domain in
             guard Int(domain.rawValue) < domains.count, !domains[Int(domain.rawValue)].isResolving,
-                !domains[Int(domain.rawValue)].isAwaited
+                !domains[Int(domain.rawValue)].isInWakeQueue
             else { return false }
             forgotten.append(domain)
             return true
@@ -153,6 +154,6 @@ extension DispatchState {
             leaveSite(domain)
             domains[Int(domain.rawValue)] = DomainKnowledge()
         }
-        for number in sites.places where sites.holds(number) { retire(number) }
+        for number in sites.places where sites.holds(number) { removeIfUnused(number) }
     }
 }

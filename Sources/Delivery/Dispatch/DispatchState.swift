@@ -28,30 +28,30 @@ struct DispatchState: ~Copyable, Sendable {
     var siteNumbers: [SiteKey: Int] = [:]
     var workers = Slots<Worker>()
 
-    var resolving: PatienceShare
+    var resolving: TieredLimit
     var resolveQueue: Deque<DomainIndex> = []
-    var lookUps: [DomainIndex: (since: Timestamp, place: PatienceShare.Place)] = [:]
+    var lookUps: [DomainIndex: (since: Timestamp, place: TieredLimit.Tier)] = [:]
 
-    var openingUnknown: PatienceShare
-    var openingProbes: PatienceShare
+    var openingUnknown: TieredLimit
+    var openingProbes: TieredLimit
     /// Connections to living sites, on their way and open.
-    var livingCount = 0
+    var reachableCount = 0
     var providerCounts: [String: Int] = [:]
     /// Sites that wait for a place, by share.
-    var waitingLiving: Deque<Int> = []
+    var waitingReachable: Deque<Int> = []
     var waitingUnknown: Deque<Int> = []
     /// Those that gave way once, and do not again.
-    var waitingAgain: Deque<Int> = []
+    var waitingPreempted: Deque<Int> = []
     var takesNewestUnknown = true
     var waitingProbes: Deque<Int> = []
 
     /// Domains with ready entries that are to be looked at with the next ticks, a batch at a time.
-    var resting: Deque<DomainIndex> = []
+    var wakeQueue: Deque<DomainIndex> = []
     /// What is to be settled without a connection; that of one message together.
-    var matters: Deque<[Matter]> = []
+    var pendingOutcomes: Deque<[PendingOutcome]> = []
     /// Matters of messages of which more may end at any moment, and until when each is waited for.
-    var gathered: [QueueID: [Matter]] = [:]
-    var gathering: Deque<(until: Timestamp, id: QueueID)> = []
+    var failureGroups: [QueueID: [PendingOutcome]] = [:]
+    var groupDeadlines: Deque<(until: Timestamp, id: QueueID)> = []
     var settlerCount = 0
 
     /// Outcomes that the store refused.
@@ -78,10 +78,11 @@ struct DispatchState: ~Copyable, Sendable {
         random = SplitMix(seed: seed)
         fresh = FreshCache(octetLimit: settings.freshOctetLimit)
         let limits = settings.limits
-        resolving = PatienceShare(quickLimit: limits.resolvingQuick, slowLimit: limits.resolvingSlow)
-        openingUnknown = PatienceShare(
-            quickLimit: limits.openingUnknown, slowLimit: limits.openingSlow, keptLimit: limits.openingNewest)
-        openingProbes = PatienceShare(quickLimit: limits.openingProbes, slowLimit: limits.openingProbesSlow)
+        resolving = TieredLimit(quickLimit: limits.resolvingQuick, slowLimit: limits.resolvingSlow)
+        openingUnknown = TieredLimit(
+            quickLimit: limits.openingUnknown, slowLimit: limits.openingSlow,
+            reservedLimit: limits.openingNewest)
+        openingProbes = TieredLimit(quickLimit: limits.openingProbes, slowLimit: limits.openingProbesSlow)
     }
 
     // MARK: Mail comes
@@ -154,16 +155,16 @@ struct DispatchState: ~Copyable, Sendable {
         let message = FreshMessage(envelope: envelope, content: content)
         for slot in slots {
             let index = scheduler.domainIndex(slot)
-            if !isLiving(index) && fresh.octets > fresh.octetLimit / 4 { continue }
+            if !isReachable(index) && fresh.octets > fresh.octetLimit / 4 { continue }
             fresh.insert(message, for: slot, entryCount: slots.count)
         }
     }
 
     /// The domain is looked at with one of the next ticks.
-    mutating func awaken(_ domain: DomainIndex) {
-        guard !domains[Int(domain.rawValue)].isAwaited else { return }
-        domains[Int(domain.rawValue)].isAwaited = true
-        resting.append(domain)
+    mutating func wakeLater(_ domain: DomainIndex) {
+        guard !domains[Int(domain.rawValue)].isInWakeQueue else { return }
+        domains[Int(domain.rawValue)].isInWakeQueue = true
+        wakeQueue.append(domain)
     }
 
     /// Everything known of domains is looked up again, while mail goes on the old way.
@@ -185,7 +186,7 @@ struct DispatchState: ~Copyable, Sendable {
         status.inFlight = scheduler.inFlightCount
         status.held = scheduler.heldCount
         status.octets = scheduler.octets
-        status.connections = livingCount
+        status.connections = reachableCount
         status.sites = sites.count
         for number in sites.places where sites.holds(number) {
             status.connectionsIdle += sites[number].idle.count
@@ -196,9 +197,9 @@ struct DispatchState: ~Copyable, Sendable {
         return status
     }
 
-    private func isLiving(_ domain: DomainIndex) -> Bool {
+    private func isReachable(_ domain: DomainIndex) -> Bool {
         guard case .site(let number, _) = domains[Int(domain.rawValue)].kind else { return false }
-        return sites[number].concurrency.health == .living
+        return sites[number].concurrency.health == .reachable
     }
 }
 

@@ -30,7 +30,7 @@ extension Dispatcher {
                 if await !reopen(&session, for: &pending, &results, failure) { break }
             case .otherHost(let failure):
                 hostCount += 1
-                await goElsewhere(&session, for: &pending, &results, failure, hostCount: hostCount)
+                await tryOtherHost(&session, for: &pending, &results, failure, hostCount: hostCount)
             }
         }
         session.messageCount += 1
@@ -85,7 +85,7 @@ extension Dispatcher {
 
     /// As `reopen`, from a host that is as good as ever for other mail: where no other may be asked, its
     /// connection stays.
-    private func goElsewhere(
+    private func tryOtherHost(
         _ session: inout SiteSession, for pending: inout [Int], _ results: inout [RecipientResult],
         _ cause: HostFailure, hostCount: Int
     ) async {
@@ -124,7 +124,7 @@ extension Dispatcher {
         if results.allSatisfy({ $0.kind == .deferred }) {
             let now = seams.clock.now
             state.withLock { state in
-                state.turnedAway(state.workers[session.worker].site, last, now: now)
+                state.refusedByAllHosts(state.workers[session.worker].site, last, now: now)
             }
         }
         return false
@@ -150,7 +150,7 @@ extension Dispatcher {
         } catch {
             // It stays; damaged, it is not tried again before somebody has looked after the store.
             let now = seams.clock.now
-            complain(of: work.id, "envelope", error)
+            logUnreadable(of: work.id, "envelope", error)
             change { state, _ in
                 if error.isDamage { state.scheduler.hold(work.id) }
                 state.scheduler.putOff(
@@ -180,7 +180,7 @@ extension Dispatcher {
     private func unreadable(
         _ envelope: Envelope, _ part: String, _ error: StoreError, indices: [Int]
     ) -> [RecipientResult] {
-        complain(of: envelope.id, part, error)
+        logUnreadable(of: envelope.id, part, error)
         if case .damaged(let detail) = error { withhold(envelope, "its \(part) cannot be read: \(detail)") }
         let reply = Reply(451, EnhancedStatus(4, 3, 0), "The \(part) of the message cannot be read here")
         return indices.map { RecipientResult(index: $0, kind: .withheld, reply: reply) }
@@ -207,7 +207,7 @@ extension Dispatcher {
         }
     }
 
-    private func complain(of id: QueueID, _ part: String, _ error: StoreError) {
+    private func logUnreadable(of id: QueueID, _ part: String, _ error: StoreError) {
         var event = Event(.store, at: seams.clock.wallTime, message: id)
         event.add("problem", .text("\(part) cannot be read: \(error)"))
         seams.events.write(event.encoded())

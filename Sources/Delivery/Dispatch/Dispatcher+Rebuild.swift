@@ -51,7 +51,7 @@ extension Dispatcher {
                 state.admit(envelope, content: nil, now: now, ahead: ahead, ready: &ready)
                 // The next tick wakes them: a start has no hurry that is worth a long step.
                 for domain in ready where !state.domains[Int(domain.rawValue)].isQueued {
-                    state.awaken(domain)
+                    state.wakeLater(domain)
                 }
             }
         }

@@ -17,7 +17,7 @@ struct Record: Sendable {
     var nextAttempt: Timestamp?
     var failures: Int
     /// The other entries whose outcome this is, too.
-    var companions: [Companion] = []
+    var siblings: [Sibling] = []
     /// What removes the message, if this entry is the last; nil: `changes` do.
     var removal: QueueChange?
     var worker: Int?
@@ -27,11 +27,11 @@ struct Record: Sendable {
     var report: NewMessage?
     var tally: Tally
     /// What is recorded where the store takes no report.
-    var withoutReport: PlainRecord?
+    var withoutReport: RecordInput?
     /// Who waits for the outcome to be dealt with.
     var done: (@Sendable () -> Void)?
 
-    struct Companion: Sendable {
+    struct Sibling: Sendable {
         var slot: Slot
         var nextAttempt: Timestamp?
         var failures: Int
@@ -54,7 +54,7 @@ struct Record: Sendable {
 }
 
 /// What a record was made of, to make it again.
-final class PlainRecord: Sendable {
+final class RecordInput: Sendable {
     let envelope: Envelope
     let first: Record.Part
     let more: [Record.Part]
@@ -81,19 +81,19 @@ extension Dispatcher {
         let now = seams.clock.now
         let ahead = seams.clock.ahead
         let worker = session.worker
-        let isGathered = change { state, effects in
+        let isGrouped = change { state, effects in
             if results.contains(where: \.isAnswer) { state.answered(worker, now: now, &effects) }
             if state.mayEndWithOthers(work.slot),
                 state.isReportedFailure(
                     results, of: state.redated(envelope, work.slot, ahead: ahead), now: now + ahead)
             {
-                state.settle(Matter(work: work, cause: .answered(results, place)), now: now, &effects)
+                state.settle(PendingOutcome(work: work, cause: .answered(results, place)), now: now, &effects)
                 return true
             }
             state.workers[worker].unrecordedCount += 1
             return false
         }
-        if isGathered { return }
+        if isGrouped { return }
         commit(
             makeRecord(
                 envelope, Record.Part(work: work, results: results, place: place), worker: session.worker,
@@ -231,7 +231,7 @@ extension Dispatcher {
         }
         if record.report != nil {
             // Where the store takes no new message, the same results without a report.
-            record.withoutReport = mayReport ? PlainRecord(envelope: stored, first: first, more: more) : nil
+            record.withoutReport = mayReport ? RecordInput(envelope: stored, first: first, more: more) : nil
         }
         return record
     }
@@ -251,8 +251,8 @@ extension Dispatcher {
             if number == 0 {
                 record.nextAttempt = next
             } else {
-                record.companions.append(
-                    Record.Companion(
+                record.siblings.append(
+                    Record.Sibling(
                         slot: part.work.slot, nextAttempt: next, failures: part.work.failures + 1))
             }
         }
@@ -285,11 +285,11 @@ extension Dispatcher {
         let isLast = change { state, effects in
             if record.tellsOfDelay { state.scheduler.noticeGiven(record.slot) }
             var isLast = state.end(record.slot, until: record.nextAttempt, failures: record.failures)
-            for other in record.companions {
+            for other in record.siblings {
                 isLast = state.end(other.slot, until: other.nextAttempt, failures: other.failures) || isLast
             }
             if isLast { state.fingerprints.remove(record.fingerprints, of: record.id) }
-            if !state.gathered.isEmpty { state.siblingEnded(of: record.id, &effects) }
+            if !state.failureGroups.isEmpty { state.siblingEnded(of: record.id, &effects) }
             state.counters.count(record)
             if let worker = record.worker { state.recorded(worker, now: now, &effects) }
             return isLast

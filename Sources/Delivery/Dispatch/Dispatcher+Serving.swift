@@ -40,7 +40,7 @@ extension Dispatcher {
     }
 
     /// One connection from its opening to its end.
-    func serve(_ worker: Int, at home: Int?) async {
+    func serve(_ worker: Int, at executorIndex: Int?) async {
         let (destination, plan, settingsNumber) = state.withLock { state in
             let destination = state.sites[state.workers[worker].site].destination
             let plan = DialPlan(destination, settings: state.settings, using: &state.random)
@@ -48,7 +48,7 @@ extension Dispatcher {
         }
         var session = SiteSession(
             worker: worker, destination: destination, plan: plan, settingsNumber: settingsNumber,
-            executor: home.map { executors[$0] })
+            executor: executorIndex.map { executors[$0] })
         if let failure = await open(&session) {
             let now = seams.clock.now
             change { state, effects in
@@ -61,7 +61,7 @@ extension Dispatcher {
             preconditionFailure("an opened session has its connection")
         }
         var now = seams.clock.now
-        change { state, effects in state.opened(worker, connection, at: home, now: now, &effects) }
+        change { state, effects in state.opened(worker, connection, at: executorIndex, now: now, &effects) }
         let limit = state.withLock { $0.settings.limits.messagesPerConnection }
         // RFC 9422 §4.1: MAILMAX, the transactions that the host takes over one connection.
         let messageLimit = [limit, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
@@ -180,10 +180,10 @@ extension DispatchState {
     /// Keeps the handle of a connection on its way. True: it is to be given up at once.
     mutating func dialling(_ worker: Int, _ task: Task<any ClientConnection, any Error>) -> Bool {
         workers[worker].dialling = task
-        return isStopping || workers[worker].isGivenUp
+        return isStopping || workers[worker].isCancelled
     }
 
-    func openingIsOver(_ worker: Int) -> Bool { isStopping || workers[worker].isGivenUp }
+    func openingIsOver(_ worker: Int) -> Bool { isStopping || workers[worker].isCancelled }
 
     mutating func putBack(_ work: Work, now: Timestamp, _ effects: inout Effects) {
         scheduler.putBack(work.slot)

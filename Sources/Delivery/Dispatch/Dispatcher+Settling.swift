@@ -7,9 +7,9 @@ import Telemetry
 
 extension Dispatcher {
     /// Settles what needs no connection, one after another, until nothing is left.
-    func settleMatters() async {
-        while let matters = state.withLock({ $0.nextMatters() }) {
-            guard let record = settlementRecord(of: matters) else { continue }
+    func settlePendingOutcomes() async {
+        while let pendingOutcomes = state.withLock({ $0.nextPendingOutcomes() }) {
+            guard let record = settlementRecord(of: pendingOutcomes) else { continue }
             // One at a time on the disk for each settler: nobody waits for these, and mail in motion goes
             // first.
             await settle(record)
@@ -26,29 +26,29 @@ extension Dispatcher {
     }
 
     /// - Parameter matters: all of one message.
-    private func settlementRecord(of matters: [Matter]) -> Record? {
-        guard let (envelope, works) = load(jointly: matters.map(\.work)) else { return nil }
+    private func settlementRecord(of pendingOutcomes: [PendingOutcome]) -> Record? {
+        guard let (envelope, works) = load(jointly: pendingOutcomes.map(\.work)) else { return nil }
         var parts: [Record.Part] = []
         for work in works {
-            guard let matter = matters.first(where: { $0.work.slot == work.slot }) else { continue }
-            parts.append(part(of: matter, work, envelope))
+            guard let outcome = pendingOutcomes.first(where: { $0.work.slot == work.slot }) else { continue }
+            parts.append(part(of: outcome, work, envelope))
         }
         return makeRecord(envelope, parts[0], more: Array(parts.dropFirst()), worker: nil)
     }
 
-    private func part(of matter: Matter, _ work: Work, _ envelope: Envelope) -> Record.Part {
-        if case .answered(let results, let place) = matter.cause {
+    private func part(of outcome: PendingOutcome, _ work: Work, _ envelope: Envelope) -> Record.Part {
+        if case .answered(let results, let place) = outcome.cause {
             return Record.Part(work: work, results: results, place: place)
         }
-        let (kind, failure) = outcome(of: matter)
+        let (kind, failure) = result(of: outcome)
         let results = envelope.waitingIndices(for: work.domain).map {
             RecipientResult(index: $0, kind: kind, failure)
         }
         return Record.Part(work: work, results: results, place: AttemptPlace(host: failure.host))
     }
 
-    private func outcome(of matter: Matter) -> (RecipientResult.Kind, HostFailure) {
-        switch matter.cause {
+    private func result(of outcome: PendingOutcome) -> (RecipientResult.Kind, HostFailure) {
+        switch outcome.cause {
         case .never(let reply): return (.bounced, HostFailure(reply: reply, host: nil, isOurWord: true))
         case .failed(let failure): return (.deferred, failure)
         case .returned(let failure): return (.bounced, failure)
@@ -57,14 +57,14 @@ extension Dispatcher {
             let silence = HostFailure(
                 reply: Reply(451, EnhancedStatus(4, 4, 1), "No host of the destination answers"), host: nil,
                 isOurWord: true)
-            return (.deferred, state.withLock { $0.lastFailure(of: matter.work.slot) } ?? silence)
+            return (.deferred, state.withLock { $0.lastFailure(of: outcome.work.slot) } ?? silence)
         }
     }
 }
 
 extension DispatchState {
-    fileprivate mutating func nextMatters() -> [Matter]? {
-        if let next = matters.popFirst() { return next }
+    fileprivate mutating func nextPendingOutcomes() -> [PendingOutcome]? {
+        if let next = pendingOutcomes.popFirst() { return next }
         settlerCount -= 1
         return nil
     }

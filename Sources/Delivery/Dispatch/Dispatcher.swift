@@ -64,11 +64,11 @@ package final class Dispatcher: MessageFeed {
             group.addTask { await self.keepTime() }
             var turn = 0
             for await job in jobs {
-                let home = executors.isEmpty ? nil : turn % executors.count
+                let executorIndex = executors.isEmpty ? nil : turn % executors.count
                 // Connections alone take turns: looked-up domains between them would put all in one place.
                 if case .serve = job { turn &+= 1 }
-                group.addTask(executorPreference: home.map { executors[$0] }) {
-                    await self.perform(job, at: home)
+                group.addTask(executorPreference: executorIndex.map { executors[$0] }) {
+                    await self.perform(job, at: executorIndex)
                 }
             }
         }
@@ -93,13 +93,13 @@ package final class Dispatcher: MessageFeed {
         let now = seams.clock.now
         let ahead = seams.clock.ahead
         let mayDeliver = mayDeliver
-        let home = lane.flatMap { lane in executors.firstIndex { $0 === lane } }
+        let executorIndex = lane.flatMap { lane in executors.firstIndex { $0 === lane } }
         change { state, effects in
-            effects.home = home
+            effects.executorIndex = executorIndex
             var ready: [DomainIndex] = []
             state.admit(envelope, content: content, now: now, ahead: ahead, ready: &ready)
             for domain in ready {
-                if mayDeliver { state.wake(domain, now: now, &effects) } else { state.awaken(domain) }
+                if mayDeliver { state.wake(domain, now: now, &effects) } else { state.wakeLater(domain) }
             }
         }
     }
@@ -126,11 +126,11 @@ package final class Dispatcher: MessageFeed {
     }
 
     /// `home`: among the executors.
-    private func perform(_ job: Job, at home: Int?) async {
+    private func perform(_ job: Job, at executorIndex: Int?) async {
         switch job {
         case .resolve(let index, let domain): await resolve(index, domain)
-        case .serve(let worker): await serve(worker, at: home)
-        case .settle: await settleMatters()
+        case .serve(let worker): await serve(worker, at: executorIndex)
+        case .settle: await settlePendingOutcomes()
         }
     }
 
@@ -150,7 +150,7 @@ package final class Dispatcher: MessageFeed {
             let mayDeliver = mayDeliver
             let isMore = change { state, effects in state.tick(now: now, mayDeliver: mayDeliver, &effects) }
             retryRecords(now: now)
-            if state.withLock({ $0.isStopping && $0.isAtRest }) { break }
+            if state.withLock({ $0.isStopping && $0.hasNothingRunning }) { break }
             if isMore { await Task.yield() } else { await seams.clock.sleep(until: now + Self.tick) }
         }
         jobsIn.finish()

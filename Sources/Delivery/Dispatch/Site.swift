@@ -35,7 +35,7 @@ struct Site: Sendable {
     struct Idle: Sendable {
         var worker: Int
         /// Where it is served, among the dispatcher's executors.
-        var home: Int?
+        var executorIndex: Int?
     }
 
     /// No site.
@@ -58,7 +58,7 @@ struct DomainKnowledge: Sendable {
     var kind = Kind.unknown
     var isResolving = false
     /// It is to be looked at with one of the next ticks.
-    var isAwaited = false
+    var isInWakeQueue = false
     /// It stands in its site's queue.
     var isQueued = false
     var lookUpFailures = 0
@@ -67,7 +67,7 @@ struct DomainKnowledge: Sendable {
 /// One connection, from the wish for it to its end.
 struct Worker: Sendable {
     enum Phase {
-        case opening(since: Timestamp, PatienceShare.Place)
+        case opening(since: Timestamp, TieredLimit.Tier)
         case busy
         /// Open, waiting for mail.
         case idle(since: Timestamp, CheckedContinuation<Work?, Never>)
@@ -82,13 +82,13 @@ struct Worker: Sendable {
     /// Outcomes on their way to the disk.
     var unrecordedCount = 0
     /// Its opening took too long.
-    var isGivenUp = false
+    var isCancelled = false
     /// It was given up only for another one's sake: nothing is known of its site.
-    var gaveWay = false
+    var isPreempted = false
     var dialling: Task<any ClientConnection, any Error>?
     var connection: (any ClientConnection)?
     /// Where it is served, among the dispatcher's executors.
-    var home: Int?
+    var executorIndex: Int?
     /// Its task is over; its number is free once the last outcome is recorded.
     var hasEnded = false
 

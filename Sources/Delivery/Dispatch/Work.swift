@@ -13,7 +13,7 @@ struct Work: Sendable {
 }
 
 /// Something to be settled for an entry without a connection.
-struct Matter: Sendable {
+struct PendingOutcome: Sendable {
     enum Cause: Sendable, Equatable {
         /// Its time is up, or its sender is to hear of delay, while its site is dead.
         case overdue
@@ -47,5 +47,5 @@ struct Effects: Sendable {
     var givenUp: [Task<any ClientConnection, any Error>] = []
     var aborted: [any ClientConnection] = []
     /// Where the step is taken, among the dispatcher's executors, if at one of them.
-    var home: Int?
+    var executorIndex: Int?
 }

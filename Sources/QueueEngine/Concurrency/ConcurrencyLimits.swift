@@ -53,7 +53,7 @@ package struct ConcurrencyLimits: Sendable, Equatable {
     /// time that RFC 5321 §4.5.3.2 gives, and mail for living sites does not wait for its place.
     package func patience(of share: SiteConcurrency.Share) -> Duration {
         switch share {
-        case .living, .unknown: patienceLongest
+        case .reachable, .unknown: patienceLongest
         case .probe: patienceLongest * 5
         }
     }

@@ -7,13 +7,13 @@ package import MailValues
 package struct SiteConcurrency: Sendable, Equatable {
     package enum Health: Sendable, Equatable {
         case unknown
-        case living
+        case reachable
         /// Nobody answered. It rests, then one connection looks again.
         case dead(until: Timestamp, failures: Int)
     }
 
     /// Which share a new connection draws on.
-    package enum Share: Sendable, Equatable { case living, unknown, probe }
+    package enum Share: Sendable, Equatable { case reachable, unknown, probe }
 
     package enum Permission: Sendable, Equatable {
         case open(Share)
@@ -44,7 +44,7 @@ package struct SiteConcurrency: Sendable, Equatable {
 
     package func permission(now: Timestamp) -> Permission {
         switch health {
-        case .living: return open + opening < allowance ? .open(.living) : .enough
+        case .reachable: return open + opening < allowance ? .open(.reachable) : .enough
         case .unknown: return open + opening == 0 ? .open(.unknown) : .enough
         case .dead(let until, _):
             if open + opening > 0 { return .enough }
@@ -57,7 +57,7 @@ package struct SiteConcurrency: Sendable, Equatable {
     package mutating func opened() {
         opening -= 1
         open += 1
-        health = .living
+        health = .reachable
     }
 
     /// No host of the site took the connection.
@@ -87,7 +87,7 @@ package struct SiteConcurrency: Sendable, Equatable {
 
     /// A message was taken, or refused for reasons of its own: the site works.
     package mutating func answered(now: Timestamp) {
-        guard case .living = health else { return }
+        guard case .reachable = health else { return }
         if allowance < ceiling && now >= growsFrom { allowance += 1 }
     }
 

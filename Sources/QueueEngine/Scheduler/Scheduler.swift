@@ -244,7 +244,7 @@ package struct Scheduler: Sendable {
 
     /// Makes ready what waits, among a portion of the slots, because of where it was to go: tried in vain, or
     /// at rest with its site. What is not to go before a moment of its own stays.
-    package mutating func hasten(
+    package mutating func retryDeferred(
         _ slots: Range<Int>, of meant: Set<DomainIndex>, _ becameReady: (DomainIndex) -> Void
     ) {
         for slot in slots {

@@ -68,7 +68,9 @@ struct JointReportTests {
             let id = house.accept(to: Self.recipients)
             await gate.untilSomebodyWaits()
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.state == .delivered }
-            while house.dispatcher.state.withLock({ $0.gathered[id]?.count ?? 0 }) < 4 { await Task.yield() }
+            while house.dispatcher.state.withLock({ $0.failureGroups[id]?.count ?? 0 }) < 4 {
+                await Task.yield()
+            }
             // Nobody of the others is called refused while the report of it may still grow.
             #expect(
                 house.store.contents.envelopes[id]?.recipients.dropFirst().allSatisfy {
@@ -136,7 +138,7 @@ struct JointReportTests {
         await house.run {
             let accepted = house.accept(to: Array(Self.recipients.prefix(3)))
             id = accepted
-            while house.dispatcher.state.withLock({ $0.gathered[accepted]?.count ?? 0 }) < 2 {
+            while house.dispatcher.state.withLock({ $0.failureGroups[accepted]?.count ?? 0 }) < 2 {
                 await Task.yield()
             }
             house.dispatcher.stop(grace: .seconds(1))

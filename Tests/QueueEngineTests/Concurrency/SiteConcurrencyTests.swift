@@ -16,7 +16,7 @@ struct SiteConcurrencyTests {
         site.openingBegan()
         #expect(site.permission(now: start) == .enough)
         site.opened()
-        #expect(site.permission(now: start) == .open(.living))
+        #expect(site.permission(now: start) == .open(.reachable))
         site.openingBegan()
         #expect(site.permission(now: start) == .enough)
         site.opened()
@@ -57,7 +57,7 @@ struct SiteConcurrencyTests {
         }
         site.openingBegan()
         site.opened()
-        #expect(site.health == .living)
+        #expect(site.health == .reachable)
     }
 
     @Test("a refused connection beside others that stand lowers the number and kills nothing")
@@ -68,16 +68,16 @@ struct SiteConcurrencyTests {
         site.openingBegan()
         let isDead = site.openingFailed(now: start, limits: limits, using: &random)
         #expect(!isDead)
-        #expect(site.health == .living)
+        #expect(site.health == .reachable)
         site.answered(now: start + .seconds(30))
         #expect(site.permission(now: start + .seconds(30)) == .enough)
         site.answered(now: start + .seconds(61))
-        #expect(site.permission(now: start + .seconds(61)) == .open(.living))
+        #expect(site.permission(now: start + .seconds(61)) == .open(.reachable))
     }
 
     @Test("the slow move aside, until that share is full too")
     func patience() {
-        var share = PatienceShare(quickLimit: 2, slowLimit: 1)
+        var share = TieredLimit(quickLimit: 2, slowLimit: 1)
         var places = [share.enter(), share.enter()]
         #expect(places == [.quick, .quick] && !share.hasRoomForNewest)
         let first = share.becameSlow(.quick)
@@ -91,16 +91,16 @@ struct SiteConcurrencyTests {
     }
 
     @Test("who comes last finds a kept place where all others are taken, and the ordinary ones first")
-    func kept() {
-        var share = PatienceShare(quickLimit: 1, slowLimit: 1, keptLimit: 1)
+    func reserved() {
+        var share = TieredLimit(quickLimit: 1, slowLimit: 1, reservedLimit: 1)
         let places = [share.enter(), share.enter()]
-        #expect(places == [.quick, .kept] && !share.hasRoomForNewest)
-        let moved = share.becameSlow(.kept)
+        #expect(places == [.quick, .reserved] && !share.hasRoomForNewest)
+        let moved = share.becameSlow(.reserved)
         #expect(moved && !share.hasRoom && share.hasRoomForNewest && share.isCrowded)
         let again = share.enter()
         let stays = !share.becameSlow(again)
-        #expect(again == .kept && stays && !share.hasRoomForNewest)
-        share.leave(.kept)
+        #expect(again == .reserved && stays && !share.hasRoomForNewest)
+        share.leave(.reserved)
         #expect(share.hasRoomForNewest && !share.hasRoom)
         share.leave(.quick)
         let last = share.enter()

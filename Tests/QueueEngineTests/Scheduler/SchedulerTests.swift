@@ -103,7 +103,7 @@ struct SchedulerTests {
         let elsewhere = waiting(5, "b.example", failures: 1)
         let meant = scheduler.domainIndex(tried)
         var woken: [DomainIndex] = []
-        scheduler.hasten(0..<scheduler.slotEnd, of: [meant]) { woken.append($0) }
+        scheduler.retryDeferred(0..<scheduler.slotEnd, of: [meant]) { woken.append($0) }
         #expect(woken == [meant, meant, meant])
         for slot in [tried, resting, readAtStart] { #expect(scheduler.view(slot).place == .ready) }
         for slot in [ownMoment, elsewhere] { #expect(scheduler.view(slot).place == .waiting) }

@@ -5,48 +5,48 @@ import QueueEngine
 extension DispatchState {
     /// How long the failure of a message's one destination waits for that of its others, so that the sender
     /// gets one report of all. A crash meanwhile costs no more than asking again who refused before.
-    static let gatheringPause: Duration = .seconds(5)
+    static let groupWaitLongest: Duration = .seconds(5)
 
     /// Has something settled without a connection: at once, or together with what else ends of its message.
-    mutating func settle(_ matter: Matter, now: Timestamp, _ effects: inout Effects) {
-        let id = matter.work.id
-        if gathered[id] == nil {
-            guard mayEndWithOthers(matter.work.slot), isEnd(matter, now: now) else {
-                matters.append([matter])
+    mutating func settle(_ outcome: PendingOutcome, now: Timestamp, _ effects: inout Effects) {
+        let id = outcome.work.id
+        if failureGroups[id] == nil {
+            guard mayEndWithOthers(outcome.work.slot), isEnd(outcome, now: now) else {
+                pendingOutcomes.append([outcome])
                 startSettlers(&effects)
                 return
             }
-            gathering.append((now + Self.gatheringPause, id))
+            groupDeadlines.append((now + Self.groupWaitLongest, id))
         }
-        gathered[id, default: []].append(matter)
-        if !isMoreUnderWay(of: id) { endGathering(of: id, &effects) }
+        failureGroups[id, default: []].append(outcome)
+        if !isMoreUnderWay(of: id) { closeGroup(of: id, &effects) }
     }
 
     /// An entry of the message is no longer under way: perhaps it was the last that was waited for.
     mutating func siblingEnded(of id: QueueID, _ effects: inout Effects) {
-        guard gathered[id] != nil, !isMoreUnderWay(of: id) else { return }
-        endGathering(of: id, &effects)
+        guard failureGroups[id] != nil, !isMoreUnderWay(of: id) else { return }
+        closeGroup(of: id, &effects)
     }
 
     /// Nothing is waited for any more: what hosts have said is settled, the rest is found again at the next
     /// start.
-    mutating func endAllGatherings(_ effects: inout Effects) {
-        gathering.removeAll()
-        for id in gathered.keys { endGathering(of: id, &effects) }
-        matters.removeAll { !$0.contains(where: \.isAnswer) }
+    mutating func closeAllGroups(_ effects: inout Effects) {
+        groupDeadlines.removeAll()
+        for id in failureGroups.keys { closeGroup(of: id, &effects) }
+        pendingOutcomes.removeAll { !$0.contains(where: \.isAnswer) }
     }
 
     /// What has been waited for long enough is settled.
-    mutating func endGatherings(now: Timestamp, _ effects: inout Effects) {
-        while let first = gathering.first, first.until <= now {
-            gathering.removeFirst()
-            endGathering(of: first.id, &effects)
+    mutating func closeDueGroups(now: Timestamp, _ effects: inout Effects) {
+        while let first = groupDeadlines.first, first.until <= now {
+            groupDeadlines.removeFirst()
+            closeGroup(of: first.id, &effects)
         }
     }
 
-    private mutating func endGathering(of id: QueueID, _ effects: inout Effects) {
-        guard let all = gathered.removeValue(forKey: id) else { return }
-        matters.append(all)
+    private mutating func closeGroup(of id: QueueID, _ effects: inout Effects) {
+        guard let all = failureGroups.removeValue(forKey: id) else { return }
+        pendingOutcomes.append(all)
         startSettlers(&effects)
     }
 
@@ -54,10 +54,10 @@ extension DispatchState {
     func mayEndWithOthers(_ slot: Slot) -> Bool { !isStopping && !scheduler.isOnly(slot) }
 
     /// Whether the sender is to hear of it now.
-    private func isEnd(_ matter: Matter, now: Timestamp) -> Bool {
-        switch matter.cause {
+    private func isEnd(_ outcome: PendingOutcome, now: Timestamp) -> Bool {
+        switch outcome.cause {
         case .never, .returned, .answered, .overdue: true
-        case .failed: scheduler.isOverdue(matter.work.slot, now: now)
+        case .failed: scheduler.isOverdue(outcome.work.slot, now: now)
         }
     }
 
@@ -70,11 +70,11 @@ extension DispatchState {
             case .waiting, .held: false
             }
         }
-        return active.count > gathered[id]?.count ?? 0
+        return active.count > failureGroups[id]?.count ?? 0
     }
 
     mutating func startSettlers(_ effects: inout Effects) {
-        while settlerCount < 8, settlerCount < matters.count {
+        while settlerCount < 8, settlerCount < pendingOutcomes.count {
             settlerCount += 1
             effects.jobs.append(.settle)
         }

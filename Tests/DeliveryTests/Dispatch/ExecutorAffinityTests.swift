@@ -9,7 +9,7 @@ import Testing
 @testable import Delivery
 
 @Suite("Where mail goes out")
-struct HomeTests {
+struct ExecutorAffinityTests {
     /// A thread that takes jobs and tasks, as an event loop does.
     private final class Loop: Lane, TaskExecutor {
         private static let key = DispatchSpecificKey<ObjectIdentifier>()
@@ -29,7 +29,7 @@ struct HomeTests {
     }
 
     @Test("a message goes out where it came in, if a connection is idle there, and else wherever one is")
-    func staysAtHome() async {
+    func staysOnItsExecutor() async {
         let loops = [Loop(), Loop()]
         let (gate, held) = (Gate(), Gate())
         let seen = Mutex([ObjectIdentifier?]())
