@@ -7,14 +7,16 @@ extension DispatchState {
     static let suspensionBatch = 256
 
     /// A domain has ready entries: they go to its site, or to who finds it out.
-    mutating func wake(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
+    mutating func wake(
+        _ domain: DomainIndex, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
+    ) {
         guard !isStopping, scheduler.readyCount(of: domain) > 0 else { return }
         let knowledge = domains[Int(domain.rawValue)]
         switch knowledge.kind {
         case .unknown: resolve(domain, now: now, &effects)
         case .site(let site, let until):
             if now >= until { resolve(domain, now: now, &effects) }
-            join(domain, site, now: now, &effects)
+            join(domain, site, near: executorIndex, now: now, &effects)
         case .never(let reply, let until):
             if now >= until {
                 resolve(domain, now: now, &effects)
@@ -44,7 +46,7 @@ extension DispatchState {
 
     private mutating func startLookUp(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
         lookUps[domain] = (now, resolving.enter())
-        effects.jobs.append(.resolve(domain, scheduler.domain(domain)))
+        effects.append(.start(.resolve(domain, scheduler.domain(domain))))
     }
 
     mutating func startLookUps(now: Timestamp, _ effects: inout Effects) {
@@ -141,7 +143,9 @@ extension DispatchState {
         domains[place].kind = .unknown
     }
 
-    private mutating func join(_ domain: DomainIndex, _ site: Int, now: Timestamp, _ effects: inout Effects) {
+    private mutating func join(
+        _ domain: DomainIndex, _ site: Int, near executorIndex: Int?, now: Timestamp, _ effects: inout Effects
+    ) {
         if case .resting(let until) = sites[site].concurrency.permission(now: now) {
             suspend(domain, until: until, now: now, &effects)
             return
@@ -150,7 +154,7 @@ extension DispatchState {
             domains[Int(domain.rawValue)].isQueued = true
             sites[site].queue.append(domain)
         }
-        assignWork(site, now: now, &effects)
+        assignWork(site, near: executorIndex, now: now, &effects)
     }
 
     // MARK: Entries that cannot go

@@ -6,6 +6,8 @@ extension DispatchState {
     /// How long the failure of a message's one destination waits for that of its others, so that the sender
     /// gets one report of all. A crash meanwhile costs no more than asking again who refused before.
     static let groupWaitLongest: Duration = .seconds(5)
+    /// `settle` jobs that run at the same time.
+    static let settlerLimit = 8
 
     /// Has something settled without a connection: at once, or together with what else ends of its message.
     mutating func settle(_ outcome: PendingOutcome, now: Timestamp, _ effects: inout Effects) {
@@ -32,7 +34,7 @@ extension DispatchState {
     /// start.
     mutating func closeAllGroups(_ effects: inout Effects) {
         groupDeadlines.removeAll()
-        for id in failureGroups.keys { closeGroup(of: id, &effects) }
+        for id in failureGroups.keys.sorted() { closeGroup(of: id, &effects) }
         pendingOutcomes.removeAll { !$0.contains(where: \.isAnswer) }
     }
 
@@ -74,9 +76,16 @@ extension DispatchState {
     }
 
     mutating func startSettlers(_ effects: inout Effects) {
-        while settlerCount < 8, settlerCount < pendingOutcomes.count {
+        while settlerCount < Self.settlerLimit, settlerCount < pendingOutcomes.count {
             settlerCount += 1
-            effects.jobs.append(.settle)
+            effects.append(.start(.settle))
         }
+    }
+
+    /// The next outcomes for a `settle` job, all of one message. After nil the job must end.
+    mutating func nextPendingOutcomes() -> [PendingOutcome]? {
+        if let next = pendingOutcomes.popFirst() { return next }
+        settlerCount -= 1
+        return nil
     }
 }

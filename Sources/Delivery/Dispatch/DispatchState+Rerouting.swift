@@ -3,7 +3,6 @@ import MailValues
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
-import Synchronization
 
 extension DispatchState {
     /// Takes new settings. Domains whose mail they send elsewhere, or in another manner, leave their sites at
@@ -32,10 +31,21 @@ extension DispatchState {
         return rerouted
     }
 
+    /// Makes the deferred entries of rerouted domains ready, for one batch of slots.
+    ///
+    /// - Returns: The start of the next batch, or nil after the last one.
+    mutating func retryDeferred(of rerouted: Set<DomainIndex>, from start: Int) -> Int? {
+        let end = min(start + Self.scanBatch, scheduler.slotEnd)
+        var ready: [DomainIndex] = []
+        scheduler.retryDeferred(start..<end, of: rerouted) { ready.append($0) }
+        for domain in ready { wakeLater(domain) }
+        return end < scheduler.slotEnd ? end : nil
+    }
+
     /// As `leaveSite`, for many domains at once: a site's queue is gone through once, however many leave it.
     private mutating func leaveSites(_ leaving: Set<DomainIndex>, now: Timestamp) {
         var left: Set<Int> = []
-        for domain in leaving {
+        for domain in leaving.sorted(by: { $0.rawValue < $1.rawValue }) {
             let place = Int(domain.rawValue)
             if case .site(let site, _) = domains[place].kind {
                 left.insert(site)
@@ -46,7 +56,7 @@ extension DispatchState {
             domains[place].lookUpFailures = 0
             if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
         }
-        for site in left {
+        for site in left.sorted() {
             sites[site].queue.removeAll { leaving.contains($0) }
             // They may come back to it, with another password.
             sites[site].concurrency.endRest(now: now)
@@ -68,7 +78,10 @@ extension DispatchState {
             }
         }
         pendingOutcomes = Deque(pendingOutcomes.map(keep).filter { !$0.isEmpty })
-        failureGroups = failureGroups.mapValues(keep).filter { !$0.value.isEmpty }
+        for (id, group) in failureGroups.sorted(by: { $0.key < $1.key }) {
+            let kept = keep(group)
+            failureGroups[id] = kept.isEmpty ? nil : kept
+        }
         // The last first: each goes to the head of its domain.
         for outcome in takenBack.reversed() {
             scheduler.putBack(outcome.work.slot)
@@ -86,32 +99,6 @@ extension DispatchState {
         }
         siteNumbers[sites[site].destination.key] = nil
         sites.remove(site, leaving: .gone)
-    }
-}
-
-extension Dispatcher {
-    /// Entries that are looked at in one step.
-    private static let scanBatch = 4_096
-
-    /// New settings, from the next look-up and connection on. Where they send a domain's mail elsewhere, what
-    /// waits because of the old hosts goes at once. Limits of shares take effect at the next start.
-    package func apply(_ settings: DeliverySettings) {
-        let now = seams.clock.now
-        let rerouted = state.withLock { $0.adopt(settings, now: now) }
-        guard !rerouted.isEmpty else { return }
-        var start = 0
-        while true {
-            let end = state.withLock { state in
-                let end = min(start + Self.scanBatch, state.scheduler.slotEnd)
-                guard start < end else { return state.scheduler.slotEnd }
-                var ready: Set<DomainIndex> = []
-                state.scheduler.retryDeferred(start..<end, of: rerouted) { ready.insert($0) }
-                for domain in ready { state.wakeLater(domain) }
-                return state.scheduler.slotEnd
-            }
-            start += Self.scanBatch
-            if start >= end { break }
-        }
     }
 }
 

@@ -1,22 +1,23 @@
 import DequeModule
 import MailValues
 import QueueEngine
-import SMTPProtocol
 
 extension DispatchState {
     /// Gives a site's ready entries to its idle connections, and wishes for more connections where that is
     /// not enough.
-    mutating func assignWork(_ site: Int, now: Timestamp, _ effects: inout Effects) {
+    mutating func assignWork(
+        _ site: Int, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
+    ) {
         guard mayDeliver else { return }
         while let place = sites[site].idle.indices.last {
             guard let work = take(site) else { return }
-            let worker = sites[site].idle.remove(at: idlePlace(site, near: effects.executorIndex) ?? place)
+            let worker = sites[site].idle.remove(at: idlePlace(site, near: executorIndex) ?? place)
                 .worker
-            guard case .idle(_, let continuation) = workers[worker].phase else {
-                preconditionFailure("whoever stands among the idle is idle")
+            guard case .idle = workers[worker].phase else {
+                preconditionFailure("the idle list holds only idle workers")
             }
             workers[worker].phase = .busy
-            effects.resumed.append((continuation, work))
+            effects.append(.deliver(work, worker: worker))
         }
         openMore(site, now: now, &effects)
     }
@@ -95,7 +96,7 @@ extension DispatchState {
         }
         let worker = workers.insert(
             Worker(site: site, share: share, phase: .opening(since: now, place), provider: provider))
-        effects.jobs.append(.serve(worker: worker))
+        effects.append(.start(.serve(worker: worker)))
     }
 
     /// Sites that waited for a place get what has become free.
@@ -147,16 +148,12 @@ extension DispatchState {
     // MARK: A connection's life
 
     /// The connection stands.
-    mutating func opened(
-        _ worker: Int, _ connection: any ClientConnection, at executorIndex: Int?, now: Timestamp,
-        _ effects: inout Effects
-    ) {
+    mutating func opened(_ worker: Int, at executorIndex: Int?, now: Timestamp, _ effects: inout Effects) {
         endOpening(worker)
         let site = workers[worker].site
         if workers[worker].share != .reachable { reachableCount += 1 }
         workers[worker].share = .reachable
         workers[worker].phase = .busy
-        workers[worker].connection = connection
         workers[worker].executorIndex = executorIndex
         sites[site].concurrency.opened()
         sites[site].lastFailure = nil
@@ -205,7 +202,8 @@ extension DispatchState {
     }
 
     /// The site greeted us and then turned us away, at all its hosts.
-    mutating func refusedByAllHosts(_ site: Int, _ failure: HostFailure, now: Timestamp) {
+    mutating func refusedByAllHosts(_ worker: Int, _ failure: HostFailure, now: Timestamp) {
+        let site = workers[worker].site
         sites[site].concurrency.rest(now: now, limits: settings.limits, using: &random)
         sites[site].lastFailure = failure
         rest(site, now: now)
@@ -229,11 +227,18 @@ extension DispatchState {
         return until
     }
 
+    /// The last connection failure of the entry's site.
+    func lastFailure(of slot: Slot) -> HostFailure? {
+        guard case .site(let site, _) = domains[Int(scheduler.domainIndex(slot).rawValue)].kind else {
+            return nil
+        }
+        return sites[site].lastFailure
+    }
+
     private mutating func endOpening(_ worker: Int) {
         guard case .opening(_, let place) = workers[worker].phase else {
             preconditionFailure("a connection opens once")
         }
-        workers[worker].dialling = nil
         switch workers[worker].share {
         case .reachable: break
         case .unknown: openingUnknown.leave(place)
@@ -246,7 +251,6 @@ extension DispatchState {
         let site = workers[worker].site
         sites[site].concurrency.closed()
         reachableCount -= 1
-        workers[worker].connection = nil
         forget(worker)
         assignWork(site, now: now, &effects)
         removeIfUnused(site)
@@ -258,7 +262,7 @@ extension DispatchState {
             let count = providerCounts[provider, default: 1] - 1
             providerCounts[provider] = count == 0 ? nil : count
         }
-        workers[worker].hasEnded = true
+        workers[worker].phase = .ended
         if workers[worker].unrecordedCount == 0 { workers.remove(worker, leaving: .gone) }
     }
 }

@@ -7,6 +7,8 @@ extension DispatchState {
     static let round: Duration = .milliseconds(250)
     /// Entries that become due in one step.
     static let dueBatch = 1_024
+    /// Slots that one step examines in a scan of the whole schedule.
+    static let scanBatch = 4_096
     /// Domains that are looked at in one step.
     static let wakeBatch = 16
     /// Domains without mail that are remembered, so that the next message needs no look-up.
@@ -62,8 +64,7 @@ extension DispatchState {
     private mutating func watchOpenings(now: Timestamp, _ effects: inout Effects) {
         let limits = settings.limits
         for number in workers.places where workers.holds(number) {
-            guard !workers[number].hasEnded, case .opening(let since, let place) = workers[number].phase
-            else { continue }
+            guard case .opening(let since, let place) = workers[number].phase else { continue }
             let age = now - since
             if place != .slow && age >= limits.patienceQuick {
                 if becameSlow(workers[number].share, place) {
@@ -83,7 +84,7 @@ extension DispatchState {
                 || (isPressed && age >= limits.patienceUnderPressure)
             {
                 workers[number].isCancelled = true
-                if let task = workers[number].dialling { effects.givenUp.append(task) }
+                effects.append(.cancelOpening(worker: number))
             }
         }
     }
@@ -98,8 +99,10 @@ extension DispatchState {
 
     private mutating func watchLookUps(now: Timestamp) {
         guard !lookUps.isEmpty else { return }
-        for (domain, lookUp) in lookUps
-        where lookUp.place == .quick && now - lookUp.since >= settings.limits.patienceQuick {
+        let patience = settings.limits.patienceQuick
+        let late = lookUps.filter { $0.value.place == .quick && now - $0.value.since >= patience }
+        // Sorted, so that the same events give the same actions in every process.
+        for (domain, lookUp) in late.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             if resolving.becameSlow(.quick) { lookUps[domain] = (lookUp.since, .slow) }
         }
     }
@@ -108,13 +111,10 @@ extension DispatchState {
         // Where living sites wait for a place, whoever has nothing to do makes room.
         let isCrowded = !waitingReachable.isEmpty && reachableCount >= settings.limits.connectionsTotal
         for number in workers.places where workers.holds(number) {
-            if isStopping, case .awaitingRecord(let continuation) = workers[number].phase {
-                workers[number].phase = .busy
-                effects.resumed.append((continuation, nil))
-            }
-            guard case .idle(let since, _) = workers[number].phase else { continue }
+            if isStopping, case .awaitingRecord = workers[number].phase { close(number, &effects) }
+            guard case .idle(let since) = workers[number].phase else { continue }
             if isStopping || isCrowded || now - since >= settings.limits.idleReuse {
-                closeIfIdle(number, &effects)
+                close(number, &effects)
             }
         }
     }
@@ -134,7 +134,10 @@ extension DispatchState {
 
     private mutating func abortAll(_ effects: inout Effects) {
         for number in workers.places where workers.holds(number) {
-            if let connection = workers[number].connection { effects.aborted.append(connection) }
+            switch workers[number].phase {
+            case .busy, .idle, .awaitingRecord: effects.append(.abort(worker: number))
+            case .opening, .ended: break
+            }
         }
     }
 

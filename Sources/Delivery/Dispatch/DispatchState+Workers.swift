@@ -4,55 +4,67 @@ import QueueEngine
 extension DispatchState {
     enum Next {
         case work(Work)
-        /// Nothing to do, or too much unrecorded: the continuation is kept.
+        /// No entry is ready, or the worker has too many unrecorded outcomes.
         case wait
         case end
     }
 
-    /// What a connection does next.
-    mutating func next(
-        for worker: Int, mayDeliver: Bool, now: Timestamp, continuation: CheckedContinuation<Work?, Never>?
-    ) -> Next {
+    /// Decides what a worker does next.
+    ///
+    /// - Parameter willWait: If true and the result is `wait`, a later `deliver` or `close` action resumes
+    ///   the worker. If false, the worker must ask again.
+    mutating func next(for worker: Int, mayDeliver: Bool, willWait: Bool, now: Timestamp) -> Next {
         if isStopping { return .end }
         if workers[worker].unrecordedCount >= settings.unrecordedPerConnection {
-            if let continuation { workers[worker].phase = .awaitingRecord(continuation) }
+            if willWait { workers[worker].phase = .awaitingRecord }
             return .wait
         }
-        let site = workers[worker].site
-        if mayDeliver, let work = take(site) { return .work(work) }
-        if let continuation {
-            workers[worker].phase = .idle(since: now, continuation)
-            sites[site].idle.append(Site.Idle(worker: worker, executorIndex: workers[worker].executorIndex))
-        }
+        if mayDeliver, let work = take(workers[worker].site) { return .work(work) }
+        if willWait { makeIdle(worker, now: now) }
         return .wait
     }
 
-    /// An outcome of this worker is on the disk, or will not get there.
-    mutating func recorded(_ worker: Int, now: Timestamp, _ effects: inout Effects) {
+    /// The worker has passed an outcome to the store.
+    mutating func recordingBegan(_ worker: Int) { workers[worker].unrecordedCount += 1 }
+
+    /// An outcome of this worker is stored, or will never be.
+    mutating func recordingEnded(_ worker: Int, now: Timestamp, _ effects: inout Effects) {
         workers[worker].unrecordedCount -= 1
-        if workers[worker].hasEnded {
+        switch workers[worker].phase {
+        case .ended:
             if workers[worker].unrecordedCount == 0 { workers.remove(worker, leaving: .gone) }
-            return
-        }
-        guard case .awaitingRecord(let continuation) = workers[worker].phase else { return }
-        let site = workers[worker].site
-        if isStopping {
-            workers[worker].phase = .busy
-            effects.resumed.append((continuation, nil))
-        } else if mayDeliver, let work = take(site) {
-            workers[worker].phase = .busy
-            effects.resumed.append((continuation, work))
-        } else {
-            workers[worker].phase = .idle(since: now, continuation)
-            sites[site].idle.append(Site.Idle(worker: worker, executorIndex: workers[worker].executorIndex))
+        case .awaitingRecord:
+            if isStopping {
+                close(worker, &effects)
+            } else if mayDeliver, let work = take(workers[worker].site) {
+                workers[worker].phase = .busy
+                effects.append(.deliver(work, worker: worker))
+            } else {
+                makeIdle(worker, now: now)
+            }
+        case .opening, .busy, .idle: break
         }
     }
 
-    /// Sends an idle connection home.
-    mutating func closeIfIdle(_ worker: Int, _ effects: inout Effects) {
-        guard case .idle(_, let continuation) = workers[worker].phase else { return }
+    /// Returns an entry that was not attempted to the front of its domain's list.
+    mutating func putBack(_ work: Work, now: Timestamp, _ effects: inout Effects) {
+        scheduler.putBack(work.slot)
+        if let message = work.fresh { fresh.insert(message, for: work.slot, entryCount: 1) }
+        wake(scheduler.domainIndex(work.slot), now: now, &effects)
+    }
+
+    func isOpeningCancelled(_ worker: Int) -> Bool { isStopping || workers[worker].isCancelled }
+
+    /// Tells a waiting worker to close its connection.
+    mutating func close(_ worker: Int, _ effects: inout Effects) {
         sites[workers[worker].site].idle.removeAll { $0.worker == worker }
         workers[worker].phase = .busy
-        effects.resumed.append((continuation, nil))
+        effects.append(.close(worker: worker))
+    }
+
+    private mutating func makeIdle(_ worker: Int, now: Timestamp) {
+        workers[worker].phase = .idle(since: now)
+        let idle = Site.Idle(worker: worker, executorIndex: workers[worker].executorIndex)
+        sites[workers[worker].site].idle.append(idle)
     }
 }

@@ -85,14 +85,35 @@ struct DispatchState: ~Copyable, Sendable {
         openingProbes = TieredLimit(quickLimit: limits.openingProbes, slowLimit: limits.openingProbesSlow)
     }
 
-    // MARK: Mail comes
+    // MARK: New mail
+
+    /// Schedules a message and starts its delivery.
+    ///
+    /// - Parameter executorIndex: The executor that received the message.
+    mutating func arrived(
+        _ envelope: Envelope, content: [[UInt8]], at executorIndex: Int?, mayDeliver: Bool, now: Timestamp,
+        ahead: Duration, _ effects: inout Effects
+    ) {
+        var ready: [DomainIndex] = []
+        admit(envelope, content: content, now: now, ahead: ahead, ready: &ready)
+        for domain in ready {
+            if mayDeliver { wake(domain, near: executorIndex, now: now, &effects) } else { wakeLater(domain) }
+        }
+    }
+
+    /// Schedules a message that was in the store at startup. A later tick starts its delivery.
+    mutating func restored(_ envelope: Envelope, now: Timestamp, ahead: Duration) {
+        var ready: [DomainIndex] = []
+        admit(envelope, content: nil, now: now, ahead: ahead, ready: &ready)
+        for domain in ready where !domains[Int(domain.rawValue)].isQueued { wakeLater(domain) }
+    }
 
     /// Takes a message into the schedule, unless it is there already; wakes nobody.
     ///
     /// - Parameters:
     ///   - ahead: by how much the machine's clock, whose time the envelope bears, is ahead of `now`.
     ///   - ready: collects the domains that got a ready entry.
-    mutating func admit(
+    private mutating func admit(
         _ envelope: Envelope, content: [[UInt8]]?, now: Timestamp, ahead: Duration, ready: inout [DomainIndex]
     ) {
         // What was offered to another node may be attempted there.

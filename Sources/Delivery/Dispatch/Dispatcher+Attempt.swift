@@ -1,7 +1,6 @@
 import MailValues
 import QueueEngine
 import SMTPProtocol
-import Synchronization
 import Telemetry
 
 extension Dispatcher {
@@ -105,7 +104,7 @@ extension Dispatcher {
     private func keepConnection(of session: SiteSession) {
         guard let connection = session.connection else { return }
         let worker = session.worker
-        state.withLock { $0.workers[worker].connection = connection }
+        state.withHandles { _, handles in handles[worker].connection = connection }
     }
 
     /// A connection to the next host of the plan. False: there is none, and `pending` is deferred.
@@ -123,9 +122,7 @@ extension Dispatcher {
         pending = []
         if results.allSatisfy({ $0.kind == .deferred }) {
             let now = seams.clock.now
-            state.withLock { state in
-                state.refusedByAllHosts(state.workers[session.worker].site, last, now: now)
-            }
+            state.withLock { $0.refusedByAllHosts(session.worker, last, now: now) }
         }
         return false
     }

@@ -1,6 +1,5 @@
 import MailValues
 package import QueueEngine
-import Synchronization
 
 extension Dispatcher {
     /// Envelopes that are scheduled in one step.
@@ -45,15 +44,8 @@ extension Dispatcher {
     private func schedule(_ batch: inout [Envelope]) {
         let now = seams.clock.now
         let ahead = seams.clock.ahead
-        change { state, _ in
-            for envelope in batch {
-                var ready: [DomainIndex] = []
-                state.admit(envelope, content: nil, now: now, ahead: ahead, ready: &ready)
-                // The next tick wakes them: a start has no hurry that is worth a long step.
-                for domain in ready where !state.domains[Int(domain.rawValue)].isQueued {
-                    state.wakeLater(domain)
-                }
-            }
+        state.withLock { state in
+            for envelope in batch { state.restored(envelope, now: now, ahead: ahead) }
         }
         batch.removeAll(keepingCapacity: true)
     }

@@ -2,69 +2,7 @@ import MailValues
 import MessageFormat
 import QueueEngine
 import SMTPProtocol
-import Synchronization
 import Telemetry
-
-/// An outcome on its way to the disk, and what follows once it is there.
-struct Record: Sendable {
-    var slot: Slot
-    var id: QueueID
-    var fingerprints: [Fingerprint]
-    var changes: [QueueChange]
-    /// For the event file; the ledger has the same lines among `changes`.
-    var lines: [[UInt8]]
-    /// When the entry goes on; nil: it is done.
-    var nextAttempt: Timestamp?
-    var failures: Int
-    /// The other entries whose outcome this is, too.
-    var siblings: [Sibling] = []
-    /// What removes the message, if this entry is the last; nil: `changes` do.
-    var removal: QueueChange?
-    var worker: Int?
-    /// Some recipient is done: unrecorded, that would be done twice.
-    var isFinal: Bool
-    var tellsOfDelay = false
-    var report: NewMessage?
-    var tally: Tally
-    /// What is recorded where the store takes no report.
-    var withoutReport: RecordInput?
-    /// Who waits for the outcome to be dealt with.
-    var done: (@Sendable () -> Void)?
-
-    struct Sibling: Sendable {
-        var slot: Slot
-        var nextAttempt: Timestamp?
-        var failures: Int
-    }
-
-    /// What one entry brings to a record.
-    struct Part: Sendable {
-        var work: Work
-        var results: [RecipientResult]
-        var place: AttemptPlace
-    }
-
-    struct Tally: Sendable {
-        var delivered = 0
-        var deferred = 0
-        var bounced = 0
-        var expired = 0
-        var doubleBounces = 0
-    }
-}
-
-/// What a record was made of, to make it again.
-final class RecordInput: Sendable {
-    let envelope: Envelope
-    let first: Record.Part
-    let more: [Record.Part]
-
-    init(envelope: Envelope, first: Record.Part, more: [Record.Part]) {
-        self.envelope = envelope
-        self.first = first
-        self.more = more
-    }
-}
 
 extension Dispatcher {
     /// Makes an attempt's results durable. Returns at once; the worker may run ahead by a few.
@@ -90,7 +28,7 @@ extension Dispatcher {
                 state.settle(PendingOutcome(work: work, cause: .answered(results, place)), now: now, &effects)
                 return true
             }
-            state.workers[worker].unrecordedCount += 1
+            state.recordingBegan(worker)
             return false
         }
         if isGrouped { return }
@@ -107,7 +45,7 @@ extension Dispatcher {
         let moment = seams.clock.now
         let now = seams.clock.wallTime
         let isOnly = change { state, effects in
-            state.workers[worker].unrecordedCount += 1
+            state.recordingBegan(worker)
             state.answered(worker, now: moment, &effects)
             return state.scheduler.isOnly(work.slot)
         }
@@ -282,18 +220,7 @@ extension Dispatcher {
     /// The outcome is on the disk: the schedule follows.
     private func recorded(_ record: Record, isDurable: Bool = true) {
         let now = seams.clock.now
-        let isLast = change { state, effects in
-            if record.tellsOfDelay { state.scheduler.noticeGiven(record.slot) }
-            var isLast = state.end(record.slot, until: record.nextAttempt, failures: record.failures)
-            for other in record.siblings {
-                isLast = state.end(other.slot, until: other.nextAttempt, failures: other.failures) || isLast
-            }
-            if isLast { state.fingerprints.remove(record.fingerprints, of: record.id) }
-            if !state.failureGroups.isEmpty { state.siblingEnded(of: record.id, &effects) }
-            state.counters.count(record)
-            if let worker = record.worker { state.recorded(worker, now: now, &effects) }
-            return isLast
-        }
+        let isLast = change { state, effects in state.recorded(record, now: now, &effects) }
         if isLast, let removal = record.removal {
             // Other entries were in flight when this one's outcome was written; now none is left.
             seams.store.commit([removal], lane: lane) { _ in }
@@ -320,59 +247,5 @@ extension Dispatcher {
     func retryRecords(now: Timestamp) {
         let records = change { state, effects in state.takeUnrecorded(now: now, &effects) }
         for record in records { commit(record) }
-    }
-}
-
-extension DispatchState {
-    /// Whether nobody of an attempt is tried again, nobody was served, and the sender is to be told.
-    fileprivate func isReportedFailure(
-        _ results: [RecipientResult], of envelope: Envelope, now: Timestamp
-    ) -> Bool {
-        guard envelope.reversePath != .null else { return false }
-        let isExpired = now >= settings.retry.deadline(of: envelope)
-        return results.allSatisfy { $0.kind == .bounced || ($0.kind == .deferred && isExpired) }
-            && results.contains { envelope.recipients[$0.index].wants(.failure) }
-    }
-
-    /// An entry's outcome is recorded: it waits, or it is done. True: it was the last of its message.
-    fileprivate mutating func end(_ slot: Slot, until next: Timestamp?, failures: Int) -> Bool {
-        guard let next else { return scheduler.finish(slot) }
-        scheduler.putOff(slot, until: next, failures: failures)
-        return false
-    }
-
-    static let recordRetryPause: Duration = .seconds(1)
-
-    /// All that is to be offered again, at most once a second; at the end of a stop's grace it is given up.
-    fileprivate mutating func takeUnrecorded(now: Timestamp, _ effects: inout Effects) -> [Record] {
-        guard !unrecorded.isEmpty else { return [] }
-        if let abortAt, now >= abortAt {
-            counters.recordsGivenUp += unrecorded.count
-            for record in unrecorded {
-                if let worker = record.worker { recorded(worker, now: now, &effects) }
-            }
-            unrecorded.removeAll()
-            return []
-        }
-        guard now >= unrecordedNext else { return [] }
-        unrecordedNext = now + Self.recordRetryPause
-        defer { unrecorded.removeAll() }
-        return unrecorded
-    }
-
-    mutating func newID(now: Timestamp) -> QueueID {
-        QueueID(
-            at: now, entropyHigh: UInt16(truncatingIfNeeded: random.next()), entropyLow: random.next())
-    }
-}
-
-extension DeliveryCounters {
-    fileprivate mutating func count(_ record: Record) {
-        delivered += record.tally.delivered
-        deferred += record.tally.deferred
-        bounced += record.tally.bounced
-        expired += record.tally.expired
-        doubleBounces += record.tally.doubleBounces
-        if record.report != nil { reports += 1 }
     }
 }

@@ -1,7 +1,6 @@
 import MailValues
 import QueueEngine
 import SMTPProtocol
-import Synchronization
 
 /// What a worker's task keeps of its connection.
 struct SiteSession {
@@ -51,7 +50,8 @@ extension Dispatcher {
             executor: executorIndex.map { executors[$0] })
         if let failure = await open(&session) {
             let now = seams.clock.now
-            change { state, effects in
+            changeWithHandles { state, handles, effects in
+                handles.release(worker)
                 state.openingFailed(
                     worker, failure.failure, isRefusalByAll: failure.isRefusalByAll, now: now, &effects)
             }
@@ -61,7 +61,10 @@ extension Dispatcher {
             preconditionFailure("an opened session has its connection")
         }
         var now = seams.clock.now
-        change { state, effects in state.opened(worker, connection, at: executorIndex, now: now, &effects) }
+        changeWithHandles { state, handles, effects in
+            handles[worker] = WorkerHandles.Handles(connection: connection)
+            state.opened(worker, at: executorIndex, now: now, &effects)
+        }
         let limit = state.withLock { $0.settings.limits.messagesPerConnection }
         // RFC 9422 §4.1: MAILMAX, the transactions that the host takes over one connection.
         let messageLimit = [limit, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
@@ -75,7 +78,10 @@ extension Dispatcher {
             if messageLimit > 0 && session.messageCount >= messageLimit { break }
         }
         now = seams.clock.now
-        change { state, effects in state.closed(worker, now: now, &effects) }
+        changeWithHandles { state, handles, effects in
+            handles.release(worker)
+            state.closed(worker, now: now, &effects)
+        }
         if let connection = session.connection, connection.isUsable {
             await connection.quit()
         } else {
@@ -87,14 +93,16 @@ extension Dispatcher {
         let now = seams.clock.now
         let mayDeliver = mayDeliver
         // Most often there is something to do, and no continuation need be made.
-        switch state.withLock({ $0.next(for: worker, mayDeliver: mayDeliver, now: now, continuation: nil) }) {
+        switch state.withLock({ $0.next(for: worker, mayDeliver: mayDeliver, willWait: false, now: now) }) {
         case .work(let work): return work
         case .end: return nil
         case .wait: break
         }
         return await withCheckedContinuation { continuation in
-            let next = state.withLock {
-                $0.next(for: worker, mayDeliver: mayDeliver, now: now, continuation: continuation)
+            let next = state.withHandles { state, handles in
+                let next = state.next(for: worker, mayDeliver: mayDeliver, willWait: true, now: now)
+                if case .wait = next { handles[worker].continuation = continuation }
+                return next
             }
             switch next {
             case .work(let work): continuation.resume(returning: work)
@@ -151,7 +159,7 @@ extension Dispatcher {
                 isRefusalByAll = isRefusalByAll && error.refusesAllMail
                 failure.failure = HostFailure(
                     reply: error.reply, host: target.hostName, isOurWord: !error.isAnswer)
-                if state.withLock({ $0.openingIsOver(session.worker) }) { return failure }
+                if state.withLock({ $0.isOpeningCancelled(session.worker) }) { return failure }
             }
         }
         failure.isRefusalByAll = isRefusalByAll && failure.failure.host != nil
@@ -166,28 +174,16 @@ extension Dispatcher {
             try await dialer.dial(target)
         }
         // The handle lets patience run out; the task is awaited here and nowhere outlives us.
-        if state.withLock({ $0.dialling(session.worker, task) }) { task.cancel() }
+        let isCancelled = state.withHandles { state, handles in
+            handles[session.worker].dialTask = task
+            return state.isOpeningCancelled(session.worker)
+        }
+        if isCancelled { task.cancel() }
         switch await task.result {
         case .success(let connection): return .success(connection)
         case .failure(let error):
             state.withLock { $0.counters.connectionsFailed += 1 }
             return .failure(error as? DialError ?? .notConnected(detail: "given up"))
         }
-    }
-}
-
-extension DispatchState {
-    /// Keeps the handle of a connection on its way. True: it is to be given up at once.
-    mutating func dialling(_ worker: Int, _ task: Task<any ClientConnection, any Error>) -> Bool {
-        workers[worker].dialling = task
-        return isStopping || workers[worker].isCancelled
-    }
-
-    func openingIsOver(_ worker: Int) -> Bool { isStopping || workers[worker].isCancelled }
-
-    mutating func putBack(_ work: Work, now: Timestamp, _ effects: inout Effects) {
-        scheduler.putBack(work.slot)
-        if let message = work.fresh { fresh.insert(message, for: work.slot, entryCount: 1) }
-        wake(scheduler.domainIndex(work.slot), now: now, &effects)
     }
 }

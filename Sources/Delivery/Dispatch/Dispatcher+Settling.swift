@@ -1,8 +1,6 @@
-import DequeModule
 import MailValues
 import QueueEngine
 import SMTPProtocol
-import Synchronization
 import Telemetry
 
 extension Dispatcher {
@@ -59,21 +57,5 @@ extension Dispatcher {
                 isOurWord: true)
             return (.deferred, state.withLock { $0.lastFailure(of: outcome.work.slot) } ?? silence)
         }
-    }
-}
-
-extension DispatchState {
-    fileprivate mutating func nextPendingOutcomes() -> [PendingOutcome]? {
-        if let next = pendingOutcomes.popFirst() { return next }
-        settlerCount -= 1
-        return nil
-    }
-
-    /// What last kept an entry's site from taking mail.
-    func lastFailure(of slot: Slot) -> HostFailure? {
-        guard case .site(let site, _) = domains[Int(scheduler.domainIndex(slot).rawValue)].kind else {
-            return nil
-        }
-        return sites[site].lastFailure
     }
 }

@@ -37,7 +37,7 @@ package final class Dispatcher: MessageFeed {
     static let tick = DispatchState.round
 
     let seams: DeliverySeams
-    let state: Mutex<DispatchState>
+    let state: LockedDispatchState
     let lane = DirectLane()
     private let isPaused = Atomic<Bool>(false)
     let executors: [any TaskExecutor]
@@ -54,7 +54,7 @@ package final class Dispatcher: MessageFeed {
     ) {
         self.seams = seams
         self.executors = executors
-        state = Mutex(DispatchState(settings: settings, seed: seed))
+        state = LockedDispatchState(settings: settings, seed: seed)
         (jobs, jobsIn) = AsyncStream.makeStream(of: Job.self)
     }
 
@@ -95,13 +95,21 @@ package final class Dispatcher: MessageFeed {
         let mayDeliver = mayDeliver
         let executorIndex = lane.flatMap { lane in executors.firstIndex { $0 === lane } }
         change { state, effects in
-            effects.executorIndex = executorIndex
-            var ready: [DomainIndex] = []
-            state.admit(envelope, content: content, now: now, ahead: ahead, ready: &ready)
-            for domain in ready {
-                if mayDeliver { state.wake(domain, now: now, &effects) } else { state.wakeLater(domain) }
-            }
+            state.arrived(
+                envelope, content: content, at: executorIndex, mayDeliver: mayDeliver, now: now, ahead: ahead,
+                &effects)
         }
+    }
+
+    /// Uses new settings for all later lookups and connections.
+    ///
+    /// If a domain's route changes, its deferred mail is retried at once. The limits on concurrent lookups and
+    /// connection attempts change only at the next start.
+    package func apply(_ settings: DeliverySettings) {
+        let now = seams.clock.now
+        let rerouted = state.withLock { $0.adopt(settings, now: now) }
+        var next = rerouted.isEmpty ? nil : 0
+        while let start = next { next = state.withLock { $0.retryDeferred(of: rerouted, from: start) } }
     }
 
     package var status: DeliveryStatus {
@@ -112,20 +120,29 @@ package final class Dispatcher: MessageFeed {
 
     /// One step of the state, then what it asks for.
     func change<Result>(_ body: (inout DispatchState, inout Effects) -> Result) -> Result {
-        var effects = Effects()
-        let result = state.withLock { body(&$0, &effects) }
-        carryOut(effects)
+        changeWithHandles { state, _, effects in body(&state, &effects) }
+    }
+
+    /// As `change`, for a step that also stores or releases a worker's handles.
+    @inline(__always)
+    func changeWithHandles<Result>(
+        _ body: (inout DispatchState, inout WorkerHandles, inout Effects) -> Result
+    ) -> Result {
+        var calls: [WorkerHandles.Call] = []
+        let result = state.step(calls: &calls, body)
+        for call in calls { perform(call) }
         return result
     }
 
-    private func carryOut(_ effects: Effects) {
-        for job in effects.jobs { jobsIn.yield(job) }
-        for (continuation, work) in effects.resumed { continuation.resume(returning: work) }
-        for task in effects.givenUp { task.cancel() }
-        for connection in effects.aborted { connection.abort() }
+    private func perform(_ call: WorkerHandles.Call) {
+        switch call {
+        case .start(let job): jobsIn.yield(job)
+        case .resume(let continuation, let work): continuation.resume(returning: work)
+        case .cancel(let task): task.cancel()
+        case .abort(let connection): connection.abort()
+        }
     }
 
-    /// `home`: among the executors.
     private func perform(_ job: Job, at executorIndex: Int?) async {
         switch job {
         case .resolve(let index, let domain): await resolve(index, domain)

@@ -3,13 +3,18 @@ import QueueEngine
 import SMTPProtocol
 
 /// An entry that a connection is to deliver.
-struct Work: Sendable {
+struct Work: Sendable, Equatable {
     var slot: Slot
     var id: QueueID
     var domain: Domain
     var failures: Int
     /// The message, if it never left memory.
     var fresh: FreshMessage?
+
+    static func == (left: Work, right: Work) -> Bool {
+        left.slot == right.slot && left.id == right.id && left.domain == right.domain
+            && left.failures == right.failures && left.fresh === right.fresh
+    }
 }
 
 /// Something to be settled for an entry without a connection.
@@ -31,21 +36,4 @@ struct PendingOutcome: Sendable {
 
     /// A host has said it.
     var isAnswer: Bool { if case .answered = cause { true } else { false } }
-}
-
-/// A task that the dispatcher wants begun.
-enum Job: Sendable {
-    case resolve(DomainIndex, Domain)
-    case serve(worker: Int)
-    case settle
-}
-
-/// What is to be done once the state's lock is free again.
-struct Effects: Sendable {
-    var jobs: [Job] = []
-    var resumed: [(CheckedContinuation<Work?, Never>, Work?)] = []
-    var givenUp: [Task<any ClientConnection, any Error>] = []
-    var aborted: [any ClientConnection] = []
-    /// Where the step is taken, among the dispatcher's executors, if at one of them.
-    var executorIndex: Int?
 }

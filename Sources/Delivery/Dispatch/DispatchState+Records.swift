@@ -1,0 +1,73 @@
+import MailValues
+import QueueEngine
+import SMTPProtocol
+
+extension DispatchState {
+    /// Updates the schedule after an outcome was stored.
+    ///
+    /// - Returns: True if the message has no entry left.
+    mutating func recorded(_ record: Record, now: Timestamp, _ effects: inout Effects) -> Bool {
+        if record.tellsOfDelay { scheduler.noticeGiven(record.slot) }
+        var isLast = end(record.slot, until: record.nextAttempt, failures: record.failures)
+        for other in record.siblings {
+            isLast = end(other.slot, until: other.nextAttempt, failures: other.failures) || isLast
+        }
+        if isLast { fingerprints.remove(record.fingerprints, of: record.id) }
+        if !failureGroups.isEmpty { siblingEnded(of: record.id, &effects) }
+        counters.count(record)
+        if let worker = record.worker { recordingEnded(worker, now: now, &effects) }
+        return isLast
+    }
+
+    /// Whether nobody of an attempt is tried again, nobody was served, and the sender is to be told.
+    func isReportedFailure(
+        _ results: [RecipientResult], of envelope: Envelope, now: Timestamp
+    ) -> Bool {
+        guard envelope.reversePath != .null else { return false }
+        let isExpired = now >= settings.retry.deadline(of: envelope)
+        return results.allSatisfy { $0.kind == .bounced || ($0.kind == .deferred && isExpired) }
+            && results.contains { envelope.recipients[$0.index].wants(.failure) }
+    }
+
+    /// An entry's outcome is recorded: it waits, or it is done. True: it was the last of its message.
+    private mutating func end(_ slot: Slot, until next: Timestamp?, failures: Int) -> Bool {
+        guard let next else { return scheduler.finish(slot) }
+        scheduler.putOff(slot, until: next, failures: failures)
+        return false
+    }
+
+    static let recordRetryPause: Duration = .seconds(1)
+
+    /// All that is to be offered again, at most once a second; at the end of a stop's grace it is given up.
+    mutating func takeUnrecorded(now: Timestamp, _ effects: inout Effects) -> [Record] {
+        guard !unrecorded.isEmpty else { return [] }
+        if let abortAt, now >= abortAt {
+            counters.recordsGivenUp += unrecorded.count
+            for record in unrecorded {
+                if let worker = record.worker { recordingEnded(worker, now: now, &effects) }
+            }
+            unrecorded.removeAll()
+            return []
+        }
+        guard now >= unrecordedNext else { return [] }
+        unrecordedNext = now + Self.recordRetryPause
+        defer { unrecorded.removeAll() }
+        return unrecorded
+    }
+
+    mutating func newID(now: Timestamp) -> QueueID {
+        QueueID(
+            at: now, entropyHigh: UInt16(truncatingIfNeeded: random.next()), entropyLow: random.next())
+    }
+}
+
+extension DeliveryCounters {
+    fileprivate mutating func count(_ record: Record) {
+        delivered += record.tally.delivered
+        deferred += record.tally.deferred
+        bounced += record.tally.bounced
+        expired += record.tally.expired
+        doubleBounces += record.tally.doubleBounces
+        if record.report != nil { reports += 1 }
+    }
+}
