@@ -24,6 +24,10 @@ package struct DeliverySettings: Sendable {
     /// Where connections come from; nil leaves it to the kernel.
     package var sourceV4: IPAddress?
     package var sourceV6: IPAddress?
+    /// Returns the pool of a message. It runs under the dispatcher's lock when the message is scheduled.
+    package var pool: @Sendable (Envelope) -> PoolID = { _ in .standard }
+    /// The source address of each pool. A pool that is not listed uses `sourceV4` and `sourceV6`.
+    package var poolAddresses: [PoolID: IPAddress] = [:]
     /// IPv4 first: great providers ask more of hosts that come by IPv6.
     package var addressFamilies = AddressFamilies.v4First
     /// The port of MX hosts (RFC 5321 §4.5.4.2).
@@ -70,6 +74,8 @@ package struct DeliverySettings: Sendable {
         helloName = hostName.name
         self.isDialable = isDialable
     }
+
+    func source(of pool: PoolID) -> SourceAddress { poolAddresses[pool].map { .fixed($0) } ?? .standard }
 
     func eightBitRule(for domain: Domain) -> EightBitRule { eightBitByDomain[domain] ?? eightBit }
 

@@ -5,12 +5,31 @@ import MailValues
 /// The text itself is the key, not a digest of it: a collision would hand mail to a stranger's host.
 package struct SiteKey: Hashable, Sendable, CustomStringConvertible {
     package let description: String
+    package private(set) var source = SourceAddress.standard
 
     /// - Parameters:
     ///   - hosts: host names in ranks, best first; preferences themselves do not matter, only their order.
     ///   - manner: everything else that must agree: port, language, TLS policy, credentials.
     package init(ranks hosts: [[String]], manner: String) {
         description = hosts.map { $0.sorted().joined(separator: ",") }.joined(separator: ";") + "|" + manner
+    }
+
+    /// The key of the same hosts for connections from `source`.
+    package func from(_ source: SourceAddress) -> SiteKey {
+        var key = self
+        key.source = source
+        return key
+    }
+}
+
+/// The connections that share one provider limit: those from one source address to the provider's sites.
+package struct ProviderKey: Hashable, Sendable {
+    package let name: String
+    package let source: SourceAddress
+
+    package init(name: String, source: SourceAddress) {
+        self.name = name
+        self.source = source
     }
 }
 

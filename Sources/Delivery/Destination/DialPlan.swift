@@ -1,4 +1,5 @@
 import MailValues
+import QueueEngine
 import SMTPProtocol
 
 /// The addresses to dial, one after another, for one connection to a site.
@@ -9,7 +10,8 @@ struct DialPlan: Sendable {
     /// first address of every host of a rank before the second of any, since a host's addresses often fail
     /// together.
     init(
-        _ destination: Destination, settings: DeliverySettings, using random: inout some RandomNumberGenerator
+        _ destination: Destination, from source: SourceAddress = .standard, settings: DeliverySettings,
+        using random: inout some RandomNumberGenerator
     ) {
         for rank in destination.ranks {
             let hosts = rank.shuffled(using: &random)
@@ -18,10 +20,15 @@ struct DialPlan: Sendable {
                 for host in hosts where turn < host.addresses.count {
                     guard targets.count < settings.addressLimit else { return }
                     let address = host.addresses[turn]
+                    var local = address.isV4 ? settings.sourceV4 : settings.sourceV6
+                    if case .fixed(let fixed) = source {
+                        guard fixed.isV4 == address.isV4 else { continue }
+                        local = fixed
+                    }
                     targets.append(
                         DialTarget(
                             address: address, port: host.port, hostName: host.name,
-                            source: address.isV4 ? settings.sourceV4 : settings.sourceV6,
+                            source: local,
                             language: destination.language, tls: destination.mode(for: host),
                             implicitTLS: destination.implicitTLS, credentials: destination.credentials,
                             allowsClearCredentials: destination.tls == .none

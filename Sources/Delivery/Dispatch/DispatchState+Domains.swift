@@ -109,8 +109,10 @@ extension DispatchState {
 
     private mutating func enterSite(_ domain: DomainIndex, _ destination: Destination, until: Timestamp) {
         let place = Int(domain.rawValue)
+        let source = settings.source(of: scheduler.pool(domain))
+        let key = destination.key.from(source)
         let number: Int
-        if let known = siteNumbers[destination.key] {
+        if let known = siteNumbers[key] {
             number = known
             sites[known].destination = destination
         } else {
@@ -118,10 +120,10 @@ extension DispatchState {
             let ceiling = destination.isFromDNS ? limits.connectionsPerSite : limits.connectionsPerRoute
             number = sites.insert(
                 Site(
-                    destination: destination,
+                    destination: destination, source: source,
                     concurrency: SiteConcurrency(
                         ceiling: ceiling, isRoute: !destination.isFromDNS, limits: limits)))
-            siteNumbers[destination.key] = number
+            siteNumbers[key] = number
         }
         if case .site(number, _) = domains[place].kind {
             domains[place].kind = .site(number, until: until)

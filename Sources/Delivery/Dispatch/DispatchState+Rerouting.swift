@@ -22,7 +22,10 @@ extension DispatchState {
         var rerouted: Set<DomainIndex> = []
         for place in domains.indices {
             let index = DomainIndex(rawValue: UInt32(place))
-            if affectsAll || settings.routesElsewhere(scheduler.domain(index), than: before) {
+            let pool = scheduler.pool(index)
+            if affectsAll || settings.source(of: pool) != before.source(of: pool)
+                || settings.routesElsewhere(scheduler.domain(index), than: before)
+            {
                 rerouted.insert(index)
             }
         }
@@ -97,7 +100,7 @@ extension DispatchState {
         guard sites[site].domainCount == 0, !sites[site].concurrency.isInUse, !sites[site].isWaiting else {
             return
         }
-        siteNumbers[sites[site].destination.key] = nil
+        siteNumbers[sites[site].key] = nil
         sites.remove(site, leaving: .gone)
     }
 }
@@ -112,7 +115,7 @@ extension DeliverySettings {
 
     /// Whether it is worth asking for each domain.
     fileprivate func mayRouteElsewhere(than other: DeliverySettings) -> Bool {
-        routes != other.routes || credentials != other.credentials
+        routes != other.routes || credentials != other.credentials || poolAddresses != other.poolAddresses
     }
 
     fileprivate func routesElsewhere(_ domain: Domain, than other: DeliverySettings) -> Bool {

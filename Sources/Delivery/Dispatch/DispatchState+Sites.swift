@@ -64,7 +64,7 @@ extension DispatchState {
         case .unknown: return openingUnknown.hasRoomForNewest
         case .probe: return openingProbes.hasRoom
         case .reachable:
-            if let provider = sites[site].destination.provider,
+            if let provider = sites[site].provider,
                 providerCounts[provider, default: 0] >= settings.limits.connectionsPerProvider
             {
                 return false
@@ -86,7 +86,7 @@ extension DispatchState {
         _ site: Int, _ share: SiteConcurrency.Share, now: Timestamp, _ effects: inout Effects
     ) {
         sites[site].concurrency.openingBegan()
-        let provider = sites[site].destination.provider
+        let provider = sites[site].provider
         if let provider { providerCounts[provider, default: 0] += 1 }
         var place = TieredLimit.Tier.quick
         switch share {

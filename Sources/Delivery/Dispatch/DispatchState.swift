@@ -36,7 +36,7 @@ struct DispatchState: ~Copyable, Sendable {
     var openingProbes: TieredLimit
     /// Connections to living sites, on their way and open.
     var reachableCount = 0
-    var providerCounts: [String: Int] = [:]
+    var providerCounts: [ProviderKey: Int] = [:]
     /// Sites that wait for a place, by share.
     var waitingReachable: Deque<Int> = []
     var waitingUnknown: Deque<Int> = []
@@ -124,7 +124,8 @@ struct DispatchState: ~Copyable, Sendable {
         let terms = Scheduler.Terms(
             deadline: schedule.deadline(of: dated) - ahead,
             noticeAt: schedule.noticeAt(of: dated).map { $0 - ahead },
-            sizeOctets: envelope.sizeOctets, priority: envelope.priority, isHeld: envelope.hold != nil)
+            sizeOctets: envelope.sizeOctets, priority: envelope.priority, isHeld: envelope.hold != nil,
+            pool: settings.pool(envelope))
         let recipients = envelope.recipients
         let isOneDomain = recipients.dropFirst().allSatisfy {
             $0.mailbox.domain == recipients[0].mailbox.domain

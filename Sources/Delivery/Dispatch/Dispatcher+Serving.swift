@@ -41,9 +41,10 @@ extension Dispatcher {
     /// One connection from its opening to its end.
     func serve(_ worker: Int, at executorIndex: Int?) async {
         let (destination, plan, settingsNumber) = state.withLock { state in
-            let destination = state.sites[state.workers[worker].site].destination
-            let plan = DialPlan(destination, settings: state.settings, using: &state.random)
-            return (destination, plan, state.settingsNumber)
+            let site = state.sites[state.workers[worker].site]
+            let plan = DialPlan(
+                site.destination, from: site.source, settings: state.settings, using: &state.random)
+            return (site.destination, plan, state.settingsNumber)
         }
         var session = SiteSession(
             worker: worker, destination: destination, plan: plan, settingsNumber: settingsNumber,

@@ -6,6 +6,7 @@ import QueueEngine
 /// for mail.
 struct Site: Sendable {
     var destination: Destination
+    let source: SourceAddress
     var concurrency: SiteConcurrency
     /// Domains with ready entries, each once; they take turns.
     var queue: Deque<DomainIndex> = []
@@ -18,6 +19,9 @@ struct Site: Sendable {
     var lastFailure: HostFailure?
     /// The tries of late, if each has met hosts that all refuse all mail in their greeting.
     var refusals: Refusals?
+
+    var key: SiteKey { destination.key.from(source) }
+    var provider: ProviderKey? { destination.provider.map { ProviderKey(name: $0, source: source) } }
 
     struct Refusals: Sendable, Equatable {
         private(set) var since: Timestamp
@@ -40,5 +44,6 @@ struct Site: Sendable {
     /// No site.
     static let gone = Site(
         destination: Destination(ranks: [], tls: .none, isFromDNS: true, key: SiteKey(ranks: [], manner: "")),
+        source: .standard,
         concurrency: SiteConcurrency(ceiling: 1, limits: ConcurrencyLimits()))
 }

@@ -17,7 +17,7 @@ struct Worker: Sendable {
     var site: Int
     var share: SiteConcurrency.Share
     var phase: Phase
-    var provider: String?
+    var provider: ProviderKey?
     /// Outcomes that the store has not confirmed yet.
     var unrecordedCount = 0
     /// The connection attempt was cancelled.

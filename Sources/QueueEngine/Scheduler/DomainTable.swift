@@ -24,9 +24,13 @@ struct DomainRecord: Sendable {
     var readyCount: UInt32 = 0
     var heldCount: UInt32 = 0
     var inFlightCount: UInt32 = 0
+    let pool: PoolID
     var isUsed = true
 
-    init(domain: Domain) { self.domain = domain }
+    init(domain: Domain, pool: PoolID) {
+        self.domain = domain
+        self.pool = pool
+    }
 
     /// The list that entries of this priority stand in.
     subscript(priority: Int8) -> ReadyList {
@@ -46,7 +50,8 @@ struct DomainRecord: Sendable {
 /// Domains by number: an entry holds four octets instead of a name.
 struct DomainTable: Sendable {
     private(set) var records: ContiguousArray<DomainRecord> = []
-    private var numbers: [Domain: UInt32] = [:]
+    /// One dictionary per pool, so that a lookup hashes only the name.
+    private var numbers: [[Domain: UInt32]] = []
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
     private(set) var idleCount = 0
@@ -56,19 +61,22 @@ struct DomainTable: Sendable {
         _modify { yield &records[Int(index)] }
     }
 
-    func number(of domain: Domain) -> UInt32? { numbers[domain] }
+    func number(of domain: Domain, pool: PoolID) -> UInt32? {
+        Int(pool.rawValue) < numbers.count ? numbers[Int(pool.rawValue)][domain] : nil
+    }
 
-    mutating func intern(_ domain: Domain) -> UInt32 {
-        if let number = numbers[domain] { return number }
+    mutating func intern(_ domain: Domain, pool: PoolID) -> UInt32 {
+        if let known = self.number(of: domain, pool: pool) { return known }
         let number: UInt32
         if let reused = free.popLast() {
-            records[Int(reused)] = DomainRecord(domain: domain)
+            records[Int(reused)] = DomainRecord(domain: domain, pool: pool)
             number = reused
         } else {
             number = UInt32(records.count)
-            records.append(DomainRecord(domain: domain))
+            records.append(DomainRecord(domain: domain, pool: pool))
         }
-        numbers[domain] = number
+        while numbers.count <= Int(pool.rawValue) { numbers.append([:]) }
+        numbers[Int(pool.rawValue)][domain] = number
         idleCount += 1
         return number
     }
@@ -88,8 +96,8 @@ struct DomainTable: Sendable {
         for index in records.indices where records[index].isUsed && records[index].entryCount == 0 {
             let number = UInt32(index)
             guard mayForget(DomainIndex(rawValue: number)) else { continue }
-            numbers[records[index].domain] = nil
-            records[index] = DomainRecord(domain: Domain(""))
+            numbers[Int(records[index].pool.rawValue)][records[index].domain] = nil
+            records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)
             idleCount -= 1

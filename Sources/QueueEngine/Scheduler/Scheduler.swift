@@ -38,16 +38,18 @@ package struct Scheduler: Sendable {
         package var sizeOctets: Int
         package var priority: Int8
         package var isHeld: Bool
+        package var pool: PoolID
 
         package init(
             deadline: Timestamp, noticeAt: Timestamp? = nil, sizeOctets: Int, priority: Int8 = 0,
-            isHeld: Bool = false
+            isHeld: Bool = false, pool: PoolID = .standard
         ) {
             self.deadline = deadline
             self.noticeAt = noticeAt
             self.sizeOctets = sizeOctets
             self.priority = priority
             self.isHeld = isHeld
+            self.pool = pool
         }
     }
 
@@ -64,7 +66,7 @@ package struct Scheduler: Sendable {
     package mutating func add(
         _ id: QueueID, terms: Terms, domain: Domain, due: Timestamp?, failures: Int = 0, now: Timestamp
     ) -> (slot: Slot, domain: DomainIndex, isReady: Bool) {
-        let number = domains.intern(domain)
+        let number = domains.intern(domain, pool: terms.pool)
         var record = EntryRecord()
         record.idHigh = id.high
         record.idLow = id.low
@@ -172,7 +174,10 @@ package struct Scheduler: Sendable {
     package func id(_ slot: Slot) -> QueueID { table[slot].id }
     package func domainIndex(_ slot: Slot) -> DomainIndex { DomainIndex(rawValue: table[slot].domain) }
     package func domain(_ index: DomainIndex) -> Domain { domains[index.rawValue].domain }
-    package func index(of domain: Domain) -> DomainIndex? { domains.number(of: domain).map(DomainIndex.init) }
+    package func pool(_ index: DomainIndex) -> PoolID { domains[index.rawValue].pool }
+    package func index(of domain: Domain, pool: PoolID = .standard) -> DomainIndex? {
+        domains.number(of: domain, pool: pool).map(DomainIndex.init)
+    }
     package func failures(_ slot: Slot) -> Int { Int(table[slot].failures) }
     package func deadline(_ slot: Slot) -> Timestamp { Timestamp(seconds: Int64(table[slot].deadline)) }
     package func isOnly(_ slot: Slot) -> Bool { table[slot].sibling == slot }
