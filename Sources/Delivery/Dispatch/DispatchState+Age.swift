@@ -6,6 +6,8 @@ import QueueEngine
 extension DispatchState {
     /// Differences below this are left alone.
     private static let tolerance: Duration = .seconds(600)
+    /// A smaller change of the wall clock offset is measuring noise.
+    private static let clockStepLeast: Duration = .seconds(1)
     private static let scheduleLimit = 8
     private static let idleLongest: Duration = .seconds(365 * 86_400)
 
@@ -48,6 +50,39 @@ extension DispatchState {
     func retryDue(_ due: Timestamp?, now: Timestamp) -> Timestamp? {
         due.map { min($0, now + settings.retry.longestWait) }
     }
+
+    /// If a stored due time is beyond the longest wait, the wall clock may be behind. The entry then keeps that
+    /// time, so that it applies again when the clock is corrected.
+    mutating func keepIfImplausible(_ due: Timestamp, of slot: Slot, now: Timestamp, ahead: Duration) {
+        guard due > now + ahead + settings.retry.longestWait else { return }
+        scheduler.keepWallDue(due, of: slot)
+        dueCorrection = DueCorrection(
+            ahead: min(ahead, dueCorrection?.ahead ?? ahead), nextSlot: dueCorrection?.nextSlot)
+    }
+
+    /// After the wall clock was set forward, restores the stored due times of one batch of slots.
+    ///
+    /// - Returns: True if more batches remain.
+    mutating func correctDueTimes(ahead: Duration) -> Bool {
+        guard let last = dueCorrection else { return false }
+        if ahead - last.ahead >= Self.clockStepLeast {
+            dueCorrection = DueCorrection(ahead: ahead, nextSlot: 0)
+        }
+        guard let start = dueCorrection?.nextSlot else { return false }
+        let end = min(start + Self.scanBatch, scheduler.slotEnd)
+        scheduler.correctDueTimes(start..<end, ahead: ahead)
+        let isMore = end < scheduler.slotEnd
+        dueCorrection?.nextSlot = isMore ? end : nil
+        return isMore
+    }
+}
+
+/// The progress of restoring stored due times after the wall clock was set forward.
+struct DueCorrection: Sendable {
+    /// The smallest wall clock offset from which a due time in the schedule was computed.
+    var ahead: Duration
+    /// Where the scan continues; nil if no scan is running.
+    var nextSlot: Int?
 }
 
 extension Envelope {

@@ -17,7 +17,7 @@ extension DispatchState {
     /// What time alone brings about.
     ///
     /// - Returns: whether more is waiting to be done at once.
-    mutating func tick(now: Timestamp, mayDeliver: Bool, _ effects: inout Effects) -> Bool {
+    mutating func tick(now: Timestamp, ahead: Duration, mayDeliver: Bool, _ effects: inout Effects) -> Bool {
         self.mayDeliver = mayDeliver
         // What looks at everything comes once in a while; a step that follows at once has its batch to do.
         let isRound = now >= nextRound || isStopping
@@ -31,6 +31,7 @@ extension DispatchState {
             if let abortAt, now >= abortAt { abortAll(&effects) }
             return false
         }
+        let isCorrecting = correctDueTimes(ahead: ahead)
         var isMore = false
         if mayDeliver {
             var ready: [DomainIndex] = []
@@ -56,7 +57,7 @@ extension DispatchState {
         openWaiting(now: now, &effects)
         startLookUps(now: now, &effects)
         if scheduler.idleDomainCount > Self.idleDomainLimit { forgetIdle() }
-        return isMore
+        return isMore || isCorrecting
     }
 
     // MARK: Patience

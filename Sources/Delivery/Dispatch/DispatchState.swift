@@ -13,6 +13,8 @@ struct DispatchState: ~Copyable, Sendable {
     var settingsNumber = 0
     /// Under which entries were scheduled, the latest last.
     var schedules: [RetrySchedule]
+    /// Set if a stored due time was too far in the future to be right.
+    var dueCorrection: DueCorrection?
     var random: SplitMix
     var fresh: FreshCache
     var fingerprints = FingerprintIndex()
@@ -158,12 +160,14 @@ struct DispatchState: ~Copyable, Sendable {
         _ envelope: Envelope, _ terms: Scheduler.Terms, _ domain: Domain, _ start: EntryStart, now: Timestamp,
         ahead: Duration, ready: inout [DomainIndex]
     ) -> Slot {
+        let storedDue = start.due(notBefore: envelope.notBefore)
         var start = start
         start.earliest = retryDue(start.earliest, now: now + ahead)
         let added = scheduler.add(
             envelope.id, terms: terms, domain: domain,
             due: start.due(notBefore: envelope.notBefore).map { $0 - ahead },
             failures: start.failures, now: now)
+        if let storedDue { keepIfImplausible(storedDue, of: added.slot, now: now, ahead: ahead) }
         while domains.count <= Int(added.domain.rawValue) { domains.append(DomainKnowledge()) }
         if added.isReady { ready.append(added.domain) }
         return added.slot

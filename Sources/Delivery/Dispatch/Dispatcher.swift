@@ -165,7 +165,10 @@ package final class Dispatcher: MessageFeed {
         while true {
             let now = seams.clock.now
             let mayDeliver = mayDeliver
-            let isMore = change { state, effects in state.tick(now: now, mayDeliver: mayDeliver, &effects) }
+            let ahead = seams.clock.ahead
+            let isMore = change { state, effects in
+                state.tick(now: now, ahead: ahead, mayDeliver: mayDeliver, &effects)
+            }
             retryRecords(now: now)
             if state.withLock({ $0.isStopping && $0.hasNothingRunning }) { break }
             if isMore { await Task.yield() } else { await seams.clock.sleep(until: now + Self.tick) }

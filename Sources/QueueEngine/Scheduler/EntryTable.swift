@@ -11,7 +11,7 @@ let noSlot = Slot.max
 /// Moments are whole seconds since 1970: no retry needs more, and four octets hold them until 2106.
 struct EntryRecord: Sendable {
     enum Place: UInt8 {
-        /// In the heap, until `due`. `linkA` is its position there.
+        /// In the heap until `due`. `linkA` is its position there, and `linkB` holds `wallDue`.
         case waiting
         /// In its domain's list. `linkA` is the one before, `linkB` the one behind.
         case ready
@@ -44,6 +44,12 @@ struct EntryRecord: Sendable {
     var restsWithSite = false
 
     var id: QueueID { QueueID(high: idHigh, low: idLow) }
+
+    /// The stored due time by the wall clock, if `due` is only an estimate. Valid while the entry waits.
+    var wallDue: UInt32? {
+        get { linkB == noSlot ? nil : linkB }
+        set { linkB = newValue ?? noSlot }
+    }
 }
 
 /// All entry records, in pages: growth copies nothing, so that a full queue never needs twice its memory.

@@ -276,6 +276,28 @@ package struct Scheduler: Sendable {
         return slots
     }
 
+    // MARK: Clock corrections
+
+    /// Keeps the stored due time of a waiting entry for `correctDueTimes`, until the entry stops waiting.
+    package mutating func keepWallDue(_ due: Timestamp, of slot: Slot) {
+        if table[slot].place == .waiting { table[slot].wallDue = due.wholeSecondsUp }
+    }
+
+    /// Moves each entry with a kept due time to that time, if that is earlier.
+    ///
+    /// - Parameter ahead: How far the wall clock is ahead of the scheduler's clock.
+    package mutating func correctDueTimes(_ slots: Range<Int>, ahead: Duration) {
+        for slot in Slot(slots.lowerBound)..<Slot(slots.upperBound) {
+            guard table[slot].place == .waiting, let wallDue = table[slot].wallDue else { continue }
+            let due = (Timestamp(seconds: Int64(wallDue)) - ahead).wholeSecondsUp
+            guard due < table[slot].due else { continue }
+            leave(slot)
+            place(slot, waitingUntil: due)
+            // The clock may be corrected in several steps.
+            table[slot].wallDue = wallDue
+        }
+    }
+
     // MARK: Rebuilding
 
     package var isRebuilding: Bool { goneWhileRebuilding != nil }
@@ -356,6 +378,7 @@ package struct Scheduler: Sendable {
     private mutating func place(_ slot: Slot, waitingUntil due: UInt32) {
         table[slot].place = .waiting
         table[slot].due = due
+        table[slot].wallDue = nil
         heap.insert(slot, due: due, in: &table)
     }
 

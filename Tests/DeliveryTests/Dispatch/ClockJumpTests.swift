@@ -86,6 +86,35 @@ struct ClockJumpTests {
         }
     }
 
+    @Test("if the clock is years behind at boot and then corrected, deferred mail is retried on time")
+    func behindAtBoot() async throws {
+        let house = DeliveryHouse()
+        let behind = Duration.seconds(6 * 365 * 86_400)
+        let content = "x: y\r\n\r\n"
+        let boot = house.clock.now
+        // More entries than one step scans. Only the last one is due soon.
+        for number in 0...DispatchState.scanBatch {
+            var envelope = house.envelope(to: ["a@single.example"], content: content)
+            envelope.acceptedAt = boot + behind - .seconds(7200)
+            envelope.recipients[0].progress.attempts = 5
+            envelope.recipients[0].progress.nextAttempt =
+                boot + behind + .seconds(number == DispatchState.scanBatch ? 120 : 1800)
+            house.store.plant(envelope, content: Array(content.utf8))
+        }
+        _ = try house.dispatcher.rebuild()
+        await house.run {
+            await house.pass(.seconds(30))
+            house.clock.setWall(ahead: behind)
+            await house.pass(.seconds(89))
+            #expect(house.dispatcher.status.waiting == DispatchState.scanBatch + 1)
+            await house.pass(.seconds(1))
+            let waiting = house.dispatcher.status.waiting
+            #expect(waiting == DispatchState.scanBatch)
+            if waiting == DispatchState.scanBatch { await house.store.until { $0.removed.count == 1 } }
+        }
+        #expect(house.dialer.deliveries.count == 1)
+    }
+
     @Test("a stored due time that is further away than any wait is cut to the longest")
     func dueTooLate() async {
         let house = DeliveryHouse()
