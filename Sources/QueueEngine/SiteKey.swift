@@ -1,8 +1,8 @@
 import MailValues
 
-/// What a connection may be reused for: the same hosts in the same ranks, reached the same way.
+/// Identifies the connections that are interchangeable: same hosts, ranks, options and source address.
 ///
-/// The text itself is the key, not a digest of it: a collision would hand mail to a stranger's host.
+/// The key holds the text and not a digest, because a collision would send mail to the wrong host.
 package struct SiteKey: Hashable, Sendable, CustomStringConvertible {
     package let description: String
     package private(set) var source = SourceAddress.standard
@@ -33,9 +33,9 @@ package struct ProviderKey: Hashable, Sendable {
     }
 }
 
-/// Which sites share limits, health and name, by the names of their MX hosts: data, not code.
+/// Groups sites into providers by the names of their MX hosts.
 ///
-/// Each tenant of a great provider has MX hosts of his own, but all stand behind the same walls.
+/// Each tenant of a large provider has its own MX names, but the provider's limits apply to all together.
 package struct ProviderRules: Sendable, Equatable {
     private var providers: [String: String] = [:]
 

@@ -1,8 +1,8 @@
 import MailValues
 import QueueEngine
 
-/// How old mail really is. Envelopes bear the time of the machine's clock, and that may have been wrong when the message
-/// came, by years on machines that begin without one.
+/// Corrections for a wrong wall clock. Envelopes hold wall clock times, and on a machine without a hardware
+/// clock these can be wrong by years.
 extension DispatchState {
     /// Differences below this are left alone.
     private static let tolerance: Duration = .seconds(600)
@@ -11,17 +11,17 @@ extension DispatchState {
     private static let scheduleLimit = 8
     private static let idleLongest: Duration = .seconds(365 * 86_400)
 
-    /// New settings may change how long mail lives. What is scheduled keeps the deadline that it has.
+    /// Keeps a retry schedule for `redated`. Scheduled entries keep their deadline when the settings change.
     mutating func remember(_ schedule: RetrySchedule) {
         guard !schedules.contains(schedule) else { return }
         schedules.append(schedule)
         if schedules.count > Self.scheduleLimit { schedules.removeFirst() }
     }
 
-    /// The envelope with the time of its acceptance as the machine's clock would show it today.
+    /// The envelope with its acceptance time converted to the current wall clock.
     ///
-    /// The schedule has measured the entry's age by the even clock since the message came or the node started. Where its
-    /// deadline is not the envelope's, under no schedule that was in force, the machine's clock was set meanwhile.
+    /// The scheduler measures age with the monotonic clock. If its deadline matches the envelope under none
+    /// of the recent retry schedules, the wall clock was set in between.
     func redated(_ envelope: Envelope, _ slot: Slot, ahead: Duration) -> Envelope {
         let deadline = scheduler.deadline(slot) + ahead
         let shifts = schedules.map { deadline - $0.deadline(of: envelope) }
@@ -32,10 +32,10 @@ extension DispatchState {
         return envelope.shifted(by: shift)
     }
 
-    /// As `redated`, for a message that comes from the store at a start, when nothing but the envelope tells its age.
+    /// As `redated`, for a message that is read from the store at startup.
     ///
-    /// Mail that waited while the node was off is as old as it looks. Nobody keeps a queue off for a year: where it looks
-    /// as if, the clock was wrong, and the message has the lifetime that was left at its last attempt.
+    /// Downtime counts towards the age. More than a year of it is treated as a clock error: the message then
+    /// keeps the lifetime that was left at its last attempt.
     func redatedAtStart(_ envelope: Envelope, now: Timestamp) -> Envelope {
         if envelope.acceptedAt > now + Self.tolerance {
             return envelope.shifted(by: now - envelope.acceptedAt)
@@ -45,8 +45,8 @@ extension DispatchState {
         return idle > Self.idleLongest ? envelope.shifted(by: idle) : envelope
     }
 
-    /// When an entry that failed before goes on. Due times are stored by the machine's clock: one that is further away than
-    /// any wait was written when that was ahead.
+    /// Caps a stored due time at the longest retry wait. A later time means that the wall clock is or was
+    /// wrong.
     func retryDue(_ due: Timestamp?, now: Timestamp) -> Timestamp? {
         due.map { min($0, now + settings.retry.longestWait) }
     }

@@ -6,7 +6,7 @@ extension DispatchState {
     /// Entries suspended in one step, so that no step is long.
     static let suspensionBatch = 256
 
-    /// A domain has ready entries: they go to its site, or to who finds it out.
+    /// Passes a domain's ready entries to its site, or starts a lookup.
     mutating func wake(
         _ domain: DomainIndex, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
     ) {
@@ -53,7 +53,9 @@ extension DispatchState {
         while resolving.hasRoom, let next = resolveQueue.popFirst() { startLookUp(next, now: now, &effects) }
     }
 
-    /// - Parameter number: of the settings under which it was looked up.
+    /// A lookup has finished.
+    ///
+    /// - Parameter number: The `settingsNumber` at the start of the lookup.
     mutating func resolved(
         _ domain: DomainIndex, _ answer: DestinationAnswer, under number: Int, now: Timestamp,
         _ effects: inout Effects
@@ -81,8 +83,8 @@ extension DispatchState {
         startLookUps(now: now, &effects)
     }
 
-    /// Who was found before stays believed for a while; else the domain rests, and one entry's failure is
-    /// recorded.
+    /// A reachable site stays in use for the first few failures. Otherwise the domain is suspended, and the
+    /// failure is recorded for one entry.
     private mutating func lookUpFailed(
         _ domain: DomainIndex, _ reply: Reply, now: Timestamp, _ effects: inout Effects
     ) {
@@ -159,9 +161,9 @@ extension DispatchState {
         assignWork(site, near: executorIndex, now: now, &effects)
     }
 
-    // MARK: Entries that cannot go
+    // MARK: Entries that cannot be sent
 
-    /// Puts a batch of the domain's ready entries to rest; the others follow with the next tick.
+    /// Suspends one batch of the domain's ready entries. The next tick continues.
     mutating func suspend(
         _ domain: DomainIndex, until: Timestamp, now: Timestamp, _ effects: inout Effects
     ) {
@@ -173,7 +175,7 @@ extension DispatchState {
                 continue
             }
             _ = fresh.take(slot)
-            // Not beyond its time: its sender is to hear of it then.
+            // The entry must be due at its deadline, so that it bounces on time.
             let due = min(
                 until + spread * Double.random(in: 0...1, using: &random), scheduler.deadline(slot))
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)

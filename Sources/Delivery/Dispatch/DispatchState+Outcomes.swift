@@ -3,13 +3,13 @@ import MailValues
 import QueueEngine
 
 extension DispatchState {
-    /// How long the failure of a message's one destination waits for that of its others, so that the sender
-    /// gets one report of all. A crash meanwhile costs no more than asking again who refused before.
+    /// How long a failed entry waits for the other entries of its message, so that the sender gets one
+    /// report. A crash in this time only repeats the failed attempt.
     static let groupWaitLongest: Duration = .seconds(5)
     /// `settle` jobs that run at the same time.
     static let settlerLimit = 8
 
-    /// Has something settled without a connection: at once, or together with what else ends of its message.
+    /// Queues an outcome for recording, either at once or with the other failures of its message.
     mutating func settle(_ outcome: PendingOutcome, now: Timestamp, _ effects: inout Effects) {
         let id = outcome.work.id
         if failureGroups[id] == nil {
@@ -24,21 +24,21 @@ extension DispatchState {
         if !isMoreUnderWay(of: id) { closeGroup(of: id, &effects) }
     }
 
-    /// An entry of the message is no longer under way: perhaps it was the last that was waited for.
+    /// An entry's attempt has ended. If it was the last one, the message's failures are recorded.
     mutating func siblingEnded(of id: QueueID, _ effects: inout Effects) {
         guard failureGroups[id] != nil, !isMoreUnderWay(of: id) else { return }
         closeGroup(of: id, &effects)
     }
 
-    /// Nothing is waited for any more: what hosts have said is settled, the rest is found again at the next
-    /// start.
+    /// At shutdown, keeps the outcomes of transactions for recording. The other entries are tried again after
+    /// the next start.
     mutating func closeAllGroups(_ effects: inout Effects) {
         groupDeadlines.removeAll()
         for id in failureGroups.keys.sorted() { closeGroup(of: id, &effects) }
         pendingOutcomes.removeAll { !$0.contains(where: \.isAnswer) }
     }
 
-    /// What has been waited for long enough is settled.
+    /// Records the groups that have waited for `groupWaitLongest`.
     mutating func closeDueGroups(now: Timestamp, _ effects: inout Effects) {
         while let first = groupDeadlines.first, first.until <= now {
             groupDeadlines.removeFirst()
@@ -55,7 +55,7 @@ extension DispatchState {
     /// Whether its message has other entries: their failures go into one report.
     func mayEndWithOthers(_ slot: Slot) -> Bool { !isStopping && !scheduler.isOnly(slot) }
 
-    /// Whether the sender is to hear of it now.
+    /// Whether the outcome causes a report to the sender.
     private func isEnd(_ outcome: PendingOutcome, now: Timestamp) -> Bool {
         switch outcome.cause {
         case .never, .returned, .answered, .overdue: true
@@ -63,7 +63,7 @@ extension DispatchState {
         }
     }
 
-    /// Whether an entry of the message beside those gathered is being tried, or about to be.
+    /// Whether the message has a ready or in-flight entry outside its failure group.
     private func isMoreUnderWay(of id: QueueID) -> Bool {
         let slots = scheduler.slots(of: id)
         let active = slots.filter { slot in

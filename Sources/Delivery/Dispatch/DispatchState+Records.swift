@@ -19,7 +19,7 @@ extension DispatchState {
         return isLast
     }
 
-    /// Whether nobody of an attempt is tried again, nobody was served, and the sender is to be told.
+    /// Whether all recipients of an attempt failed permanently and the sender gets a report.
     func isReportedFailure(
         _ results: [RecipientResult], of envelope: Envelope, now: Timestamp
     ) -> Bool {
@@ -29,7 +29,7 @@ extension DispatchState {
             && results.contains { envelope.recipients[$0.index].wants(.failure) }
     }
 
-    /// An entry's outcome is recorded: it waits, or it is done. True: it was the last of its message.
+    /// Defers or removes an entry. Returns true if its message has no entry left.
     private mutating func end(_ slot: Slot, until next: Timestamp?, failures: Int) -> Bool {
         guard let next else { return scheduler.finish(slot) }
         scheduler.putOff(slot, until: next, failures: failures)
@@ -38,7 +38,8 @@ extension DispatchState {
 
     static let recordRetryPause: Duration = .seconds(1)
 
-    /// All that is to be offered again, at most once a second; at the end of a stop's grace it is given up.
+    /// Returns the refused records for another commit, at most once per `recordRetryPause`. They are dropped
+    /// when the shutdown grace period ends.
     mutating func takeUnrecorded(now: Timestamp, _ effects: inout Effects) -> [Record] {
         guard !unrecorded.isEmpty else { return [] }
         if let abortAt, now >= abortAt {

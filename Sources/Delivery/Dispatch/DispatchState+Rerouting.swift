@@ -5,10 +5,10 @@ import RoutingPolicy
 import SMTPProtocol
 
 extension DispatchState {
-    /// Takes new settings. Domains whose mail they send elsewhere, or in another manner, leave their sites at
-    /// once: not one entry more goes the old way, and the old site's rest is not theirs.
+    /// Applies new settings. A domain whose route or source address changed leaves its site at once, so that
+    /// no further entry uses the old site or waits for it.
     ///
-    /// - Returns: those domains. What waits of them is to be hastened.
+    /// - Returns: Those domains, for `retryDeferred`.
     mutating func adopt(_ settings: DeliverySettings, now: Timestamp) -> Set<DomainIndex> {
         let before = self.settings
         self.settings = settings
@@ -45,7 +45,7 @@ extension DispatchState {
         return end < scheduler.slotEnd ? end : nil
     }
 
-    /// As `leaveSite`, for many domains at once: a site's queue is gone through once, however many leave it.
+    /// As `leaveSite` for many domains, with one pass over each site's queue.
     private mutating func leaveSites(_ leaving: Set<DomainIndex>, now: Timestamp) {
         var left: Set<Int> = []
         for domain in leaving.sorted(by: { $0.rawValue < $1.rawValue }) {
@@ -61,7 +61,7 @@ extension DispatchState {
         }
         for site in left.sorted() {
             sites[site].queue.removeAll { leaving.contains($0) }
-            // They may come back to it, with another password.
+            // The domains may return to this site with another password.
             sites[site].concurrency.endRest(now: now)
             // Or from another address, which the hosts may not refuse.
             sites[site].refusals = nil
@@ -69,8 +69,7 @@ extension DispatchState {
         }
     }
 
-    /// What was to be settled because of the old way, and is not on its way to the disk yet, has another
-    /// chance.
+    /// Makes entries ready again that failed on the old route and are not being recorded yet.
     private mutating func requeuePendingOutcomes(of rerouted: Set<DomainIndex>) {
         var takenBack: [PendingOutcome] = []
         func keep(_ group: [PendingOutcome]) -> [PendingOutcome] {
@@ -95,7 +94,7 @@ extension DispatchState {
         }
     }
 
-    /// Forgets a site that no domain leads to any more, unless a connection still does.
+    /// Removes a site that has no domain and no connection.
     mutating func removeIfUnused(_ site: Int) {
         guard sites[site].domainCount == 0, !sites[site].concurrency.isInUse, !sites[site].isWaiting else {
             return
@@ -106,14 +105,14 @@ extension DispatchState {
 }
 
 extension DeliverySettings {
-    /// Whether hosts of any domain are chosen or met in another way.
+    /// Whether a setting changed that affects the connections for every domain.
     fileprivate func connectsDifferently(than other: DeliverySettings) -> Bool {
         hostName != other.hostName || helloName != other.helloName || ownNames != other.ownNames
             || ownAddresses != other.ownAddresses || sourceV4 != other.sourceV4 || sourceV6 != other.sourceV6
             || addressFamilies != other.addressFamilies || port != other.port
     }
 
-    /// Whether it is worth asking for each domain.
+    /// Whether a setting changed that may affect single domains.
     fileprivate func mayRouteElsewhere(than other: DeliverySettings) -> Bool {
         routes != other.routes || credentials != other.credentials || poolAddresses != other.poolAddresses
     }

@@ -3,8 +3,7 @@ import MailValues
 import QueueEngine
 
 extension DispatchState {
-    /// Gives a site's ready entries to its idle connections, and wishes for more connections where that is
-    /// not enough.
+    /// Assigns a site's ready entries to its idle connections, and opens more connections if entries remain.
     mutating func assignWork(
         _ site: Int, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
     ) {
@@ -22,16 +21,16 @@ extension DispatchState {
         openMore(site, now: now, &effects)
     }
 
-    /// Of the idle connections last used, one that is served where the caller runs: a message that changes
-    /// threads costs a wake-up, and the processor's cache of it.
+    /// Finds an idle connection on the caller's executor. Passing a message to another thread costs a wake-up
+    /// and cache misses.
     private func idlePlace(_ site: Int, near executorIndex: Int?) -> Int? {
         guard let executorIndex else { return nil }
         return sites[site].idle.lastIndex { $0.executorIndex == executorIndex }
     }
 
-    /// As many connections on their way as entries wait, within what the site may have.
+    /// Opens one connection for each ready entry, within the limits.
     ///
-    /// - Parameter spokenFor: entries that a connection without work is about to take.
+    /// - Parameter claimed: Entries that an open connection is about to take.
     private mutating func openMore(_ site: Int, claimed: Int = 0, now: Timestamp, _ effects: inout Effects) {
         guard !isStopping, mayDeliver, !sites[site].queue.isEmpty, !sites[site].isWaiting,
             case .open = sites[site].concurrency.permission(now: now)
@@ -51,8 +50,7 @@ extension DispatchState {
         }
     }
 
-    /// The site took a message or refused it for reasons of its own: it works, and may have a connection
-    /// more.
+    /// The site accepted or refused a message. It works, so it may get one more connection.
     mutating func answered(_ worker: Int, now: Timestamp, _ effects: inout Effects) {
         let site = workers[worker].site
         sites[site].concurrency.answered(now: now)
@@ -99,7 +97,7 @@ extension DispatchState {
         effects.append(.start(.serve(worker: worker)))
     }
 
-    /// Sites that waited for a place get what has become free.
+    /// Opens connections for waiting sites, as far as the limits now allow.
     mutating func openWaiting(now: Timestamp, _ effects: inout Effects) {
         for _ in 0..<min(waitingReachable.count, 64) where reachableCount < settings.limits.connectionsTotal {
             guard let site = waitingReachable.popFirst() else { break }
@@ -116,8 +114,8 @@ extension DispatchState {
         }
     }
 
-    /// The one that waits longest and the one that came last, by turns: behind ten thousand dead sites a new one that
-    /// lives would wait for minutes, and those that have waited must not starve either.
+    /// Alternates between the oldest and the newest waiting site. A new site must not wait minutes behind ten
+    /// thousand dead ones, and old ones must not starve.
     private mutating func nextUnknown() -> Int? {
         takesNewestUnknown.toggle()
         if takesNewestUnknown, let newest = waitingUnknown.popLast() { return newest }
@@ -145,9 +143,9 @@ extension DispatchState {
         return nil
     }
 
-    // MARK: A connection's life
+    // MARK: Connection events
 
-    /// The connection stands.
+    /// The connection is open and ready for a transaction.
     mutating func opened(_ worker: Int, at executorIndex: Int?, now: Timestamp, _ effects: inout Effects) {
         endOpening(worker)
         let site = workers[worker].site
@@ -162,8 +160,10 @@ extension DispatchState {
         openWaiting(now: now, &effects)
     }
 
-    /// No host of the site took the connection: one entry's failure is recorded, the others rest with the
-    /// site. If all its hosts have refused all mail for hours, what is ready is returned.
+    /// No host of the site accepted the connection.
+    ///
+    /// The failure is recorded for one entry, and the others are suspended with the site. If all hosts have
+    /// refused all mail for `greetingPatience`, the ready entries bounce.
     mutating func openingFailed(
         _ worker: Int, _ failure: HostFailure, isRefusalByAll: Bool, now: Timestamp, _ effects: inout Effects
     ) {
@@ -201,7 +201,7 @@ extension DispatchState {
         openWaiting(now: now, &effects)
     }
 
-    /// The site greeted us and then turned us away, at all its hosts.
+    /// The worker had a connection, but then every host of the site refused or dropped the session.
     mutating func refusedByAllHosts(_ worker: Int, _ failure: HostFailure, now: Timestamp) {
         let site = workers[worker].site
         sites[site].concurrency.rest(now: now, limits: settings.limits, using: &random)
@@ -209,7 +209,7 @@ extension DispatchState {
         rest(site, now: now)
     }
 
-    /// All that waits for the site rests until it is looked at again.
+    /// Empties the site's queue. The next ticks suspend the entries.
     private mutating func rest(_ site: Int, now: Timestamp) {
         for domain in sites[site].queue {
             domains[Int(domain.rawValue)].isQueued = false
@@ -218,8 +218,8 @@ extension DispatchState {
         sites[site].queue.removeAll()
     }
 
-    /// When a route that rests is looked at again. An entry that failed with it goes on then, not at its own
-    /// time: it is the route that failed, and all the others' mail goes.
+    /// When the entry's dead route is probed again. An entry that failed only because the route was down is
+    /// retried then, together with the route's other mail.
     func routeRestEnd(of slot: Slot) -> Timestamp? {
         guard case .site(let number, _) = domains[Int(scheduler.domainIndex(slot).rawValue)].kind,
             sites[number].concurrency.isRoute, case .dead(let until, _) = sites[number].concurrency.health
@@ -246,7 +246,7 @@ extension DispatchState {
         }
     }
 
-    /// The connection is gone.
+    /// The worker has finished with its connection.
     mutating func closed(_ worker: Int, now: Timestamp, _ effects: inout Effects) {
         let site = workers[worker].site
         sites[site].concurrency.closed()

@@ -3,23 +3,24 @@ import MailValues
 import QueueEngine
 
 extension DispatchState {
-    /// Between two looks at all sites and connections.
+    /// The interval between two checks of all sites and connections.
     static let round: Duration = .milliseconds(250)
     /// Entries that become due in one step.
     static let dueBatch = 1_024
     /// Slots that one step examines in a scan of the whole schedule.
     static let scanBatch = 4_096
-    /// Domains that are looked at in one step.
+    /// Domains that are woken in one step.
     static let wakeBatch = 16
     /// Domains without mail that are remembered, so that the next message needs no look-up.
     static let idleDomainLimit = 8_192
 
-    /// What time alone brings about.
+    /// Handles timeouts and due entries.
     ///
-    /// - Returns: whether more is waiting to be done at once.
+    /// - Parameter ahead: How far the wall clock is ahead of `now`.
+    /// - Returns: True if work remains and the caller should tick again at once.
     mutating func tick(now: Timestamp, ahead: Duration, mayDeliver: Bool, _ effects: inout Effects) -> Bool {
         self.mayDeliver = mayDeliver
-        // What looks at everything comes once in a while; a step that follows at once has its batch to do.
+        // Full checks run once per round. Ticks in between only continue the batches.
         let isRound = now >= nextRound || isStopping
         if isRound {
             nextRound = now + Self.round
@@ -47,7 +48,7 @@ extension DispatchState {
             closeDueGroups(now: now, &effects)
             startSettlers(&effects)
             isMore = isMore || !wakeQueue.isEmpty
-            // What waited for the store, or for a share, and was woken by nobody.
+            // Resume sites that waited for the store or for a limit.
             if isRound {
                 for site in sites.places where sites.holds(site) && !sites[site].queue.isEmpty {
                     assignWork(site, now: now, &effects)
@@ -60,7 +61,7 @@ extension DispatchState {
         return isMore || isCorrecting
     }
 
-    // MARK: Patience
+    // MARK: Timeouts
 
     private mutating func watchOpenings(now: Timestamp, _ effects: inout Effects) {
         let limits = settings.limits
@@ -109,7 +110,7 @@ extension DispatchState {
     }
 
     private mutating func closeIdleConnections(now: Timestamp, _ effects: inout Effects) {
-        // Where living sites wait for a place, whoever has nothing to do makes room.
+        // If reachable sites wait for the total limit, idle connections close early.
         let isCrowded = !waitingReachable.isEmpty && reachableCount >= settings.limits.connectionsTotal
         for number in workers.places where workers.holds(number) {
             if isStopping, case .awaitingRecord = workers[number].phase { close(number, &effects) }
@@ -120,9 +121,9 @@ extension DispatchState {
         }
     }
 
-    // MARK: The end
+    // MARK: Shutdown
 
-    /// Nothing new begins; idle connections go home, openings are given up.
+    /// Stops new attempts, closes idle connections and cancels connection attempts.
     mutating func stop(abortAt moment: Timestamp, now: Timestamp, _ effects: inout Effects) {
         isStopping = true
         abortAt = moment
@@ -142,7 +143,7 @@ extension DispatchState {
         }
     }
 
-    /// Nobody runs any more, and no outcome is on its way to the disk.
+    /// No job is running, and no outcome is being stored.
     var hasNothingRunning: Bool { workers.count == 0 && settlerCount == 0 && lookUps.isEmpty }
 
     private mutating func forgetIdle() {

@@ -2,23 +2,24 @@ import DequeModule
 import MailValues
 import QueueEngine
 
-/// Everything the dispatcher knows, behind one lock: short steps, no waiting, no disk.
+/// The state machine that decides which entry is sent over which connection, and when.
 ///
-/// Domains lead to sites, sites to connections. Each step says in `effects` what is to be done once the lock
-/// is free.
+/// Each event is a mutating method that gets the time as an argument and appends actions to `Effects`. The
+/// machine does no I/O and holds no task, connection or continuation. The same seed and events always give
+/// the same actions.
 struct DispatchState: ~Copyable, Sendable {
     var scheduler = Scheduler()
     var settings: DeliverySettings
-    /// Counts the settings: what was found out under earlier ones is not believed.
+    /// Increases with each change of the settings. Lookup results from earlier settings are discarded.
     var settingsNumber = 0
-    /// Under which entries were scheduled, the latest last.
+    /// The retry schedules under which entries were scheduled, newest last.
     var schedules: [RetrySchedule]
     /// Set if a stored due time was too far in the future to be right.
     var dueCorrection: DueCorrection?
     var random: SplitMix
     var fresh: FreshCache
     var fingerprints = FingerprintIndex()
-    /// By which messages were held when they were admitted, and nobody has asked yet.
+    /// Fingerprints for which messages were already on hold when they were scheduled. Each is reported once.
     var verdictHolds: Set<Fingerprint> = []
     var counters = DeliveryCounters()
     /// At most one for each host and credentials of the configuration.
@@ -36,22 +37,22 @@ struct DispatchState: ~Copyable, Sendable {
 
     var openingUnknown: TieredLimit
     var openingProbes: TieredLimit
-    /// Connections to living sites, on their way and open.
+    /// Open and opening connections to reachable sites.
     var reachableCount = 0
     var providerCounts: [ProviderKey: Int] = [:]
-    /// Sites that wait for a place, by share.
+    /// Sites that wait because a connection limit is reached, one queue per share.
     var waitingReachable: Deque<Int> = []
     var waitingUnknown: Deque<Int> = []
-    /// Those that gave way once, and do not again.
+    /// Sites whose first attempt was preempted. They are not preempted again.
     var waitingPreempted: Deque<Int> = []
     var takesNewestUnknown = true
     var waitingProbes: Deque<Int> = []
 
-    /// Domains with ready entries that are to be looked at with the next ticks, a batch at a time.
+    /// Domains with ready entries that the next ticks wake in batches.
     var wakeQueue: Deque<DomainIndex> = []
-    /// What is to be settled without a connection; that of one message together.
+    /// Outcomes that wait for a `settle` job, grouped by message.
     var pendingOutcomes: Deque<[PendingOutcome]> = []
-    /// Matters of messages of which more may end at any moment, and until when each is waited for.
+    /// Failures that wait for the other entries of their message, so that the sender gets one report.
     var failureGroups: [QueueID: [PendingOutcome]] = [:]
     var groupDeadlines: Deque<(until: Timestamp, id: QueueID)> = []
     var settlerCount = 0
@@ -60,16 +61,16 @@ struct DispatchState: ~Copyable, Sendable {
     var unrecorded: [Record] = []
     var unrecordedNext = Timestamp(milliseconds: .min)
 
-    /// Messages whose envelopes an operator's order is rewriting: nobody else may meanwhile.
+    /// Messages whose envelope a queue operation is rewriting. Other operations skip them.
     var amending: Set<QueueID> = []
 
     /// Everything that the store held at the start is scheduled.
     var isRebuilt = false
 
-    /// The store can record outcomes: without that nothing is attempted.
+    /// False while delivery is paused or the store cannot record outcomes.
     var mayDeliver = true
 
-    /// Set once: nothing new is begun, and after `abortAt` what still runs is cut.
+    /// Once set, no new attempt starts. Connections that are still open at `abortAt` are reset.
     var isStopping = false
     var nextRound = Timestamp(milliseconds: .min)
     var abortAt: Timestamp?
@@ -110,15 +111,15 @@ struct DispatchState: ~Copyable, Sendable {
         for domain in ready where !domains[Int(domain.rawValue)].isQueued { wakeLater(domain) }
     }
 
-    /// Takes a message into the schedule, unless it is there already; wakes nobody.
+    /// Adds a message to the schedule, unless it is already there.
     ///
     /// - Parameters:
-    ///   - ahead: by how much the machine's clock, whose time the envelope bears, is ahead of `now`.
-    ///   - ready: collects the domains that got a ready entry.
+    ///   - ahead: How far the wall clock, which the envelope uses, is ahead of `now`.
+    ///   - ready: Collects the domains that got a ready entry.
     private mutating func admit(
         _ envelope: Envelope, content: [[UInt8]]?, now: Timestamp, ahead: Duration, ready: inout [DomainIndex]
     ) {
-        // What was offered to another node may be attempted there.
+        // A message that was offered to another node may be delivered by that node.
         guard !isStopping, envelope.offered == nil, !scheduler.knows(envelope.id) else { return }
         index(envelope)
         let schedule = settings.retry
@@ -173,8 +174,8 @@ struct DispatchState: ~Copyable, Sendable {
         return added.slot
     }
 
-    /// Content stays in memory where it will be wanted soon; for who must wait, a quarter of the room at
-    /// most.
+    /// Caches the content for the first attempt. Mail for sites that are not known to be reachable is cached
+    /// only while at most a quarter of the cache is in use.
     private mutating func keep(_ envelope: Envelope, _ content: [[UInt8]]?, slots: [Slot]) {
         guard let content, !content.isEmpty, envelope.hold == nil, fresh.hasRoom(for: envelope.sizeOctets)
         else { return }
@@ -186,14 +187,14 @@ struct DispatchState: ~Copyable, Sendable {
         }
     }
 
-    /// The domain is looked at with one of the next ticks.
+    /// Lets one of the next ticks wake the domain.
     mutating func wakeLater(_ domain: DomainIndex) {
         guard !domains[Int(domain.rawValue)].isInWakeQueue else { return }
         domains[Int(domain.rawValue)].isInWakeQueue = true
         wakeQueue.append(domain)
     }
 
-    /// Everything known of domains is looked up again, while mail goes on the old way.
+    /// Expires all lookup results. Mail uses the old site until the new result arrives.
     mutating func expireKnowledge() {
         for place in domains.indices {
             switch domains[place].kind {

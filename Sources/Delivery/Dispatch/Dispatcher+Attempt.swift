@@ -4,7 +4,7 @@ import SMTPProtocol
 import Telemetry
 
 extension Dispatcher {
-    /// One entry over one connection, and over further hosts where the first will not have it now.
+    /// Delivers one entry. If the host fails temporarily, tries the next hosts of the site.
     func deliver(_ work: Work, _ session: inout SiteSession) async {
         guard let envelope = load(work, worker: session.worker) else { return }
         var pending = envelope.waitingIndices(for: work.domain)
@@ -82,8 +82,8 @@ extension Dispatcher {
         return reading
     }
 
-    /// As `reopen`, from a host that is as good as ever for other mail: where no other may be asked, its
-    /// connection stays.
+    /// As `reopen`, if the host deferred only this message. If no other host may be tried, the connection
+    /// stays open.
     private func tryOtherHost(
         _ session: inout SiteSession, for pending: inout [Int], _ results: inout [RecipientResult],
         _ cause: HostFailure, hostCount: Int
@@ -172,8 +172,7 @@ extension Dispatcher {
         return envelope.map { ($0, loaded) }
     }
 
-    /// Our own fault, and neither a host's nor a recipient's: the message stays, and the host stays in
-    /// favour.
+    /// Handles a local read error. The message stays queued, and the host's health does not change.
     private func unreadable(
         _ envelope: Envelope, _ part: String, _ error: StoreError, indices: [Int]
     ) -> [RecipientResult] {

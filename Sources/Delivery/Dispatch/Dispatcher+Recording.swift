@@ -38,7 +38,7 @@ extension Dispatcher {
                 isFinalDelivery: session.destination.language == .lmtp))
     }
 
-    /// The way of nearly all mail: one recipient, delivered, nothing left.
+    /// The fast path: one recipient was delivered, and no report is needed.
     private func recordDelivery(
         _ work: Work, _ envelope: Envelope, _ result: RecipientResult, _ place: AttemptPlace, worker: Int
     ) {
@@ -83,8 +83,8 @@ extension Dispatcher {
         let ahead = seams.clock.ahead
         let now = seams.clock.now + ahead
         let work = first.work
-        // Only what never had a connection hurries after its route: a message that breaks each connection it
-        // gets would be the first on the next one too, and keep the route from all others.
+        // Only an entry that had no connection is retried as early as its route. A message that breaks every
+        // connection would otherwise always go first and block the route.
         let failedWithRoute = worker == nil && more.isEmpty
         let results = more.isEmpty ? first.results : first.results + more.flatMap(\.results)
         let (envelope, settlement, isOnly, settings, reportID) = state.withLock { state in
@@ -117,7 +117,7 @@ extension Dispatcher {
             record.changes.append(.progress(envelope.id, settlement.progress))
             record.removal = removal
         }
-        // Written too where the machine's clock was set since the message came: the next start knows no better.
+        // If the wall clock was set since acceptance, store the corrected times for the next start.
         let isRedated = envelope.acceptedAt != stored.acceptedAt && settlement.nextAttempt != nil
         if settlement.tellsOfDelay || isRedated {
             // As it is now: an operator may have held another part of the message meanwhile.
@@ -153,7 +153,7 @@ extension Dispatcher {
                         status: result.reply.enhanced ?? EnhancedStatus(5, 0, 0), remoteHost: result.host,
                         reply: result.reply, isOurWord: result.isOurWord, lastAttempt: now)
                 }
-                // Reports about reports end here: the postmaster's own is given up in silence.
+                // A failed report to the postmaster causes no further report.
                 let readers = settings.readers(recipient)
                 if !envelope.recipients.contains(where: { readers.contains($0.mailbox) }) {
                     let report = report(
@@ -168,13 +168,13 @@ extension Dispatcher {
             record.changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: line)))
         }
         if record.report != nil {
-            // Where the store takes no new message, the same results without a report.
+            // If the store is full, the same results are recorded without a report.
             record.withoutReport = mayReport ? RecordInput(envelope: stored, first: first, more: more) : nil
         }
         return record
     }
 
-    /// What each of several entries has of a settlement: its lines, and when it goes on.
+    /// Splits a settlement into the event lines and the retry time of each entry.
     private func divide(
         _ settlement: Settlement, of envelope: Envelope, among parts: [Record.Part], now: Timestamp,
         ahead: Duration, into record: inout Record
@@ -217,7 +217,7 @@ extension Dispatcher {
         commit(again)
     }
 
-    /// The outcome is on the disk: the schedule follows.
+    /// Updates the schedule and writes the events after a commit.
     private func recorded(_ record: Record, isDurable: Bool = true) {
         let now = seams.clock.now
         let isLast = change { state, effects in state.recorded(record, now: now, &effects) }
@@ -230,9 +230,9 @@ extension Dispatcher {
         record.done?()
     }
 
-    // MARK: What the store refused
+    // MARK: Refused commits
 
-    /// Delivered, and not to be recorded: it is kept until it can be, since the entry must not go out again.
+    /// Keeps a final outcome that the store refused, because the entry must not be sent again.
     private func keepForLater(_ record: Record) {
         state.withLock { state in
             var kept = record
@@ -243,7 +243,7 @@ extension Dispatcher {
         record.done?()
     }
 
-    /// Offers the store again what it refused.
+    /// Commits refused records again.
     func retryRecords(now: Timestamp) {
         let records = change { state, effects in state.takeUnrecorded(now: now, &effects) }
         for record in records { commit(record) }

@@ -2,7 +2,7 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 
-/// What a worker's task keeps of its connection.
+/// The connection state that belongs to a worker's task.
 struct SiteSession {
     let worker: Int
     let destination: Destination
@@ -19,7 +19,7 @@ struct SiteSession {
     var encryption = OutcomeReading.Encryption.off
     var messageCount = 0
 
-    /// - Parameter tlsFailure: why the host is spoken to in clear, if that is because the handshake failed.
+    /// - Parameter tlsFailure: The handshake error, if the connection is a fallback to plaintext.
     mutating func take(_ connection: any ClientConnection, tlsFailure: String?) {
         self.connection = connection
         hostText = connection.target.hostName
@@ -34,7 +34,7 @@ extension Dispatcher {
     /// Why a site could not be reached.
     struct OpenFailure {
         var failure: HostFailure
-        /// Every host said in its greeting that it takes no mail.
+        /// Every host refused all mail in its greeting.
         var isRefusalByAll: Bool
     }
 
@@ -93,7 +93,7 @@ extension Dispatcher {
     private func nextWork(for worker: Int) async -> Work? {
         let now = seams.clock.now
         let mayDeliver = mayDeliver
-        // Most often there is something to do, and no continuation need be made.
+        // Usually an entry is ready, and no continuation is needed.
         switch state.withLock({ $0.next(for: worker, mayDeliver: mayDeliver, willWait: false, now: now) }) {
         case .work(let work): return work
         case .end: return nil
@@ -121,7 +121,7 @@ extension Dispatcher {
 
     // MARK: Opening
 
-    /// Dials from the session's position on until a host takes us; nil: one did.
+    /// Dials the remaining addresses until a host accepts the connection. Returns nil on success.
     func open(_ session: inout SiteSession) async -> OpenFailure? {
         var failure = OpenFailure(
             failure: HostFailure(
@@ -136,9 +136,8 @@ extension Dispatcher {
             if case .failure(let error) = result, let detail = error.tlsObstacle, target.tls == .may,
                 !target.implicitTLS, target.credentials == nil
             {
-                // With `may`, encryption is a bonus: a peer whose TLS is broken would otherwise get no mail
-                // at all. Where we log in there is no such second try: whoever can break a handshake would get the
-                // password.
+                // With `may`, fall back to plaintext, or a host with broken TLS would get no mail. Never do
+                // so with credentials: an attacker who breaks the handshake would get the password.
                 tlsFailure = detail
                 state.withLock { $0.counters.clearFallbacks += 1 }
                 target.tls = .none
@@ -174,7 +173,7 @@ extension Dispatcher {
         let task = Task<any ClientConnection, any Error>(executorPreference: session.executor) {
             try await dialer.dial(target)
         }
-        // The handle lets patience run out; the task is awaited here and nowhere outlives us.
+        // The task is unstructured so that a timeout can cancel it. It is always awaited here.
         let isCancelled = state.withHandles { state, handles in
             handles[session.worker].dialTask = task
             return state.isOpeningCancelled(session.worker)

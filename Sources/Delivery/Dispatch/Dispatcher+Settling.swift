@@ -4,17 +4,16 @@ import SMTPProtocol
 import Telemetry
 
 extension Dispatcher {
-    /// Settles what needs no connection, one after another, until nothing is left.
+    /// Records pending outcomes until none is left.
     func settlePendingOutcomes() async {
         while let pendingOutcomes = state.withLock({ $0.nextPendingOutcomes() }) {
             guard let record = settlementRecord(of: pendingOutcomes) else { continue }
-            // One at a time on the disk for each settler: nobody waits for these, and mail in motion goes
-            // first.
+            // One commit at a time per job, so that these do not delay the commits of deliveries.
             await settle(record)
         }
     }
 
-    /// Commits a record, and returns when the schedule knows of it, or the store refused it.
+    /// Commits a record. Returns when the schedule is updated or the store has refused the record.
     func settle(_ record: Record) async {
         await withCheckedContinuation { continuation in
             var record = record
@@ -23,7 +22,7 @@ extension Dispatcher {
         }
     }
 
-    /// - Parameter matters: all of one message.
+    /// - Parameter pendingOutcomes: Outcomes of one message.
     private func settlementRecord(of pendingOutcomes: [PendingOutcome]) -> Record? {
         guard let (envelope, works) = load(jointly: pendingOutcomes.map(\.work)) else { return nil }
         var parts: [Record.Part] = []

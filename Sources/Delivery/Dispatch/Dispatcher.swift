@@ -5,14 +5,14 @@ package import SMTPProtocol
 import Synchronization
 package import Telemetry
 
-/// The world as delivery meets it.
+/// The interfaces through which delivery does its I/O.
 package struct DeliverySeams: Sendable {
     package var store: any QueueStore
     package var resolver: any DNSResolver
     package var dialer: any Dialer
     package var events: any EventSink
     package var clock: any DeliveryClock
-    /// What `/etc/hosts` says of a name; nil: nothing. Asked for the hosts of routes alone.
+    /// The addresses of a name in `/etc/hosts`, if any. Used only for the hosts of routes.
     package var hostsFile: @Sendable (String) -> [IPAddress]? = { _ in nil }
 
     package init(
@@ -27,13 +27,12 @@ package struct DeliverySeams: Sendable {
     }
 }
 
-/// Takes messages from the queue to their next hops.
+/// Delivers queued messages to their next hops.
 ///
-/// One task serves one connection, message after message; there is no task and no timer for a single message.
-/// All that is known of domains, sites and connections stands in `DispatchState` behind one lock, which is
-/// held for short steps and never across a wait, a disk or a socket.
+/// It passes events to `DispatchState` and performs the resulting actions. One task serves one connection; a
+/// message has no task or timer of its own. The lock is never held during a wait or I/O.
 package final class Dispatcher: MessageFeed {
-    /// How often time is looked at: what is due, who waits too long.
+    /// The interval between two checks for due entries and timeouts.
     static let tick = DispatchState.round
 
     let seams: DeliverySeams
@@ -45,10 +44,9 @@ package final class Dispatcher: MessageFeed {
     private let jobsIn: AsyncStream<Job>.Continuation
 
     /// - Parameters:
-    ///   - executors: where connections are served, in turn; empty: the concurrency pool of the language. Mail
-    ///   that arrives on one that is a `Lane` too goes out there if it can.
-    ///   - seed: for spreading and shuffling; must differ between starts, since ids of reports are made of it
-    ///   too.
+    ///   - executors: Connections are assigned to these in turn. If empty, they run on the global executor.
+    ///     Mail that arrives on one of them prefers an idle connection there.
+    ///   - seed: For jitter, host order and the ids of reports. It must differ between starts.
     package init(
         settings: DeliverySettings, seams: DeliverySeams, executors: [any TaskExecutor] = [], seed: UInt64
     ) {
@@ -65,7 +63,7 @@ package final class Dispatcher: MessageFeed {
             var turn = 0
             for await job in jobs {
                 let executorIndex = executors.isEmpty ? nil : turn % executors.count
-                // Connections alone take turns: looked-up domains between them would put all in one place.
+                // Count only connections. Counting lookups too could put all connections on one executor.
                 if case .serve = job { turn &+= 1 }
                 group.addTask(executorPreference: executorIndex.map { executors[$0] }) {
                     await self.perform(job, at: executorIndex)
@@ -74,14 +72,13 @@ package final class Dispatcher: MessageFeed {
         }
     }
 
-    /// Begins nothing new; what is in flight may take `grace`, then its connections are cut. `run` returns
-    /// when all is over.
+    /// Stops new attempts and resets the remaining connections after `grace`. Then `run` returns.
     package func stop(grace: Duration) {
         let now = seams.clock.now
         change { state, effects in state.stop(abortAt: now + grace, now: now, &effects) }
     }
 
-    /// While it is paused no attempt begins: a node that may not deliver takes and keeps mail all the same.
+    /// While delivery is paused, no attempt starts. New mail is still scheduled.
     package func pause(_ isPaused: Bool) { self.isPaused.store(isPaused, ordering: .releasing) }
 
     /// Whether an attempt may begin, and could be recorded.
@@ -118,7 +115,7 @@ package final class Dispatcher: MessageFeed {
 
     // MARK: Steps
 
-    /// One step of the state, then what it asks for.
+    /// Runs one step of the state machine, then performs its actions outside the lock.
     func change<Result>(_ body: (inout DispatchState, inout Effects) -> Result) -> Result {
         changeWithHandles { state, _, effects in body(&state, &effects) }
     }
@@ -160,7 +157,7 @@ package final class Dispatcher: MessageFeed {
         change { state, effects in state.resolved(index, answer, under: number, now: now, &effects) }
     }
 
-    /// Looks at the clock until all is over.
+    /// Ticks until shutdown is complete.
     private func keepTime() async {
         while true {
             let now = seams.clock.now
@@ -177,7 +174,7 @@ package final class Dispatcher: MessageFeed {
     }
 }
 
-/// Runs what the store reports right where it reports it: our steps are shorter than a hop to another thread.
+/// Runs store callbacks on the store's thread, because they cost less than a thread switch.
 final class DirectLane: Lane {
     func run(_ job: @escaping @Sendable () -> Void) { job() }
 }

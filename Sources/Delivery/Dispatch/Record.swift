@@ -1,7 +1,7 @@
 import MailValues
 import QueueEngine
 
-/// An outcome on its way to the disk, and what follows once it is there.
+/// The store changes for an outcome, and the updates that follow the commit.
 struct Record: Sendable {
     var slot: Slot
     var id: QueueID
@@ -9,22 +9,22 @@ struct Record: Sendable {
     var changes: [QueueChange]
     /// For the event file; the ledger has the same lines among `changes`.
     var lines: [[UInt8]]
-    /// When the entry goes on; nil: it is done.
+    /// When the entry is retried; nil if it is finished.
     var nextAttempt: Timestamp?
     var failures: Int
-    /// The other entries whose outcome this is, too.
+    /// Other entries of the message that this record covers.
     var siblings: [Sibling] = []
-    /// What removes the message, if this entry is the last; nil: `changes` do.
+    /// Removes the message if this turns out to be its last entry; nil if `changes` remove it.
     var removal: QueueChange?
     var worker: Int?
-    /// Some recipient is done: unrecorded, that would be done twice.
+    /// A recipient was delivered or bounced. If the record is lost, that happens twice.
     var isFinal: Bool
     var tellsOfDelay = false
     var report: NewMessage?
     var tally: Tally
-    /// What is recorded where the store takes no report.
+    /// Used to rebuild the record if the store is too full for the report.
     var withoutReport: RecordInput?
-    /// Who waits for the outcome to be dealt with.
+    /// Called after the commit has succeeded or failed.
     var done: (@Sendable () -> Void)?
 
     struct Sibling: Sendable {
@@ -33,7 +33,7 @@ struct Record: Sendable {
         var failures: Int
     }
 
-    /// What one entry brings to a record.
+    /// The results of one entry.
     struct Part: Sendable {
         var work: Work
         var results: [RecipientResult]
@@ -49,7 +49,7 @@ struct Record: Sendable {
     }
 }
 
-/// What a record was made of, to make it again.
+/// The input from which a record can be built again.
 final class RecordInput: Sendable {
     let envelope: Envelope
     let first: Record.Part

@@ -2,22 +2,21 @@ import DequeModule
 import MailValues
 import QueueEngine
 
-/// One site as the dispatcher sees it: hosts, health, the domains that wait for it, the connections that wait
-/// for mail.
+/// One set of hosts as seen from one source address, with its health, waiting domains and idle connections.
 struct Site: Sendable {
     var destination: Destination
     let source: SourceAddress
     var concurrency: SiteConcurrency
     /// Domains with ready entries, each once; they take turns.
     var queue: Deque<DomainIndex> = []
-    /// Workers with an open connection and nothing to do; the last used is the first to be used again.
+    /// Idle workers. The most recently used one is reused first.
     var idle: [Idle] = []
-    /// It stands in a queue for a share that was full.
+    /// The site is in one of the queues for a connection limit.
     var isWaiting = false
     /// Domains whose mail goes here.
     var domainCount = 0
     var lastFailure: HostFailure?
-    /// The tries of late, if each has met hosts that all refuse all mail in their greeting.
+    /// Set while all hosts refuse all mail in their greeting, attempt after attempt.
     var refusals: Refusals?
 
     var key: SiteKey { destination.key.from(source) }
@@ -27,7 +26,8 @@ struct Site: Sendable {
         private(set) var since: Timestamp
         private var last: Timestamp
 
-        /// One more. What the hosts said in a long time without a try nobody knows: then it counts from now.
+        /// Adds a refusal. After a long gap the period starts again, because the hosts may have accepted mail
+        /// in between.
         init(after before: Refusals?, now: Timestamp, longestGap: Duration) {
             let isNext = before.map { now - $0.last <= longestGap } ?? false
             since = isNext ? before?.since ?? now : now
@@ -37,11 +37,11 @@ struct Site: Sendable {
 
     struct Idle: Sendable {
         var worker: Int
-        /// Where it is served, among the dispatcher's executors.
+        /// The executor that runs the worker.
         var executorIndex: Int?
     }
 
-    /// No site.
+    /// The placeholder for a free number.
     static let gone = Site(
         destination: Destination(ranks: [], tls: .none, isFromDNS: true, key: SiteKey(ranks: [], manner: "")),
         source: .standard,

@@ -1,5 +1,4 @@
-/// Values under small numbers that are used again: sites and workers, named from queues without being owned
-/// by them.
+/// Stores values under small numbers that are reused. Queues refer to sites and workers by these numbers.
 struct Slots<Value: Sendable>: Sendable {
     /// Not an `Optional`: looking into one copies all of it.
     private struct Place: Sendable {
@@ -32,7 +31,7 @@ struct Slots<Value: Sendable>: Sendable {
         return values.count - 1
     }
 
-    /// - Parameter rest: stands in its place until the number is used again, and holds nothing dear.
+    /// - Parameter rest: A placeholder that replaces the value, so that its memory is freed.
     mutating func remove(_ number: Int, leaving rest: Value) {
         precondition(values[number].isUsed, "removed once")
         values[number] = Place(value: rest, isUsed: false)

@@ -17,16 +17,16 @@ struct Work: Sendable, Equatable {
     }
 }
 
-/// Something to be settled for an entry without a connection.
+/// The outcome of an entry that a `settle` job records instead of a worker.
 struct PendingOutcome: Sendable {
     enum Cause: Sendable, Equatable {
-        /// Its time is up, or its sender is to hear of delay, while its site is dead.
+        /// The entry expired, or its delay notice is due, while its site is dead.
         case overdue
-        /// Mail cannot go there.
+        /// The domain accepts no mail.
         case never(Reply)
-        /// An attempt that reached nobody.
+        /// The lookup or the connection failed.
         case failed(HostFailure)
-        /// All hosts have said for hours that they take no mail.
+        /// All hosts have refused all mail for `greetingPatience`.
         case returned(HostFailure)
         /// An attempt's results, all of them final failures.
         case answered([RecipientResult], AttemptPlace)
@@ -34,6 +34,6 @@ struct PendingOutcome: Sendable {
     var work: Work
     var cause: Cause
 
-    /// A host has said it.
+    /// The outcome is the result of an SMTP transaction.
     var isAnswer: Bool { if case .answered = cause { true } else { false } }
 }

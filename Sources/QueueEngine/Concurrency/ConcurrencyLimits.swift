@@ -1,25 +1,27 @@
-/// How many connections we open, to whom, and how patient we are with hosts that do not answer.
+/// Limits and timeouts of outgoing connections.
 ///
-/// Sites that have answered lately, and sites that have not, draw on separate shares: ten thousand dead
-/// destinations fill their own share and take nothing from the living.
+/// Reachable, unknown and dead sites have separate limits, so that ten thousand dead destinations do not
+/// delay other mail.
 package struct ConcurrencyLimits: Sendable, Equatable {
-    /// Connections to living sites, in all.
+    /// Connections to all reachable sites. The first connection to an unknown or dead site counts once it is
+    /// open, but does not wait for this limit.
     package var connectionsTotal = 2_000
-    /// Connections to one site.
+    /// Connections from one source address to one site.
     package var connectionsPerSite = 20
-    /// Connections to one configured smarthost or LMTP server.
+    /// Connections from one source address to one configured smarthost or LMTP server.
     package var connectionsPerRoute = 50
-    /// Connections to all sites of one provider.
+    /// Connections from one source address to all sites of one provider. The first connection to an unknown
+    /// or dead site counts, but does not wait for this limit.
     package var connectionsPerProvider = 100
     /// Connections that a site gets with its first good greeting; each success adds one.
     package var connectionsFirst = 2
-    /// First connections to sites that we know nothing of, while they are quick.
+    /// Connection attempts to unknown sites that are not slow yet.
     package var openingUnknown = 500
-    /// Where none is free: such connections to those that came last, each given back when it becomes slow.
+    /// Extra attempts for the newest sites if `openingUnknown` is reached.
     package var openingNewest = 50
-    /// Connections that look whether a dead site lives again.
+    /// Connection attempts that probe dead sites.
     package var openingProbes = 100
-    /// Such connections that have become slow.
+    /// Slow connection attempts to unknown sites, and to dead sites.
     package var openingSlow = 1_500
     package var openingProbesSlow = 500
     /// After this long an opening connection counts as slow.
@@ -29,13 +31,13 @@ package struct ConcurrencyLimits: Sendable, Equatable {
     /// A site's first opening connection is given up after this long in any case. RFC 5321 §4.5.3.2.1 allows a greeting
     /// five minutes; a host that needs more than one is tried again later, with five times the patience.
     package var patienceLongest: Duration = .seconds(75)
-    /// How long a dead site rests before one connection looks again; doubles with each failure.
+    /// The wait before a dead site is probed. It doubles with each failure.
     package var siteRestFirst: Duration = .seconds(60)
     /// The same for a configured smarthost or LMTP server that takes no connection: all its mail waits while
     /// it restarts, and restarts are quick.
     package var routeRestFirst: Duration = .seconds(1)
     package var siteRestLongest: Duration = .seconds(15 * 60)
-    /// After a site refused one more connection beside those that stand, how long we ask for no more.
+    /// How long a site's limit stays lowered after the site refused an additional connection.
     package var siteGrowthPause: Duration = .seconds(60)
     /// Messages over one connection before it is closed; 0: no bound.
     package var messagesPerConnection = 1_000
@@ -49,8 +51,8 @@ package struct ConcurrencyLimits: Sendable, Equatable {
 
     package init() {}
 
-    /// How long a connection may take to open. One that looks after a site which failed before is a probe: it has the
-    /// time that RFC 5321 §4.5.3.2 gives, and mail for living sites does not wait for its place.
+    /// The timeout for opening a connection. A probe gets the full time of RFC 5321 §4.5.3.2, because mail
+    /// for reachable sites does not wait for it.
     package func patience(of share: SiteConcurrency.Share) -> Duration {
         switch share {
         case .reachable, .unknown: patienceLongest

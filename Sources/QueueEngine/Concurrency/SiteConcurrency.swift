@@ -1,35 +1,35 @@
 package import MailValues
 
-/// What we know of one site's health, and how many connections it may have.
+/// The health and the connection limit of one site for one source address.
 ///
-/// An unknown or dead site gets one connection, which looks whether it lives; a living one starts with few
-/// and earns more.
+/// An unknown or dead site gets one connection as a probe. A reachable site starts with a few connections and
+/// gets one more for each answered message.
 package struct SiteConcurrency: Sendable, Equatable {
     package enum Health: Sendable, Equatable {
         case unknown
         case reachable
-        /// Nobody answered. It rests, then one connection looks again.
+        /// No host accepted a connection. After `until`, one connection probes the site.
         case dead(until: Timestamp, failures: Int)
     }
 
-    /// Which share a new connection draws on.
+    /// The limit that a new connection counts against.
     package enum Share: Sendable, Equatable { case reachable, unknown, probe }
 
     package enum Permission: Sendable, Equatable {
         case open(Share)
-        /// As many as it may have, or one that looks is under way.
+        /// The limit is reached, or a probe is running.
         case enough
         case resting(until: Timestamp)
     }
 
     package private(set) var health: Health = .unknown
-    /// Connections that stand.
+    /// Established connections.
     package private(set) var open = 0
-    /// Connections on their way.
+    /// Connection attempts in progress.
     package private(set) var opening = 0
     private var allowance: Int
     private var growsFrom = Timestamp(milliseconds: .min)
-    /// Most that this site may ever have.
+    /// The highest value that the site's limit can grow to.
     package let ceiling: Int
     /// A smarthost or LMTP server that the operator named, not found by DNS.
     package let isRoute: Bool
@@ -60,11 +60,10 @@ package struct SiteConcurrency: Sendable, Equatable {
         health = .reachable
     }
 
-    /// No host of the site took the connection.
+    /// No host of the site accepted the connection.
     ///
-    /// - Parameter spoke: a host took the connection and refused us by a reply.
-    /// - Returns: whether the site is dead now. While other connections stand it is not: the site has had
-    ///   enough of us.
+    /// - Parameter spoke: A host refused with an SMTP reply.
+    /// - Returns: Whether the site is now dead. If other connections are open, only its limit is lowered.
     package mutating func openingFailed(
         spoke: Bool = false, now: Timestamp, limits: ConcurrencyLimits,
         using random: inout some RandomNumberGenerator
@@ -79,22 +78,21 @@ package struct SiteConcurrency: Sendable, Equatable {
         return true
     }
 
-    /// The connection was given up before it failed or stood, because we stop or nobody waits for it any
-    /// more.
+    /// The attempt was cancelled by shutdown or preemption. The site's health does not change.
     package mutating func openingAbandoned() { opening -= 1 }
 
     package mutating func closed() { open -= 1 }
 
-    /// A message was taken, or refused for reasons of its own: the site works.
+    /// The site accepted or refused a message, so it works.
     package mutating func answered(now: Timestamp) {
         guard case .reachable = health else { return }
         if allowance < ceiling && now >= growsFrom { allowance += 1 }
     }
 
-    /// The site takes nothing from us for now.
+    /// Marks the site as dead, with exponential backoff.
     ///
-    /// - Parameter spoke: it said so. A route that says no is not asked again after a second: it may count
-    ///   how often a password was wrong.
+    /// - Parameter spoke: A host refused with an SMTP reply. A route then gets the longer backoff too,
+    ///   because it may count failed logins.
     package mutating func rest(
         spoke: Bool = true, now: Timestamp, limits: ConcurrencyLimits,
         using random: inout some RandomNumberGenerator

@@ -1,9 +1,11 @@
-/// Places for what mostly takes a moment and sometimes takes forever: who is slow moves to a second share, so
-/// that the slow never keep the quick from starting. Where no quick one is free, a few more are kept for who came last.
+/// A concurrency limit for operations that are usually quick but sometimes hang.
+///
+/// A slow operation moves to a second tier, so that it does not block new ones. If the quick tier is full, a
+/// small reserved tier admits the newest operations.
 package struct TieredLimit: Sendable, Equatable {
     package enum Tier: Sendable, Equatable {
         case quick, slow
-        /// To be given back, or up, as soon as its holder is slow.
+        /// An operation in this tier must move or be cancelled as soon as it is slow.
         case reserved
     }
 
@@ -30,7 +32,7 @@ package struct TieredLimit: Sendable, Equatable {
         return tier
     }
 
-    /// Moves one to the slow share; false: that is full too, and it stays where it is.
+    /// Moves one operation to the slow tier. Returns false if that tier is full.
     package mutating func becameSlow(_ tier: Tier) -> Bool {
         guard !isCrowded else { return false }
         self[tier] -= 1

@@ -1,6 +1,6 @@
 import MailValues
 
-/// A destination domain's number in the scheduler, valid until `Scheduler.forgetIdleDomains` names it.
+/// The number of a (domain, pool) pair in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
 package struct DomainIndex: Hashable, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -12,7 +12,7 @@ struct ReadyList: Sendable {
     var last: Slot = noSlot
 }
 
-/// One destination domain.
+/// The entries of one pool for one destination domain.
 struct DomainRecord: Sendable {
     var domain: Domain
     /// Urgent, ordinary and patient mail (RFC 6710 §3 has nineteen priorities; three lists keep every step

@@ -28,7 +28,7 @@ struct EntryRecord: Sendable {
     var domain: UInt32 = 0
     var due: UInt32 = 0
     var deadline: UInt32 = 0
-    /// When the sender is to hear of delay; 0: never, or he has.
+    /// When the delay notice is due; 0 if none is wanted or it was sent.
     var noticeAt: UInt32 = 0
     var sizeOctets: UInt32 = 0
     var linkA: UInt32 = noSlot

@@ -1,10 +1,10 @@
 package import MailValues
 
-/// What is due, in memory: every entry of the queue, by when it may be tried next and by destination domain.
+/// The in-memory schedule of all queue entries, by due time and by (domain, pool).
 ///
-/// It knows neither sites nor hosts: those are looked up when an entry is due, so that a start needs no DNS.
-/// An entry is in one place at a time: waiting for its moment, ready in its domain's list, in flight, or
-/// held. A message id is taken once, so that a start may read the store while new mail arrives.
+/// It holds no sites or hosts. They are looked up when an entry is due, so startup needs no DNS. An entry is
+/// waiting, ready, in flight or held. A message id is added only once, so that new mail can arrive while the
+/// store is read at startup.
 package struct Scheduler: Sendable {
     private var table = EntryTable()
     private var index = MessageIndex()
@@ -30,10 +30,10 @@ package struct Scheduler: Sendable {
     /// When the next waiting entry is due.
     package var nextDue: Timestamp? { heap.earliest.map { Timestamp(seconds: Int64($0.due)) } }
 
-    /// What a message brings with it to each of its entries.
+    /// The properties that all entries of a message share.
     package struct Terms: Sendable, Equatable {
         package var deadline: Timestamp
-        /// When the sender is to hear of delay; nil: never, or he has.
+        /// When the delay notice is due; nil if none is wanted or it was sent.
         package var noticeAt: Timestamp?
         package var sizeOctets: Int
         package var priority: Int8
@@ -161,12 +161,12 @@ package struct Scheduler: Sendable {
         return remove(slot)
     }
 
-    /// The sender has been told of delay: no entry of this message tells him again.
+    /// The delay notice was sent. No other entry of the message sends one.
     package mutating func noticeGiven(_ slot: Slot) {
         for entry in ring(of: slot) { table[entry].noticeAt = 0 }
     }
 
-    // MARK: Looking
+    // MARK: Queries
 
     package func view(_ slot: Slot) -> EntryView {
         EntryView(table[slot], domain: domains[table[slot].domain].domain)
@@ -182,7 +182,7 @@ package struct Scheduler: Sendable {
     package func deadline(_ slot: Slot) -> Timestamp { Timestamp(seconds: Int64(table[slot].deadline)) }
     package func isOnly(_ slot: Slot) -> Bool { table[slot].sibling == slot }
 
-    /// Whether the entry's time is up, or its sender is to hear of delay.
+    /// Whether the entry has expired or its delay notice is due.
     package func isOverdue(_ slot: Slot, now: Timestamp) -> Bool {
         let record = table[slot]
         let second = now.wholeSecondsDown
@@ -212,7 +212,7 @@ package struct Scheduler: Sendable {
         return oldest
     }
 
-    // MARK: An operator's hand
+    // MARK: Queue operations
 
     /// Holds all entries of a message; those in flight when they come back.
     package mutating func hold(_ id: QueueID) {
@@ -247,8 +247,8 @@ package struct Scheduler: Sendable {
         }
     }
 
-    /// Makes ready what waits, among a portion of the slots, because of where it was to go: tried in vain, or
-    /// at rest with its site. What is not to go before a moment of its own stays.
+    /// Makes the deferred and suspended entries of the given domains ready, in a range of slots. Entries that
+    /// only wait for their first due time keep waiting.
     package mutating func retryDeferred(
         _ slots: Range<Int>, of meant: Set<DomainIndex>, _ becameReady: (DomainIndex) -> Void
     ) {
@@ -264,8 +264,7 @@ package struct Scheduler: Sendable {
         }
     }
 
-    /// Takes all entries of a message out of the queue's hands, as if each were in flight; nil, and nothing
-    /// done, if one is.
+    /// Marks all entries of a message as in flight. If one already is, returns nil and changes nothing.
     package mutating func seize(_ id: QueueID) -> [Slot]? {
         let slots = slots(of: id)
         guard !slots.isEmpty, slots.allSatisfy({ table[$0].place != .inFlight }) else { return nil }
