@@ -9,7 +9,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "journalctl -u chappe says why. A store that is refused as damaged is the case to know."
+          description: "journalctl -u chappe shows why. Check whether the store is damaged."
           runbook: ops/runbooks/store-sick.md
 
       - alert: ChappeStoreSick
@@ -17,14 +17,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: the queue's store cannot write; mail is put off with 451"
+          summary: "{{ $labels.instance }}: the queue's store cannot write; clients get 451"
           runbook: ops/runbooks/store-sick.md
 
       - alert: ChappeStoreDamaged
         expr: chappe_store_damages > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: files of the queue's store are not as they were written"
+          summary: "{{ $labels.instance }}: files of the queue's store are damaged"
           description: "chappe status names them. Messages that cannot be read are held; nothing else stops."
           runbook: ops/runbooks/store-sick.md
 
@@ -33,7 +33,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: no room, mail is put off with 452"
+          summary: "{{ $labels.instance }}: the disk is full; clients get 452"
           runbook: ops/runbooks/disk-full.md
 
       - alert: ChappeDeliveryStopped
@@ -41,7 +41,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}: no attempt is made, since none could be recorded"
+          summary: "{{ $labels.instance }}: deliveries have stopped because their results cannot be stored"
           runbook: ops/runbooks/disk-full.md
 
       - alert: ChappeRoomShrinks
@@ -57,7 +57,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} messages wait, and more each minute"
+          summary: "{{ $labels.instance }}: {{ $value }} messages are queued, and the queue is growing"
           runbook: ops/runbooks/queue-grows.md
 
       - alert: ChappeNothingDelivered
@@ -77,14 +77,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: unusually much comes back: a stolen account, or a list gone bad"
+          summary: "{{ $labels.instance }}: unusually many bounces; check for a stolen account or an outdated list"
           runbook: ops/runbooks/open-relay-suspected.md
 
       - alert: ChappeDoubleBounces
         expr: increase(chappe_double_bounces_total[1h]) > 500
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: bounces that nobody takes: somebody sends through us under false names"
+          summary: "{{ $labels.instance }}: bounces cannot be delivered; check for forged senders"
           runbook: ops/runbooks/open-relay-suspected.md
 
       - alert: ChappeAuthenticationGuessing
@@ -99,7 +99,7 @@ groups:
         expr: chappe_certificate_expiry_seconds > 0 and chappe_certificate_expiry_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: a certificate ends within {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }}: a certificate expires within {{ $value | humanizeDuration }}"
           runbook: ops/runbooks/certificate-expires.md
 
       - alert: ChappeEventsDropped
@@ -123,7 +123,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no answer from {{ $value }} other members"
-          description: "Mail goes on through the others; what is queued there waits for it. chappe members names it."
+          description: "The mail queued on those members waits until they are back. chappe members names them."
           runbook: ops/runbooks/cluster.md
 
       - alert: ChappeQuarantined
@@ -132,7 +132,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} delivers nothing: evicted, started from an old store, or run twice"
-          description: "chappe status on that node says which, and what to do."
+          description: "chappe status on that node shows the cause and the remedy."
           runbook: ops/runbooks/cluster.md
 
       - alert: ChappeCloneSeen
@@ -147,8 +147,8 @@ groups:
         expr: increase(chappe_cluster_refusals_total{cause=~"other_name|stranger|fact|order|admission"}[15m]) > 20
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} hears from a member what is not that member's to say ({{ $labels.cause }})"
-          description: "The events of kind cluster name it. A node may have been taken over: evict it, then revoke what it said."
+          summary: "{{ $labels.instance }} receives forged or invalid data from a member ({{ $labels.cause }})"
+          description: "The events of kind cluster name the member. If it is compromised, revoke its statements, then evict it."
           runbook: ops/runbooks/cluster.md
 
       - alert: ChappeStrangersKnock
@@ -156,8 +156,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: strangers try the cluster's ports, {{ $value }} a second"
-          description: "They learn nothing; but who needs to reach these ports beside the members?"
+          summary: "{{ $labels.instance }}: unknown peers connect to the cluster ports, {{ $value }} a second"
+          description: "They are refused. Allow only members and joining nodes through the firewall."
           runbook: ops/runbooks/cluster.md
 
       - alert: ChappeLeavingStands
@@ -165,5 +165,5 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} leaves, and nobody takes the {{ $value }} messages that it still has"
+          summary: "{{ $labels.instance }} is leaving, but no member accepts its remaining {{ $value }} messages"
           runbook: ops/runbooks/leave.md
