@@ -168,7 +168,7 @@ package final class RelayPolicy: Sendable {
     ) -> RecipientDecision {
         let mailbox = recipient.mailbox
         if let right = right(of: client) {
-            return unroutable(mailbox.domain).map(RecipientDecision.refuse)
+            return unroutable(mailbox.domain, on: client.listener).map(RecipientDecision.refuse)
                 ?? .accept(right, mailbox: mailbox)
         }
         guard let shared = sharedRight(of: client, sender: sender),
@@ -176,18 +176,21 @@ package final class RelayPolicy: Sendable {
         else {
             return .refuse(Replies.relayDenied)
         }
-        return unroutable(mailbox.domain).map(RecipientDecision.refuse)
+        return unroutable(mailbox.domain, on: client.listener).map(RecipientDecision.refuse)
             ?? .acceptProvisionally(shared, mailbox: mailbox)
     }
 
-    /// The refusal that awaits everybody who sends there, whatever his rights.
-    private func unroutable(_ domain: Domain) -> Reply? {
+    /// The refusal of a domain that mail cannot reach, whatever rights the client has.
+    private func unroutable(_ domain: Domain, on listener: ClientStanding.ListenerKind) -> Reply? {
         if let route = routes.configuredRoute(for: domain) {
             if case .refuse(let reply) = route { return reply }
             return nil
         }
         if case .refuse(let reply) = routes.defaultRoute { return reply }
-        guard case .mx = routes.defaultRoute, !domain.isLiteral else { return nil }
+        guard !domain.isLiteral else { return nil }
+        // RFC 6409 §4.2: submitted domains are fully qualified, also where a smarthost would get the message.
+        if listener == .submission, !domain.name.utf8.contains(0x2E) { return Replies.badDomain }
+        guard case .mx = routes.defaultRoute else { return nil }
         // DNS cannot lead a single label or `127.0.0.1` without brackets anywhere.
         guard let dot = domain.name.utf8.lastIndex(of: 0x2E) else { return Replies.badDomain }
         let top = domain.name.utf8[dot...].dropFirst()

@@ -375,3 +375,17 @@ private func check(_ sample: RecipientCase, client: ClientStanding, sender: Reve
         #expect(reply == (sample.isTaken ? nil : RelayPolicy.Replies.relayDenied))
     }
 }
+
+@Test("submission refuses a domain without a dot also behind a smarthost, unless it has a route")
+func unqualifiedDomain() {
+    var settings = House.settings()
+    settings.routes.defaultRoute = .smarthost(SmarthostRoute(hosts: [HostPort(host: "::1", port: 25)]))
+    func refusal(_ path: String, _ client: ClientStanding) -> Reply? {
+        let decision = RelayPolicy(settings).recipientDecision(
+            recipient(path), sender: someone, client: client)
+        if case .refuse(let reply) = decision { return reply } else { return nil }
+    }
+    #expect(refusal("bob@pc7", House.account) == RelayPolicy.Replies.badDomain)
+    #expect(refusal("bob@localbox", House.account) == nil)
+    #expect(refusal("bob@pc7", House.inside) == nil)
+}
