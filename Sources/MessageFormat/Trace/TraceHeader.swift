@@ -21,6 +21,7 @@ package struct TraceHeader: Sendable {
     package var hello: String?
     /// The client's name by DNS, confirmed forward.
     package var clientName: String?
+    /// 0.0.0.0 if a proxy did not pass on the client's address.
     package var client: IPAddress
     /// Our own name.
     package var host: String
@@ -73,6 +74,7 @@ package struct TraceHeader: Sendable {
             octets.append(foreign: clientName, limit: Self.nameOctets)
             octets.append(0x20)
         }
+        guard client != .v4(0) else { return octets.append("address unknown)") }
         octets.append(client.isV4 ? "[" : "[IPv6:")  // RFC 5321 §4.1.3
         client.append(to: &octets)
         octets.append("])")

@@ -25,6 +25,12 @@ struct TraceHeaderTests {
         return String(decoding: octets, as: UTF8.self)
     }
 
+    @Test("a client whose address the proxy did not pass on gets no made-up address")
+    func unknownAddress() {
+        #expect(
+            text(header(address: "0.0.0.0")).hasPrefix("Received: from client.example (address unknown)\r\n"))
+    }
+
     @Test("it says from whom, by whom, how, under which id and when")
     func saysAll() {
         let recipient = Mailbox(localPart: "user", domain: Domain("example.net"))
