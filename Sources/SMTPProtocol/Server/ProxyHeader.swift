@@ -96,6 +96,8 @@ package struct ProxyHeader: Equatable, Sendable {
         switch octets[13] {
         case 0x11: return binary(body, addressOctets: 4)
         case 0x21: return binary(body, addressOctets: 16)
+        // §2.2: a receiver must reject a family or a transport that the protocol does not define.
+        case let kind where kind >> 4 > 3 || kind & 0xF > 2: return .invalid
         default: return .header(ProxyHeader(endpoints: nil), octets: 16 + length)
         }
     }

@@ -68,6 +68,8 @@ struct ProxyHeaderTests {
         Case(signature + [0x21, 0, 0, 0], .header(nobody, octets: 16)),
         Case(signature + [0x21, 0x31, 0, 0], .header(nobody, octets: 16)),
         Case(signature + [0x21, 0x11, 0, 11] + v4.dropLast(), .invalid),
+        Case(signature + [0x21, 0x41, 0, 12] + v4, .invalid),
+        Case(signature + [0x21, 0x13, 0, 12] + v4, .invalid),
         Case(signature + [0x11, 0x11, 0, 12] + v4, .invalid),
         Case(signature + [0x22, 0x11, 0, 12] + v4, .invalid),
         Case(signature + [0x21, 0x11, 0xFF, 0xFF], .invalid),
