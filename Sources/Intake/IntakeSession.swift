@@ -156,7 +156,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     private func xclient(_ named: ConnectionFacts) -> Answer {
         let peers = terms?.xclientPeers ?? NetworkSet()
-        guard peers.contains(facts.client), !facts.isNamedByXclient else {
+        guard peers.contains(facts.client), !facts.isXclientComplete else {
             return .refuse(Reply(550, EnhancedStatus(5, 7, 0), "XCLIENT not permitted"))
         }
         guard let login = named.login else { return .accept }

@@ -16,6 +16,7 @@ enum XclientExtension: ServiceExtension {
         var facts = peer
         facts.proxy = peer.proxy ?? peer.client
         facts.isNamedByXclient = true
+        facts.awaitsXclientAddress = true
         facts.tls?.forgetPeer()
         var words = Words(arguments)
         var any = false
@@ -27,6 +28,7 @@ enum XclientExtension: ServiceExtension {
             let known = value != "[UNAVAILABLE]" && value != "[TEMPUNAVAIL]" && !value.isEmpty
             if name.isKeyword("ADDR") {
                 facts.client = known ? try address(value) : ConnectionFacts.unknownClient
+                facts.awaitsXclientAddress = false
             } else if name.isKeyword("DESTADDR") {
                 if known { facts.local = try address(value) }
             } else if name.isKeyword("PORT") {
@@ -36,6 +38,8 @@ enum XclientExtension: ServiceExtension {
             } else if name.isKeyword("NAME") {
                 facts.clientName = known ? value.printable(limit: PathParser.domainOctets) : nil
             } else if name.isKeyword("LOGIN") {
+                // Behind a proxy that sends no ADDR, the client itself could send the next XCLIENT.
+                guard peer.login == nil || peer.login == value else { throw .syntax }
                 facts.login = known ? value : nil
             } else if !name.isKeyword("PROTO"), !name.isKeyword("HELO") {
                 throw .syntax

@@ -16,6 +16,8 @@ package struct ConnectionFacts: Sendable, Equatable {
     package var clientName: String?
     /// XCLIENT has named the client.
     package var isNamedByXclient = false
+    /// No XCLIENT command had ADDR yet. A proxy may split its attributes over several commands, with ADDR in the last.
+    package var awaitsXclientAddress = false
     /// The account that the client has logged in to at the proxy (XCLIENT LOGIN).
     package var login: String?
     /// PROXY LOCAL: may only EHLO and QUIT.
@@ -41,6 +43,8 @@ package struct ConnectionFacts: Sendable, Equatable {
     /// that hangs on an address: neither the proxy's own nor that of any network.
     package static let unknownClient = IPAddress.v4(0)
     package var isClientKnown: Bool { client != Self.unknownClient }
+    /// The proxy has sent its last XCLIENT command; a further one would come from the client behind it.
+    package var isXclientComplete: Bool { isNamedByXclient && !awaitsXclientAddress }
 }
 
 /// What a finished handshake showed.

@@ -41,7 +41,7 @@ extension Reply {
     static let badChunkSize = Reply(521, EnhancedStatus(5, 5, 4), "chunk size not understood")
     static let notSMTP = Reply(521, EnhancedStatus(5, 5, 1), "this is SMTP")
     static let talksEarly = Reply(554, EnhancedStatus(5, 5, 1), "you talked before the greeting")
-    static let xclientOnce = Reply(550, EnhancedStatus(5, 7, 0), "XCLIENT is taken once in a connection")
+    static let xclientAfterAddress = Reply(550, EnhancedStatus(5, 7, 0), "XCLIENT not allowed after ADDR")
     static let healthCheckOnly = Reply(550, EnhancedStatus(5, 7, 1), "EHLO and QUIT only on this connection")
 
     static let messageTooLarge = Reply(552, EnhancedStatus(5, 3, 4), "message too large")

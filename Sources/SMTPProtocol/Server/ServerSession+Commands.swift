@@ -158,7 +158,7 @@ extension ServerSession {
     }
 
     private mutating func xclient(_ arguments: Octets, _ actions: inout [ServerAction]) {
-        if facts.isNamedByXclient { return refuse(.xclientOnce, &actions) }
+        if facts.isXclientComplete { return refuse(.xclientAfterAddress, &actions) }
         guard mayXclient else { return refuse(.unknownCommand, &actions) }
         guard transaction == nil else { return refuse(.badSequence, &actions) }
         do throws(CommandError) {

@@ -346,7 +346,8 @@ package struct ServerSession: Sendable {
     /// Whether the client is listed, and is the peer itself: a proxy passes on whatever its client says, so once it
     /// has named one, by XCLIENT or a PROXY header, its own rights are over.
     var mayXclient: Bool {
-        !facts.isNamedByXclient && facts.isClientKnown && settings.options.xclientPeers.contains(facts.client)
+        !facts.isXclientComplete && facts.isClientKnown
+            && settings.options.xclientPeers.contains(facts.client)
     }
 
     private mutating func greet(_ actions: inout [ServerAction]) {
