@@ -1,20 +1,12 @@
 // swift-tools-version: 6.2
+import Foundation
 import PackageDescription
 
-// Every target, lowest floor first. A target names only targets of lower floors; `TidyTests` reads this file
-// and checks it.
+// Every target, lowest floor first. A target imports only targets of lower floors; `TidyTests` checks that.
 
-let strict: [SwiftSetting] = [
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .treatAllWarnings(as: .error),
-]
-
-let nio: [Target.Dependency] = [
-    .product(name: "NIOCore", package: "swift-nio"),
-    .product(name: "NIOPosix", package: "swift-nio"),
-]
+let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -22,227 +14,193 @@ let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-colle
 let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let log: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 
-func room(
-    _ floor: Int, _ name: String, on lower: [String] = [], _ outside: [Target.Dependency] = [],
-    exclude: [String] = []
-) -> Target {
-    .target(
-        name: name, dependencies: lower.map { .byName(name: $0) } + outside, exclude: exclude,
-        swiftSettings: strict)
-}
-
-func door(_ name: String, on lower: [String], _ outside: [Target.Dependency] = []) -> Target {
-    .executableTarget(
-        name: name, dependencies: lower.map { .byName(name: $0) } + outside, swiftSettings: strict)
-}
-
-func tests(
-    _ name: String, on rooms: [String], _ outside: [Target.Dependency] = [], exclude: [String] = []
-) -> Target {
-    .testTarget(
-        name: name, dependencies: rooms.map { .byName(name: $0) } + outside, exclude: exclude,
-        swiftSettings: strict)
-}
-
+/// Values that every target shares, and the C libraries.
 let ground: [Target] = [
     .systemLibrary(name: "COpenSSL"),
     .systemLibrary(name: "CUnbound"),
     .systemLibrary(name: "CRocksDB"),
     .systemLibrary(name: "COctets"),
     .systemLibrary(name: "CZeroMQ"),
-    room(0, "MailValues", exclude: ["MailValues.docc"]),
+    // Addresses, ids, replies, times
+    library(0, "MailValues"),
 ]
 
+/// Protocols and encodings, without I/O.
 let formats: [Target] = [
-    room(1, "OctetKernels", on: ["COctets"]),
-    room(1, "SMTPProtocol", on: ["MailValues"], exclude: ["SMTPProtocol.docc"]),
-    room(1, "MessageFormat", on: ["MailValues"], exclude: ["MessageFormat.docc"]),
-    room(1, "DNSRecords", on: ["MailValues"], exclude: ["DNSRecords.docc"]),
-    room(1, "Convergence", on: ["MailValues"], exclude: ["Convergence.docc"]),
-    room(1, "Cryptography", on: ["COpenSSL", "MailValues"], exclude: ["Cryptography.docc"]),
-    room(1, "Telemetry", on: ["MailValues"], exclude: ["Telemetry.docc"]),
-    room(1, "AdminProtocol", on: ["MailValues"], exclude: ["AdminProtocol.docc"]),
+    // Vector loops over octets
+    library(1, "OctetKernels", on: ["COctets"]),
+    // SMTP and LMTP sessions as state machines
+    library(1, "SMTPProtocol", on: ["MailValues"]),
+    // Header fields, MIME, delivery reports
+    library(1, "MessageFormat", on: ["MailValues"]),
+    // DNS names and records
+    library(1, "DNSRecords", on: ["MailValues"]),
+    // Replicated facts and how they merge
+    library(1, "Convergence", on: ["MailValues"]),
+    // Digests, signatures, SCRAM
+    library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
+    // Events and metrics
+    library(1, "Telemetry", on: ["MailValues"]),
+    // Requests and responses of the admin API
+    library(1, "AdminProtocol", on: ["MailValues"]),
 ]
 
+/// Decisions, without I/O.
 let engines: [Target] = [
-    room(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"], exclude: ["Filtering.docc"]),
-    room(
-        2, "Reputation", on: ["MailValues", "Convergence"], exclude: ["Reputation.docc"]),
-    room(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol"], exclude: ["RoutingPolicy.docc"]),
-    room(
-        2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"],
-        exclude: ["LocalSubmission.docc"]),
-    room(
-        2, "Membership", on: ["MailValues", "Convergence", "Cryptography"], [protobuf],
-        exclude: ["Membership.docc", "Proto"]),
-    room(
-        2, "QueueEngine", on: ["MailValues", "SMTPProtocol"], [protobuf],
-        exclude: ["QueueEngine.docc", "Proto"]),
+    // Spam campaigns
+    library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
+    // Reputation and blocks of hosts and accounts
+    library(2, "Reputation", on: ["MailValues", "Convergence"]),
+    // Relay permissions, aliases, routes
+    library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol"]),
+    // Options and input of `sendmail`
+    library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
+    // Admission, failure detection, gossip
+    library(2, "Membership", on: ["MailValues", "Convergence", "Cryptography", protobuf]),
+    // Envelopes, scheduling, concurrency limits
+    library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol", protobuf]),
 ]
 
+/// The ways of a message. They reach sockets and disks through protocols.
 let flows: [Target] = [
-    room(
+    // From the first octet to the queue
+    library(
         3, "Intake",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "Telemetry",
-            "RoutingPolicy", "QueueEngine", "Filtering", "Reputation", "Convergence",
-        ], exclude: ["Intake.docc"]),
-    room(
+            "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
+        ]),
+    // From the queue to the next hop
+    library(
         3, "Delivery",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "RoutingPolicy",
-            "QueueEngine",
-        ], [deque], exclude: ["Delivery.docc"]),
-    room(3, "Threads"),
+            "QueueEngine", deque,
+        ]),
 ]
 
-let shells: [Target] = [
-    room(
-        4, "SMTPTransport", on: ["COpenSSL", "MailValues", "SMTPProtocol", "Cryptography"], nio,
-        exclude: ["SMTPTransport.docc"]),
-    room(4, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords"], exclude: ["DNSResolution.docc"]),
-    room(
-        4, "QueueStorage", on: ["CRocksDB", "MailValues", "SMTPProtocol", "QueueEngine", "Threads"],
-        [protobuf],
-        exclude: ["Proto"]),
-    room(4, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads"]),
-    room(4, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
-    room(
-        4, "AdminServer", on: ["MailValues", "AdminProtocol"],
-        [hummingbird, log, .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")] + nio),
-    room(4, "AdminClient", on: ["MailValues", "AdminProtocol"], exclude: ["AdminClient.docc"]),
+/// Threads and files, for the targets that do I/O.
+let system: [Target] = [
+    // Named threads
+    library(4, "Threads"),
+    // Bounded reading and durable writing of whole files
+    library(4, "SmallFiles"),
 ]
 
-let house: [Target] = [
-    room(
-        5, "RelayNode",
+/// Sockets, RocksDB, ZeroMQ and the operating system.
+let inputOutput: [Target] = [
+    // SMTP connections and TLS
+    library(
+        5, "SMTPTransport",
+        on: ["COpenSSL", "MailValues", "SMTPProtocol", "Cryptography", "SmallFiles", nioCore, nioPosix]),
+    // The validating resolver
+    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords"]),
+    // The queue in RocksDB
+    library(
+        5, "QueueStorage",
+        on: ["CRocksDB", "MailValues", "SMTPProtocol", "QueueEngine", "Threads", "SmallFiles", protobuf]),
+    // Encrypted links between members
+    library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads"]),
+    // The event file
+    library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
+    // The admin socket and the metrics port
+    library(5, "AdminServer", on: ["MailValues", "AdminProtocol", nioCore, hummingbird, log, lifecycle]),
+    // The client of the admin socket
+    library(5, "AdminClient", on: ["AdminProtocol"]),
+]
+
+/// The larger parts of a node.
+let services: [Target] = [
+    // Whole clusters on a virtual clock
+    library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap])
+]
+
+/// The only place where everything meets.
+let node: [Target] = [
+    // Composition, start, drain and stop
+    library(
+        8, "RelayNode",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "Telemetry",
-            "AdminProtocol", "RoutingPolicy", "QueueEngine", "Intake", "Delivery", "SMTPTransport",
-            "DNSResolution",
-            "QueueStorage",
-            "EventRecording", "AdminServer", "Convergence", "Membership", "GossipTransport", "Reputation",
-            "Filtering", "LocalSubmission",
-        ], [yams] + nio),
-    room(5, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership"], [heap]),
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
+            "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy", "LocalSubmission",
+            "Membership", "QueueEngine", "Intake", "Delivery", "SmallFiles", "SMTPTransport", "DNSResolution",
+            "QueueStorage", "GossipTransport", "EventRecording", "AdminServer", nioCore, nioPosix, yams,
+        ])
 ]
 
-let doors: [Target] = [
-    door("simulate", on: ["ClusterSimulation"], [arguments]),
-    door(
-        "benchmarks",
-        on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "Telemetry", "RoutingPolicy",
-            "QueueEngine", "Filtering", "Reputation", "Intake", "QueueStorage",
-        ], [arguments]),
-    door("chapped", on: ["RelayNode"], [arguments]),
-    door("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission"], []),
-    door(
+let programs: [Target] = [
+    program("chapped", on: ["RelayNode", arguments]),
+    program(
         "chappe",
         on: [
-            "MailValues", "SMTPProtocol", "Cryptography", "Telemetry", "AdminProtocol", "RoutingPolicy",
-            "Convergence", "Filtering", "Reputation", "Membership", "Intake",
-            "QueueStorage", "AdminClient", "Threads", "RelayNode",
-        ], [arguments]),
+            "MailValues", "Convergence", "Cryptography", "AdminProtocol", "Filtering", "Reputation",
+            "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Threads", "QueueStorage", "AdminClient",
+            "RelayNode", arguments,
+        ]),
+    program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
+    program("simulate", on: ["ClusterSimulation", arguments]),
+    program(
+        "benchmarks",
+        on: [
+            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "Telemetry", "Filtering",
+            "Reputation", "RoutingPolicy", "QueueEngine", "Intake", "QueueStorage", arguments,
+        ]),
 ]
 
-/// What tests of several targets share; it stands beside the house, not in it.
+/// Fakes and programs that tests and trials share.
 let support: [Target] = [
     .target(
-        name: "TestSupport",
-        dependencies: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "Telemetry", "QueueEngine", "QueueStorage",
-            "Delivery",
-        ],
-        path: "Tests/TestSupport", swiftSettings: strict),
+        name: "TestSupport", dependencies: ["Delivery"], path: "Tests/TestSupport", swiftSettings: strict),
     .target(
-        name: "AdminSupport", dependencies: ["MailValues", "AdminProtocol", "AdminServer", "AdminClient"],
-        path: "Tests/AdminSupport", swiftSettings: strict),
+        name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"], path: "Tests/AdminSupport",
+        swiftSettings: strict),
     .executableTarget(
-        name: "StoreCrasher", dependencies: ["MailValues", "SMTPProtocol", "QueueEngine", "QueueStorage"],
-        path: "Tests/StoreCrasher", swiftSettings: strict,
-        // Its `fdatasync` is to be found by the store's library, before the system's.
+        name: "StoreCrasher", dependencies: ["QueueStorage"], path: "Tests/StoreCrasher",
+        swiftSettings: strict,
+        // RocksDB must find this program's `fdatasync` before the system's.
         linkerSettings: [.unsafeFlags(["-Xlinker", "--export-dynamic"])]),
     .executableTarget(
-        name: "LinkTrial", dependencies: ["MailValues", "Membership", "GossipTransport"],
-        path: "Tests/LinkTrial", swiftSettings: strict),
+        name: "LinkTrial", dependencies: ["GossipTransport"], path: "Tests/LinkTrial", swiftSettings: strict),
     .executableTarget(
-        name: "LeavingTrial",
-        dependencies: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "QueueEngine", "QueueStorage", "Delivery",
-            "Membership",
-            "GossipTransport", "RelayNode", "TestSupport",
-        ],
-        path: "Tests/LeavingTrial", swiftSettings: strict),
+        name: "LeavingTrial", dependencies: ["RelayNode", "TestSupport"], path: "Tests/LeavingTrial",
+        swiftSettings: strict),
 ]
 
+/// A suite can also import what its dependencies depend on.
 let suites: [Target] = [
     tests("MailValuesTests", on: ["MailValues"]),
-    tests("SMTPProtocolTests", on: ["MailValues", "SMTPProtocol"], exclude: ["Transcripts"]),
-    tests("MessageFormatTests", on: ["MailValues", "MessageFormat"]),
-    tests("DNSRecordsTests", on: ["MailValues", "DNSRecords"]),
-    tests("ConvergenceTests", on: ["MailValues", "Convergence"]),
-    tests("CryptographyTests", on: ["MailValues", "Cryptography"]),
-    tests("TelemetryTests", on: ["MailValues", "Telemetry"]),
-    tests("AdminProtocolTests", on: ["MailValues", "AdminProtocol"]),
     tests("OctetKernelsTests", on: ["OctetKernels"]),
-    tests("FilteringTests", on: ["MailValues", "Convergence", "Filtering"]),
-    tests("ReputationTests", on: ["MailValues", "Convergence", "Reputation"]),
-    tests("RoutingPolicyTests", on: ["MailValues", "SMTPProtocol", "RoutingPolicy"]),
-    tests("LocalSubmissionTests", on: ["MailValues", "SMTPProtocol", "LocalSubmission"]),
-    tests("MembershipTests", on: ["MailValues", "Convergence", "Cryptography", "Membership"]),
-    tests("ClusterSimulationTests", on: ["MailValues", "Membership", "ClusterSimulation"]),
-    tests("QueueEngineTests", on: ["MailValues", "SMTPProtocol", "QueueEngine", "TestSupport"]),
-    tests(
-        "IntakeTests",
-        on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "DNSRecords", "Telemetry",
-            "RoutingPolicy",
-            "QueueEngine", "Filtering", "Reputation", "Intake", "TestSupport",
-        ]),
-    tests(
-        "DeliveryTests",
-        on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "RoutingPolicy",
-            "QueueEngine",
-            "Delivery", "TestSupport",
-        ]),
+    tests("SMTPProtocolTests", on: ["SMTPProtocol"]),
+    tests("MessageFormatTests", on: ["MessageFormat"]),
+    tests("DNSRecordsTests", on: ["DNSRecords"]),
+    tests("ConvergenceTests", on: ["Convergence"]),
+    tests("CryptographyTests", on: ["Cryptography"]),
+    tests("TelemetryTests", on: ["Telemetry"]),
+    tests("AdminProtocolTests", on: ["AdminProtocol"]),
+    tests("FilteringTests", on: ["Filtering"]),
+    tests("ReputationTests", on: ["Reputation"]),
+    tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
+    tests("LocalSubmissionTests", on: ["LocalSubmission"]),
+    tests("MembershipTests", on: ["Membership"]),
+    tests("QueueEngineTests", on: ["QueueEngine"]),
+    tests("IntakeTests", on: ["Intake", "TestSupport"]),
+    tests("DeliveryTests", on: ["Delivery", "TestSupport"]),
     tests("ThreadsTests", on: ["Threads"]),
-    tests(
-        "SMTPTransportTests",
-        on: ["COpenSSL", "MailValues", "SMTPProtocol", "Cryptography", "SMTPTransport", "TestSupport"],
-        nio + [.product(name: "NIOEmbedded", package: "swift-nio")]),
-    tests("DNSResolutionTests", on: ["MailValues", "DNSRecords", "DNSResolution"]),
-    tests(
-        "QueueStorageTests",
-        on: [
-            "MailValues", "SMTPProtocol", "QueueEngine", "Threads", "QueueStorage", "StoreCrasher",
-            "TestSupport",
-        ],
-        [protobuf]),
-    tests(
-        "GossipTransportTests", on: ["CZeroMQ", "MailValues", "Membership", "GossipTransport"]),
-    tests("EventRecordingTests", on: ["MailValues", "Telemetry", "EventRecording"]),
+    tests("SmallFilesTests", on: ["SmallFiles"]),
+    tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport", nioCore, nioPosix, nioEmbedded]),
+    tests("DNSResolutionTests", on: ["DNSResolution"]),
+    tests("QueueStorageTests", on: ["QueueStorage", "StoreCrasher", protobuf]),
+    tests("GossipTransportTests", on: ["GossipTransport"]),
+    tests("EventRecordingTests", on: ["EventRecording"]),
+    tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),
-    tests(
-        "AdminServerTests",
-        on: ["MailValues", "AdminProtocol", "AdminServer", "AdminClient", "AdminSupport"]),
-    tests(
-        "RelayNodeTests",
-        on: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "Cryptography", "QueueEngine", "QueueStorage",
-            "RoutingPolicy", "Telemetry", "Delivery", "Membership", "GossipTransport", "AdminProtocol",
-            "Convergence", "Filtering", "Reputation", "Intake", "RelayNode", "TestSupport", "LocalSubmission",
-        ]),
-    tests(
-        "ChappeTests",
-        on: [
-            "MailValues", "Cryptography", "AdminProtocol", "RoutingPolicy", "QueueStorage", "AdminClient",
-            "Convergence", "Filtering", "Reputation", "Membership", "RelayNode", "AdminSupport", "chappe",
-        ], [arguments]),
+    tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
+    tests("RelayNodeTests", on: ["RelayNode", "TestSupport"]),
+    tests("ChappeTests", on: ["RelayNode", "chappe", "AdminSupport", arguments]),
     tests("EndToEndTests", on: ["chapped", "chappe", "sendmail"]),
-    tests("TidyTests", on: []),
+    tests("TidyTests"),
 ]
 
 let package = Package(
@@ -265,4 +223,37 @@ let package = Package(
         .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1"),
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
     ],
-    targets: ground + formats + engines + flows + shells + house + doors + support + suites)
+    targets: [
+        ground, formats, engines, flows, system, inputOutput, services, node, programs, support, suites,
+    ].flatMap { $0 })
+
+// MARK: Kinds of targets
+
+nonisolated var strict: [SwiftSetting] {
+    [
+        .enableUpcomingFeature("InternalImportsByDefault"),
+        .enableUpcomingFeature("ExistentialAny"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+        .treatAllWarnings(as: .error),
+    ]
+}
+
+func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -> Target {
+    .target(name: name, dependencies: lower, exclude: notSwift(in: "Sources", name), swiftSettings: strict)
+}
+
+func program(_ name: String, on lower: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name), swiftSettings: strict)
+}
+
+func tests(_ name: String, on lower: [Target.Dependency] = []) -> Target {
+    .testTarget(name: name, dependencies: lower, exclude: notSwift(in: "Tests", name), swiftSettings: strict)
+}
+
+/// The folders of a target that hold documentation, schemas or test scripts.
+func notSwift(in parent: String, _ name: String) -> [String] {
+    ["\(name).docc", "Proto", "Transcripts"].filter {
+        FileManager.default.fileExists(atPath: "\(Context.packageDirectory)/\(parent)/\(name)/\($0)")
+    }
+}

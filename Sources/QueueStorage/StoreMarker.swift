@@ -1,5 +1,5 @@
-import Glibc
 import MailValues
+import SmallFiles
 
 /// A file that a backup or a repair leaves in the store's directory: whoever opens it begins a new epoch,
 /// held.
@@ -31,16 +31,6 @@ struct StoreMarker: Equatable, Sendable {
 
     /// Durably: a copy whose marker is lost would deliver everything a second time.
     func write(into directory: String) -> Bool {
-        let file = open("\(directory)/\(Self.fileName)", O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0o600)
-        guard file >= 0 else { return false }
-        defer { close(file) }
-        let octets = Array(text.utf8)
-        guard octets.withUnsafeBytes({ Glibc.write(file, $0.baseAddress, $0.count) }) == octets.count,
-            fsync(file) == 0
-        else { return false }
-        let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard folder >= 0 else { return false }
-        defer { close(folder) }
-        return fsync(folder) == 0
+        (try? SmallFile("\(directory)/\(Self.fileName)").replace(with: Array(text.utf8))) != nil
     }
 }

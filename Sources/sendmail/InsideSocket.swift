@@ -1,6 +1,7 @@
 import Glibc
 import LocalSubmission
 import MailValues
+import SmallFiles
 
 /// Finds the node's `inside` listener and connects to it.
 enum InsideSocket {
@@ -29,12 +30,7 @@ enum InsideSocket {
     }
 
     private static func text(of path: String) -> String? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        var octets = [UInt8](repeating: 0, count: fileOctets)
-        let count = read(descriptor, &octets, octets.count)
-        return count >= 0 ? String(decoding: octets[..<count], as: UTF8.self) : nil
+        try? String(decoding: SmallFile(path).read(limitOctets: fileOctets), as: UTF8.self)
     }
 
     /// A connected socket that does not block.

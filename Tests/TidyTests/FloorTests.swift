@@ -2,19 +2,19 @@ import Testing
 
 @Suite("Floors")
 struct FloorTests {
-    private let sources = House.files(in: "Sources", suffixes: [".swift"])
+    private let sources = Checkout.files(in: "Sources", suffixes: [".swift"])
 
     @Test("no file imports a target of its own floor or of a higher one")
     func importsLeanDown() {
-        #expect(House.floors.count > 10)
+        #expect(Checkout.floors.count > 10)
         for path in sources {
-            let target = House.target(of: path)
-            guard let floor = House.floors[target] else {
+            let target = Checkout.target(of: path)
+            guard let floor = Checkout.floors[target] else {
                 Issue.record("\(path): no target \(target) in Package.swift")
                 continue
             }
-            for module in House.imports(of: path) {
-                guard let other = House.floors[module], module != target else { continue }
+            for module in Checkout.imports(of: path) {
+                guard let other = Checkout.floors[module], module != target else { continue }
                 #expect(
                     other < floor, "\(path) imports \(module), which is on floor \(other), not below \(floor)"
                 )
@@ -27,15 +27,17 @@ struct FloorTests {
         let worldly: Set = [
             "Foundation", "NIOCore", "NIOPosix", "Glibc", "Dispatch", "Logging", "Hummingbird",
         ]
-        let exceptions: Set = ["Cryptography", "OctetKernels", "Threads"]
+        let exceptions: Set = ["Cryptography", "OctetKernels"]
         // protoc's plug-in imports Foundation for octets; what is written by hand stays clear of it.
         for path in sources where !path.contains("/Generated/") {
-            let target = House.target(of: path)
-            guard let floor = House.floors[target], floor <= 3, !exceptions.contains(target) else { continue }
-            for module in House.imports(of: path) {
+            let target = Checkout.target(of: path)
+            guard let floor = Checkout.floors[target], floor <= 3, !exceptions.contains(target) else {
+                continue
+            }
+            for module in Checkout.imports(of: path) {
                 #expect(!worldly.contains(module), "\(path) imports \(module)")
                 #expect(
-                    !module.hasPrefix("C") || House.floors[module] != 0,
+                    !module.hasPrefix("C") || Checkout.floors[module] != 0,
                     "\(path) imports the C library \(module)")
             }
         }
@@ -44,7 +46,7 @@ struct FloorTests {
     @Test("nothing is public, and C modules stay inside their wrapper")
     func access() {
         for path in sources where !path.contains("/Generated/") {
-            let text = House.text(path)
+            let text = Checkout.text(path)
             #expect(
                 text.firstMatch(
                     of:

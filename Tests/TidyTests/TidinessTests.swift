@@ -3,15 +3,15 @@ import Testing
 @Suite("Tidiness")
 struct TidinessTests {
     private let all =
-        House.files(in: "Sources", suffixes: [".swift", ".md", ".h", ".modulemap", ".proto"])
-        + House.files(in: "Tests", suffixes: [".swift", ".smtp", ".md"])
-        + House.files(in: "ops", suffixes: [""]) + House.files(in: "cluster", suffixes: [""])
+        Checkout.files(in: "Sources", suffixes: [".swift", ".md", ".h", ".modulemap", ".proto"])
+        + Checkout.files(in: "Tests", suffixes: [".swift", ".smtp", ".md"])
+        + Checkout.files(in: "ops", suffixes: [""]) + Checkout.files(in: "cluster", suffixes: [""])
 
     @Test("no file names a path of the machine it was written on")
     func noMachinePaths() {
         let marks = ["/" + "work/", "/" + "root/", "/home" + "/"]
         for path in all {
-            let text = House.text(path)
+            let text = Checkout.text(path)
             for mark in marks { #expect(!text.contains(mark), "\(path) holds \(mark)") }
         }
     }
@@ -19,10 +19,11 @@ struct TidinessTests {
     @Test("every Swift file declares something")
     func noDeadFiles() {
         let files =
-            House.files(in: "Sources", suffixes: [".swift"]) + House.files(in: "Tests", suffixes: [".swift"])
+            Checkout.files(in: "Sources", suffixes: [".swift"])
+            + Checkout.files(in: "Tests", suffixes: [".swift"])
         #expect(files.count > 50)
         for path in files {
-            let declares = House.text(path).firstMatch(
+            let declares = Checkout.text(path).firstMatch(
                 of:
                     #/(?m)^\s*(@\w+(\(.*\))?\s+)*(package |private |fileprivate |internal |final |indirect )*(struct|class|enum|actor|protocol|extension|func|let|var|typealias) /#
             )
@@ -33,19 +34,20 @@ struct TidinessTests {
     @Test("no test sleeps or is switched off")
     func noSleepingTests() {
         let marks = ["Task" + ".sleep", "Thread" + ".sleep", "usl" + "eep(", ".dis" + "abled("]
-        for path in House.files(in: "Tests", suffixes: [".swift"]) {
-            let text = House.text(path)
+        for path in Checkout.files(in: "Tests", suffixes: [".swift"]) {
+            let text = Checkout.text(path)
             for mark in marks { #expect(!text.contains(mark), "\(path) holds \(mark)") }
         }
     }
 
     @Test(
         "every target has its tests",
-        arguments: House.floors.keys.filter { !$0.hasPrefix("C") || $0 == "Cryptography" })
+        arguments: Checkout.floors.keys.filter { !$0.hasPrefix("C") || $0 == "Cryptography" })
     func everyTargetHasTests(_ target: String) {
-        let doors: Set = ["chapped", "chappe", "benchmarks", "simulate", "sendmail"]
-        guard !doors.contains(target) else { return }
+        let programs: Set = ["chapped", "chappe", "benchmarks", "simulate", "sendmail"]
+        guard !programs.contains(target) else { return }
         #expect(
-            !House.files(in: "Tests/\(target)Tests", suffixes: [".swift"]).isEmpty, "no tests for \(target)")
+            !Checkout.files(in: "Tests/\(target)Tests", suffixes: [".swift"]).isEmpty,
+            "no tests for \(target)")
     }
 }

@@ -5,8 +5,8 @@ import Testing
 struct WordsTests {
     /// Declarations such as `package enum DNSError: Error, Sendable {`, and what they conform to.
     private static let errors: [(path: String, name: String, conformances: String)] =
-        House.files(in: "Sources", suffixes: [".swift"]).flatMap { path in
-            House.text(path).matches(
+        Checkout.files(in: "Sources", suffixes: [".swift"]).flatMap { path in
+            Checkout.text(path).matches(
                 of:
                     /(?m)^ *(?:package |private |fileprivate |final )*(?:enum|struct|class) (\w+): ([^{]*\bError\b[^{]*)\{/
             ).map { (path, String($0.output.1), String($0.output.2)) }
@@ -17,12 +17,12 @@ struct WordsTests {
         #expect(Self.errors.count > 20)
         for (path, name, conformances) in Self.errors where !conformances.contains("CustomStringConvertible")
         {
-            let target = House.target(of: path)
-            let isExtended = House.files(in: "Sources/\(target)", suffixes: [".swift"]).contains { file in
-                House.text(file).matches(of: /(?m)^extension ([\w.]+): [^{]*CustomStringConvertible/).contains
-                {
-                    $0.output.1.split(separator: ".").last.map(String.init) == name
-                }
+            let target = Checkout.target(of: path)
+            let isExtended = Checkout.files(in: "Sources/\(target)", suffixes: [".swift"]).contains { file in
+                Checkout.text(file).matches(of: /(?m)^extension ([\w.]+): [^{]*CustomStringConvertible/)
+                    .contains {
+                        $0.output.1.split(separator: ".").last.map(String.init) == name
+                    }
             }
             #expect(
                 isExtended, "\(path): \(name) needs a `description`, or people read the names of its cases")

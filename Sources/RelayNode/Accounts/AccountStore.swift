@@ -1,5 +1,6 @@
 package import Cryptography
 import Glibc
+import SmallFiles
 
 /// The account file could not be read or written. Ours to mend.
 package enum AccountStoreError: Error, Equatable, CustomStringConvertible {
@@ -27,13 +28,9 @@ package struct AccountStore: Sendable {
 
     /// All accounts.
     package func load() throws(AccountStoreError) -> [Account] {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw failure() }
-        defer { close(descriptor) }
-        var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw failure() }
-        guard status.st_mode & 0o077 == 0 else { throw .notPrivate(file: path, mode: status.st_mode & 0o777) }
-        let text = try read(descriptor)
+        let text: [UInt8]
+        do { text = try SmallFile(path).read(limitOctets: AccountFile.sizeLimitOctets, isSecret: true) } catch
+        { throw failure(error) }
         do throws(AccountFileError) { return try AccountFile.parse(text) } catch {
             throw .malformed(file: path, error)
         }
@@ -48,63 +45,14 @@ package struct AccountStore: Sendable {
         _ accounts: [Account], newOwner: Privileges.Identity? = nil
     ) throws(AccountStoreError) {
         var old = stat()
-        let isThere = stat(path, &old) == 0
-        let temporary = "\(path).new.\(getpid())"
-        unlink(temporary)
-        // Exclusive: nobody may have put a link there for us to write through.
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure() }
-        do throws(AccountStoreError) {
-            defer { close(descriptor) }
-            let owner = isThere ? Privileges.Identity(user: old.st_uid, group: old.st_gid) : newOwner
-            if let owner, owner.user != geteuid() {
-                guard fchown(descriptor, owner.user, owner.group) == 0 else { throw failure() }
-            }
-            try write(AccountFile.text(of: accounts), to: descriptor)
-            guard fsync(descriptor) == 0 else { throw failure() }
-            guard rename(temporary, path) == 0 else { throw failure() }
-        } catch {
-            unlink(temporary)
-            throw error
-        }
-        try syncDirectory()
-    }
-
-    private func read(_ descriptor: CInt) throws(AccountStoreError) -> [UInt8] {
-        var text: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while true {  // ends: the file does, or the limit is reached
-            let count = Glibc.read(descriptor, &chunk, chunk.count)
-            if count < 0 && errno == EINTR { continue }
-            guard count >= 0 else { throw failure() }
-            guard count > 0 else { return text }
-            text.append(contentsOf: chunk[..<count])
-            guard text.count <= AccountFile.sizeLimitOctets else {
-                throw .failed(file: path, reason: "too long")
-            }
+        let owner = stat(path, &old) == 0 ? (old.st_uid, old.st_gid) : newOwner.map { ($0.user, $0.group) }
+        do { try SmallFile(path).replace(with: AccountFile.text(of: accounts), owner: owner) } catch {
+            throw failure(error)
         }
     }
 
-    private func write(_ text: [UInt8], to descriptor: CInt) throws(AccountStoreError) {
-        var rest = text[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 && errno == EINTR { continue }
-            guard count > 0 else { throw failure() }
-            rest = rest.dropFirst(count)
-        }
-    }
-
-    /// Without this a power cut may bring the old name back.
-    private func syncDirectory() throws(AccountStoreError) {
-        let folder = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
-        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw failure() }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw failure() }
-    }
-
-    private func failure() -> AccountStoreError {
-        .failed(file: path, reason: String(cString: strerror(errno)))
+    private func failure(_ error: SmallFileError) -> AccountStoreError {
+        if case .notPrivate(let mode) = error { return .notPrivate(file: path, mode: mode) }
+        return .failed(file: path, reason: error.description)
     }
 }

@@ -1,5 +1,6 @@
 package import Cryptography
 import Glibc
+import SmallFiles
 
 /// A key file could not be read or written. Ours to mend; no case repeats what the file holds.
 package enum KeyStoreError: Error, Equatable, CustomStringConvertible {
@@ -43,26 +44,11 @@ package struct KeyStore: Sendable {
 
     /// 32 octets.
     package func loadSecret() throws(KeyStoreError) -> [UInt8] {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw failure() }
-        defer { close(descriptor) }
-        // What was looked at is what is read.
-        var status = stat()
-        guard fstat(descriptor, &status) == 0 else { throw failure() }
-        guard status.st_mode & 0o077 == 0 else { throw .notPrivate(file: path, mode: status.st_mode & 0o777) }
-        var text = [UInt8](repeating: 0, count: KeyFile.sizeLimitOctets + 1)
-        var filled = 0
-        while filled < text.count {
-            let room = text.count - filled
-            let count = text.withUnsafeMutableBytes {
-                read(descriptor, $0.baseAddress?.advanced(by: filled), room)
-            }
-            if count < 0 && errno == EINTR { continue }
-            guard count >= 0 else { throw failure() }
-            guard count > 0 else { break }
-            filled += count
+        let text: [UInt8]
+        do { text = try file.read(limitOctets: KeyFile.sizeLimitOctets, isSecret: true) } catch {
+            throw failure(error)
         }
-        do throws(KeyFileError) { return try KeyFile.parse(Array(text[..<filled]), for: purpose) } catch {
+        do throws(KeyFileError) { return try KeyFile.parse(text, for: purpose) } catch {
             throw .malformed(file: path, error)
         }
     }
@@ -71,44 +57,26 @@ package struct KeyStore: Sendable {
     package func create(_ key: Ed25519PrivateKey) throws(KeyStoreError) { try create(secret: key.seed) }
 
     package func create(secret: [UInt8]) throws(KeyStoreError) {
-        let temporary = "\(path).new.\(getpid())"
-        unlink(temporary)
-        // Exclusive: nobody may have put a link there for us to write through.
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw failure() }
-        defer { unlink(temporary) }
-        let text = KeyFile.text(of: secret, for: purpose)
-        // A regular file takes some hundred octets at once, or has no room for them.
-        let isWritten = write(descriptor, text, text.count) == text.count && fsync(descriptor) == 0
-        let problem = failure()
-        close(descriptor)
-        guard isWritten else { throw problem }
-        // Unlike a rename, a link never replaces what is there.
-        guard link(temporary, path) == 0 else {
-            throw errno == EEXIST ? .exists(file: path) : failure()
-        }
-        try syncDirectory()
+        do { try file.create(with: KeyFile.text(of: secret, for: purpose)) } catch { throw failure(error) }
     }
 
-    /// Takes the place of another key, which is good no longer.
+    /// Moves this key to the place of one that is no longer valid.
     package func replace(_ old: KeyStore) throws(KeyStoreError) {
-        guard rename(path, old.path) == 0 else { throw failure() }
-        try syncDirectory()
+        do { try file.move(to: old.file) } catch { throw failure(error) }
     }
 
     package func remove() throws(KeyStoreError) {
-        guard unlink(path) == 0 || errno == ENOENT else { throw failure() }
-        try syncDirectory()
+        do { try file.remove() } catch { throw failure(error) }
     }
 
-    /// Without this a power cut may take the name away again.
-    private func syncDirectory() throws(KeyStoreError) {
-        let folder = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
-        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw failure() }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw failure() }
-    }
+    private var file: SmallFile { SmallFile(path) }
 
-    private func failure() -> KeyStoreError { .failed(file: path, reason: String(cString: strerror(errno))) }
+    private func failure(_ error: SmallFileError) -> KeyStoreError {
+        switch error {
+        case .system(EEXIST): .exists(file: path)
+        case .system: .failed(file: path, reason: error.description)
+        case .notPrivate(let mode): .notPrivate(file: path, mode: mode)
+        case .tooLong: .malformed(file: path, .notAKey)
+        }
+    }
 }

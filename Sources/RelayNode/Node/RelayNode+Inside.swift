@@ -4,6 +4,7 @@ import MailValues
 import RoutingPolicy
 import SMTPProtocol
 import SMTPTransport
+import SmallFiles
 import Synchronization
 
 extension RelayNode {
@@ -21,25 +22,11 @@ extension RelayNode {
         let runtime = getenv("RUNTIME_DIRECTORY").map { String(cString: $0) }
         for folder in InsideAddress.folders(socket: socket, runtime: runtime) {
             let path = "\(folder)/\(InsideAddress.fileName)"
-            guard !Self.replace(path, with: Array(text.utf8)) else { continue }
-            NodeLog.say(
-                "warning: \(path) cannot be written, so sendmail does not find the node: \(String(cString: strerror(errno)))"
-            )
+            do { try SmallFile(path).replace(with: Array(text.utf8), mode: 0o644) } catch {
+                NodeLog.say(
+                    "warning: \(path) cannot be written, so sendmail does not find the node: \(error)")
+            }
         }
-    }
-
-    /// Whoever reads meanwhile sees the old text or the new one. False: `errno` says why not.
-    private static func replace(_ path: String, with octets: [UInt8]) -> Bool {
-        let fresh = path + ".new"
-        unlink(fresh)
-        let descriptor = Glibc.open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
-        guard descriptor >= 0 else { return false }
-        defer { close(descriptor) }
-        // The process's file mode is stricter.
-        guard fchmod(descriptor, 0o644) == 0, write(descriptor, octets, octets.count) == octets.count else {
-            return false
-        }
-        return rename(fresh, path) == 0
     }
 }
 

@@ -1,4 +1,5 @@
 import Glibc
+import SmallFiles
 
 /// What the configuration asks of the file system; a test answers from a table.
 package struct ConfigurationFiles: Sendable {
@@ -36,20 +37,7 @@ package struct ConfigurationFiles: Sendable {
             guard stat(path, &status) == 0 else { return nil }
             return Facts(isDirectory: status.st_mode & S_IFMT == S_IFDIR, mode: status.st_mode & 0o7777)
         },
-        read: { path, limit in
-            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-            guard descriptor >= 0 else { return nil }
-            defer { close(descriptor) }
-            var octets: [UInt8] = []
-            var piece = [UInt8](repeating: 0, count: 65_536)
-            while octets.count <= limit {
-                let count = Glibc.read(descriptor, &piece, piece.count)
-                guard count >= 0 else { return nil }
-                guard count > 0 else { return octets }
-                octets += piece[..<count]
-            }
-            return nil
-        },
+        read: { path, limit in try? SmallFile(path).read(limitOctets: limit) },
         closedFolder: { path in
             var status = stat()
             guard stat(path, &status) != 0, errno == EACCES else { return nil }

@@ -1,7 +1,7 @@
 import Foundation
 
 /// The checkout, as these tests see it.
-enum House {
+enum Checkout {
     static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
 
@@ -20,17 +20,17 @@ enum House {
         (try? String(contentsOf: root.appending(path: path), encoding: .utf8)) ?? ""
     }
 
-    /// Target name to floor, as `Package.swift` gives it: `room(2, "QueueEngine", …`.
+    /// Target name to floor, as `Package.swift` gives it: `library(2, "QueueEngine", …`.
     static let floors: [String: Int] = {
         var floors: [String: Int] = [:]
-        for match in text("Package.swift").matches(of: /room\(\s*(\d+), "(\w+)"/) {
+        for match in text("Package.swift").matches(of: /library\(\s*(\d+), "(\w+)"/) {
             floors[String(match.output.2)] = Int(match.output.1)
         }
         for match in text("Package.swift").matches(of: /systemLibrary\(name: "(\w+)"/) {
             floors[String(match.output.1)] = 0
         }
-        for match in text("Package.swift").matches(of: /door\(\s*"(\w+)"/) {
-            floors[String(match.output.1)] = 6
+        for match in text("Package.swift").matches(of: /program\(\s*"(\w+)"/) {
+            floors[String(match.output.1)] = Int.max
         }
         return floors
     }()

@@ -1,0 +1,20 @@
+import Glibc
+
+/// Why a file could not be read or written. The caller adds the path.
+package enum SmallFileError: Error, Equatable, CustomStringConvertible {
+    case system(errno: Int32)
+    /// The file holds a secret, and its group or others have access to it.
+    case notPrivate(mode: UInt32)
+    case tooLong(limitOctets: Int)
+
+    /// The error of the system call that has just failed.
+    static var last: SmallFileError { .system(errno: errno) }
+
+    package var description: String {
+        switch self {
+        case .system(let code): String(cString: strerror(code))
+        case .notPrivate: "others than its owner may read it; chmod 600 it"
+        case .tooLong(let limit): "longer than \(limit) octets"
+        }
+    }
+}
