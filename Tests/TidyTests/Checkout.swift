@@ -20,6 +20,23 @@ enum Checkout {
         (try? String(contentsOf: root.appending(path: path), encoding: .utf8)) ?? ""
     }
 
+    /// The lines of a file that contain `mark`. Regular expressions over whole files would take minutes.
+    static func lines(of path: String, containing mark: String) -> String {
+        text(path).withCString { start in
+            var found = ""
+            var rest = start
+            while let hit = strstr(rest, mark) {
+                var begin = UnsafePointer(hit)
+                while begin > start, begin[-1] != 0x0A { begin -= 1 }
+                rest = begin + Int(strcspn(begin, "\n"))
+                found +=
+                    String(decoding: UnsafeRawBufferPointer(start: begin, count: rest - begin), as: UTF8.self)
+                    + "\n"
+            }
+            return found
+        }
+    }
+
     /// Target name to floor, as `Package.swift` gives it: `library(2, "QueueEngine", …`.
     static let floors: [String: Int] = {
         var floors: [String: Int] = [:]
@@ -37,7 +54,7 @@ enum Checkout {
 
     /// Modules that a Swift file imports.
     static func imports(of path: String) -> [String] {
-        text(path).matches(
+        lines(of: path, containing: "import ").matches(
             of:
                 /(?m)^(?:package |internal |private |public |@preconcurrency |@testable )*import (?:struct |class |enum |func )?(\w+)/
         )

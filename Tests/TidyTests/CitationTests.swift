@@ -12,7 +12,7 @@ struct CitationTests {
     /// Each cited number with one file that cites it.
     private static func citations(in target: String) -> [String: String] {
         Checkout.files(in: "Sources/\(target)", suffixes: [".swift"]).reduce(into: [:]) { found, path in
-            for match in Checkout.text(path).matches(of: /RFC (\d{3,5})/) {
+            for match in Checkout.lines(of: path, containing: "RFC ").matches(of: /RFC (\d{3,5})/) {
                 found[String(match.output.1)] = path
             }
         }
@@ -47,7 +47,10 @@ struct CitationTests {
         let files = Checkout.files(in: "Tests", suffixes: [".swift", ".smtp"])
         var names = Set(files.map { $0.split(separator: "/").last.map(String.init) ?? "" })
         for path in files {
-            names.formUnion(Checkout.text(path).matches(of: /struct (\w+Tests)/).map { String($0.output.1) })
+            names.formUnion(
+                Checkout.lines(of: path, containing: "Tests").matches(of: /struct (\w+Tests)/).map {
+                    String($0.output.1)
+                })
         }
         for page in Checkout.files(in: "Sources", suffixes: ["Standards.md"]) {
             for line in Checkout.text(page).split(separator: "\n") where line.hasPrefix("| RFC ") {

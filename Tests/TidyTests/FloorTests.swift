@@ -46,7 +46,8 @@ struct FloorTests {
     @Test("nothing is public, and C modules stay inside their wrapper")
     func access() {
         for path in sources where !path.contains("/Generated/") {
-            let text = Checkout.text(path)
+            let text = ["public ", "open ", "import C"].map { Checkout.lines(of: path, containing: $0) }
+                .joined()
             #expect(
                 text.firstMatch(
                     of:

@@ -11,8 +11,9 @@ struct TidinessTests {
     func noMachinePaths() {
         let marks = ["/" + "work/", "/" + "root/", "/home" + "/"]
         for path in all {
-            let text = Checkout.text(path)
-            for mark in marks { #expect(!text.contains(mark), "\(path) holds \(mark)") }
+            for mark in marks {
+                #expect(Checkout.lines(of: path, containing: mark).isEmpty, "\(path) holds \(mark)")
+            }
         }
     }
 
@@ -35,8 +36,9 @@ struct TidinessTests {
     func noSleepingTests() {
         let marks = ["Task" + ".sleep", "Thread" + ".sleep", "usl" + "eep(", ".dis" + "abled("]
         for path in Checkout.files(in: "Tests", suffixes: [".swift"]) {
-            let text = Checkout.text(path)
-            for mark in marks { #expect(!text.contains(mark), "\(path) holds \(mark)") }
+            for mark in marks {
+                #expect(Checkout.lines(of: path, containing: mark).isEmpty, "\(path) holds \(mark)")
+            }
         }
     }
 

@@ -5,7 +5,11 @@ import Testing
 struct WordsTests {
     /// Declarations such as `package enum DNSError: Error, Sendable {`, and what they conform to.
     private static let errors: [(path: String, name: String, conformances: String)] =
-        Checkout.files(in: "Sources", suffixes: [".swift"]).flatMap { path in
+        Checkout.files(in: "Sources", suffixes: [".swift"]).filter { path in
+            [": Error", ", Error", "  Error", ".Error"].contains {
+                !Checkout.lines(of: path, containing: $0).isEmpty
+            }
+        }.flatMap { path in
             Checkout.text(path).matches(
                 of:
                     /(?m)^ *(?:package |private |fileprivate |final )*(?:enum|struct|class) (\w+): ([^{]*\bError\b[^{]*)\{/
@@ -19,10 +23,12 @@ struct WordsTests {
         {
             let target = Checkout.target(of: path)
             let isExtended = Checkout.files(in: "Sources/\(target)", suffixes: [".swift"]).contains { file in
-                Checkout.text(file).matches(of: /(?m)^extension ([\w.]+): [^{]*CustomStringConvertible/)
-                    .contains {
-                        $0.output.1.split(separator: ".").last.map(String.init) == name
-                    }
+                Checkout.lines(of: file, containing: "CustomStringConvertible").matches(
+                    of: /(?m)^extension ([\w.]+): [^{]*CustomStringConvertible/
+                )
+                .contains {
+                    $0.output.1.split(separator: ".").last.map(String.init) == name
+                }
             }
             #expect(
                 isExtended, "\(path): \(name) needs a `description`, or people read the names of its cases")
