@@ -35,10 +35,10 @@ final class Inbox: Sendable {
     private struct State {
         var waiting = Waiting()
         var isWriterAsleep = false
-        /// Nothing but a commit wakes it.
-        var sleepsDeeply = false
+        /// The writer is woken once this many commits wait; with 0, by anything.
+        var commitsWanted = 0
         var isClosing = false
-        var isWorthWaking: Bool { isWriterAsleep && !(sleepsDeeply && waiting.commits.isEmpty) }
+        var isWorthWaking: Bool { isWriterAsleep && waiting.commits.count >= commitsWanted }
     }
 
     private let state = Mutex(State())
@@ -76,7 +76,17 @@ final class Inbox: Sendable {
         if wake { semaphore.signal() }
     }
 
-    func holds(atLeast count: Int) -> Bool { state.withLock { $0.waiting.commits.count >= count } }
+    var hasCommits: Bool { state.withLock { !$0.waiting.commits.isEmpty } }
+
+    /// Sleeps until this many commits wait, the time is over or the store closes.
+    func wait(for commits: Int, atMost limit: Duration) {
+        let mustSleep = state.withLock { state in
+            state.commitsWanted = commits
+            state.isWriterAsleep = !state.isClosing && state.waiting.commits.count < commits
+            return state.isWriterAsleep
+        }
+        if mustSleep { sleep(atMost: limit) }
+    }
 
     /// Everything that waits, in exchange for an empty `waiting` whose arrays keep their room.
     ///
@@ -85,18 +95,21 @@ final class Inbox: Sendable {
     func take(into waiting: inout Waiting, patience: Duration?, forCommits: Bool = false) {
         if swapped(&waiting, mayDoze: patience != .zero, forCommits: forCommits) { return }
         if let patience {
-            if patience > .zero, !semaphore.wait(atMost: patience) {
-                // A signal may just have been given: take it back, or it would stand for a later sleep.
-                let given = state.withLock { state -> Bool in
-                    defer { state.isWriterAsleep = false }
-                    return !state.isWriterAsleep
-                }
-                if given { semaphore.wait() }
-            }
+            if patience > .zero { sleep(atMost: patience) }
         } else {
             semaphore.wait()
         }
         _ = swapped(&waiting, mayDoze: false, forCommits: false)
+    }
+
+    private func sleep(atMost limit: Duration) {
+        guard !semaphore.wait(atMost: limit) else { return }
+        // A signal may just have been given: take it back, or it would end a later sleep.
+        let given = state.withLock { state -> Bool in
+            defer { state.isWriterAsleep = false }
+            return !state.isWriterAsleep
+        }
+        if given { semaphore.wait() }
     }
 
     private func swapped(_ waiting: inout Waiting, mayDoze: Bool, forCommits: Bool) -> Bool {
@@ -110,7 +123,7 @@ final class Inbox: Sendable {
             }
             guard !state.isClosing, mayDoze else { return state.isClosing }
             state.isWriterAsleep = true
-            state.sleepsDeeply = sleepsDeeply
+            state.commitsWanted = sleepsDeeply ? 1 : 0
             return false
         }
     }

@@ -34,9 +34,6 @@ package struct StoreOptions: Sendable, Equatable {
     /// … in contents of so many octets at least, while no more than this is written in a second.
     package var quietOctetsPerSecond = 1 << 20
     package var shrinkOctetsLeast: Int { 2 * contentBufferOctets }
-    /// A batch of this many commits is a crowd: before the next one the writer waits `gathering` for more.
-    package var gatheringCommits = 4
-    package var gathering: Duration = .microseconds(500)
 
     package init() {}
 

@@ -35,7 +35,7 @@ final class Writer: @unchecked Sendable {
     private var removed: [QueueID] = []
     private var octetsSinceLook = 0
     private var pause: Duration = .zero
-    private var lastBatchCommits = 0
+    private var target = BatchTarget()
     private var pace: ChunkPace
     /// The batch in hand accepts a message that fits one value.
     private var hasSmall = false
@@ -64,7 +64,7 @@ final class Writer: @unchecked Sendable {
     func run() {
         Database.countNoComparisons()
         while true {
-            gather()
+            if target.commits > 1, patience == nil { inbox.wait(for: target.commits, atMost: target.wait) }
             // With chunks in hand more of them are no reason to hurry.
             inbox.take(into: &waiting, patience: patience, forCommits: health.isWell && !backlog.isEmpty)
             if waiting.isEmpty && waiting.isClosing { break }
@@ -82,15 +82,6 @@ final class Writer: @unchecked Sendable {
         if !health.isWell { closeSick() }
         backlog.refuse(.sick(detail: "the store is closing"), into: &completions)
         completions.deliver()
-    }
-
-    /// Lets a crowd come together before its sync: many sessions share one sync and one wake-up, and each
-    /// waits little longer. Where few wait, nobody is kept.
-    private func gather() {
-        let isCrowded = lastBatchCommits >= options.gatheringCommits && patience == nil
-        lastBatchCommits = 0
-        guard isCrowded, !inbox.holds(atLeast: options.gatheringCommits * 4) else { return }
-        WorkerThread.nap(options.gathering)
     }
 
     /// How long to wait for more: for ever, unless something is left to do.
@@ -260,7 +251,7 @@ final class Writer: @unchecked Sendable {
             if let end { witness.log(end) }
             cut.synced(database, end: end ?? log.place)
             hasWrittenUnsynced = false
-            lastBatchCommits = places.count
+            target.synced(commits: places.count, othersArrived: inbox.hasCommits)
             health.batchWritten(
                 commits: places.count, octets: batch.octets, growth: accepted,
                 removals: removals, took: ContinuousClock.now - begun)
