@@ -20,10 +20,15 @@ final class SessionOutput {
     /// The channel is active, and nothing stands between this and the socket.
     func begin(_ context: ChannelHandlerContext) {
         channel = context.channel
-        descriptor =
-            (try? context.pipeline.syncOperations.withUnsafeTransportIfAvailable(
-                of: NIOBSDSocket.Handle.self
-            ) { $0 }) ?? nil
+        // `withUnsafeTransportIfAvailable` casts to a constrained protocol type, which the runtime resolves by name each time.
+        descriptor = (context.channel as? any NIOTransportAccessibleChannelCore)?.socketDescriptor
+    }
+
+    /// Whether the peer has sent octets that were not read yet.
+    var hasUnreadInput: Bool {
+        guard let descriptor, channel?.isActive == true else { return false }
+        var octet: UInt8 = 0
+        return recv(descriptor, &octet, 1, CInt(MSG_PEEK | MSG_DONTWAIT)) > 0
     }
 
     /// All that is written from here on is encrypted.
@@ -45,15 +50,21 @@ final class SessionOutput {
     }
 
     /// The last octets before the channel is closed, which the caller does right after. With TLS they share a write
-    /// with its close_notify.
+    /// with its close_notify, without TLS a packet with the FIN.
     func writeLast(_ octets: UnsafeRawBufferPointer, _ context: ChannelHandlerContext) {
-        if let tls { tls.append(octets) } else { write(octets, context) }
+        if let tls { return tls.append(octets) }
+        let sent = sendAtOnce(octets, flags: MSG_MORE)
+        guard sent > 0, sent == octets.count, let descriptor else {
+            return write(UnsafeRawBufferPointer(rebasing: octets[sent...]), context)
+        }
+        // Not left to close(2): with unread input it resets the connection and drops what MSG_MORE has held back.
+        shutdown(descriptor, CInt(SHUT_WR))
     }
 
     /// `promise` is kept when all octets have left.
     func write(_ octets: ByteBuffer, _ context: ChannelHandlerContext, promise: EventLoopPromise<Void>?) {
         var rest = octets
-        rest.moveReaderIndex(forwardBy: rest.withUnsafeReadableBytes(sendAtOnce))
+        rest.moveReaderIndex(forwardBy: rest.withUnsafeReadableBytes { sendAtOnce($0) })
         guard rest.readableBytes > 0 else {
             promise?.succeed()
             return
@@ -62,10 +73,10 @@ final class SessionOutput {
     }
 
     /// The number of octets that the socket took. An error is the channel's to find, and to report.
-    private func sendAtOnce(_ octets: UnsafeRawBufferPointer) -> Int {
+    private func sendAtOnce(_ octets: UnsafeRawBufferPointer, flags: Int = 0) -> Int {
         guard let descriptor, let channel, writesInChannel == 0, channel.isActive else { return 0 }
         return max(
-            0, send(descriptor, octets.baseAddress, octets.count, CInt(MSG_NOSIGNAL) | CInt(MSG_DONTWAIT)))
+            0, send(descriptor, octets.baseAddress, octets.count, CInt(MSG_NOSIGNAL | MSG_DONTWAIT | flags)))
     }
 
     private func writeToChannel(
@@ -78,4 +89,8 @@ final class SessionOutput {
         if let promise { written.futureResult.cascade(to: promise) }
         context.writeAndFlush(NIOAny(octets), promise: written)
     }
+}
+
+extension NIOTransportAccessibleChannelCore {
+    fileprivate var socketDescriptor: CInt? { try? withUnsafeTransport { $0 as? CInt } }
 }

@@ -169,16 +169,12 @@ extension IPAddress {
     /// Read from the octets of the C structure: this runs for every connection, and text would be made and
     /// parsed.
     init?(_ address: SocketAddress) {
-        let offset: Int
-        let count: Int
         switch address {
-        case .v4: (offset, count) = (4, 4)
-        case .v6: (offset, count) = (8, 16)
+        case .v4(let socket):
+            self = .v4(
+                withUnsafeBytes(of: socket.address) { $0.load(fromByteOffset: 4, as: UInt32.self).bigEndian })
+        case .v6(let socket): self.init(octets: withUnsafeBytes(of: socket.address) { Array($0[8..<24]) })
         case .unixDomainSocket: return nil
         }
-        let octets = address.withSockAddr { pointer, length in
-            Array(UnsafeRawBufferPointer(start: pointer, count: length)[offset..<(offset + count)])
-        }
-        self.init(octets: octets)
     }
 }

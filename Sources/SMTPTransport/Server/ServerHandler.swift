@@ -1,4 +1,3 @@
-import Glibc
 import MailValues
 import NIOCore
 import SMTPProtocol
@@ -7,13 +6,17 @@ import SMTPProtocol
 ///
 /// It lives on its channel's event loop. It holds no protocol knowledge; the one decision that is its own is
 /// to stop reading while the machine or the receiver cannot take more.
-final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendable {
+final class ServerHandler: ChannelDuplexHandler, AnswerTaker, NIOScheduledCallbackHandler, @unchecked Sendable
+{
     // @unchecked: every stored property is touched on `lane`'s loop alone; `AnswerTaker` promises it.
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = Never
     typealias OutboundOut = ByteBuffer
 
     private static let outputOctetsKept = 1024
+    /// Enough for the reply to EHLO and for the end of a message, so that a new session's buffers need not grow.
+    private static let outputOctetsUsual = 256
+    private static let actionCountUsual = 2
 
     let lane: any Lane
     private let listener: SMTPListenerSettings
@@ -37,7 +40,7 @@ final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendabl
     private var readIsWaiting = false
     private var isClosing = false
     private var hasEnded = false
-    private var timer: Scheduled<Void>?
+    private var timer: NIOScheduledCallback?
     private var timerTime: Timestamp?
     private var pendingExtendedFacts: (ticket: Ticket, facts: ConnectionFacts)?
 
@@ -65,6 +68,8 @@ final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendabl
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        output.reserveCapacity(Self.outputOctetsUsual)
+        actions.reserveCapacity(Self.actionCountUsual)
         registry.add(self)
         if context.channel.isActive { begin() }
     }
@@ -80,7 +85,7 @@ final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendabl
         // and then the session begins, or has ended.
         guard !hasBegun, let context else { return }
         if let implicitTLS { line.begin(implicitTLS) } else { line.begin(context) }
-        guard !(looksForEarlyTalk && (octetsWait || socketHoldsOctets)) else { return }
+        guard !(looksForEarlyTalk && (octetsWait || line.hasUnreadInput)) else { return }
         beginSession()
     }
 
@@ -95,16 +100,6 @@ final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendabl
         buffer.withUnsafeReadableBytes { session.receive($0, now: clock(), into: &actions) }
         perform()
         if !hasBegun { beginSession() }
-    }
-
-    private var socketHoldsOctets: Bool {
-        let found = try? context?.pipeline.syncOperations.withUnsafeTransportIfAvailable(
-            of: NIOBSDSocket.Handle.self
-        ) { handle in
-            var octet: UInt8 = 0
-            return recv(handle, &octet, 1, Int32(MSG_PEEK | MSG_DONTWAIT)) > 0
-        }
-        return found ?? false
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
@@ -319,10 +314,10 @@ final class ServerHandler: ChannelDuplexHandler, AnswerTaker, @unchecked Sendabl
         timer?.cancel()
         timerTime = deadline
         let wait = max(0, deadline.milliseconds - clock().milliseconds)
-        timer = context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(wait)) { self.timerFired() }
+        timer = try? context.eventLoop.scheduleCallback(in: .milliseconds(wait), handler: self)
     }
 
-    private func timerFired() {
+    func handleScheduledCallback(eventLoop: some EventLoop) {
         timerTime = nil
         guard !hasEnded else { return }
         if let deadline = outlook.deadline, deadline <= clock() { tell(.deadlinePassed) } else { keepTime() }
