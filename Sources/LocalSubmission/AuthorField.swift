@@ -34,9 +34,9 @@ enum AuthorField {
                 if isPlain { return String(UnicodeScalar(octet)) }
                 return (octet < 16 ? "=0" : "=") + String(octet, radix: 16, uppercase: true)
             }.joined()
-            if words[words.count - 1].utf8.count + text.utf8.count > 60 { words.append("") }
+            if words[words.count - 1].utf8.count + text.utf8.count > 56 { words.append("") }
             words[words.count - 1] += text
         }
-        return words.map { "=?UTF-8?Q?\($0)?=" }.joined(separator: " ")
+        return words.map { "=?UTF-8?Q?\($0)?=" }.joined(separator: "\r\n ")
     }
 }

@@ -2,6 +2,8 @@
 package struct MessageInput: Sendable {
     /// Octets of a message that are taken. The node's own limit is lower, and refuses by name.
     package static let octetLimit = 256 << 20
+    /// Octets of a line without its end (RFC 5322 §2.1.1). Many hosts refuse longer ones.
+    static let lineOctets = 998
 
     package private(set) var content: [UInt8] = []
     /// The message has ended before the input did: what follows is no part of it.
@@ -30,52 +32,34 @@ package struct MessageInput: Sendable {
     }
 
     private mutating func endLine() {
-        if content.count > lineStart && content.last == 0x0D { content.removeLast() }
+        // Programs that turn LF into CRLF twice write CR CR LF. Left in, it would end the header and disclose Bcc.
+        while content.count > lineStart && content.last == 0x0D { content.removeLast() }
         if dotEnds && content.count == lineStart + 1 && content[lineStart] == 0x2E {
             content.removeLast()
             isOver = true
             return
         }
+        if content.count - lineStart > Self.lineOctets { foldLine() }
         content.append(0x0D)
         content.append(0x0A)
         lineStart = content.count
     }
-}
 
-/// Makes the LF of a program's SMTP commands CRLF.
-package struct CommandInput: Sendable {
-    private var last: UInt8 = 0
-    /// The line that is being read, as far as it could still be QUIT.
-    private var line: [UInt8] = []
-    /// The last whole line was QUIT.
-    private var hasQuit = false
-
-    package init() {}
-
-    /// What must still be sent at the end of the input, so that the node closes the connection after its last reply.
-    ///
-    /// nil: the input was cut off within a line. To end that line could end a message that is not whole.
-    package var farewell: [UInt8]? {
-        if line == Self.quit { return Array("\r\n".utf8) }
-        guard last == 0x0A || last == 0 else { return nil }
-        return hasQuit ? [] : Array("QUIT\r\n".utf8)
-    }
-
-    private static let quit = Array("quit".utf8)
-
-    package mutating func converted(_ octets: ArraySlice<UInt8>) -> [UInt8] {
-        var result: [UInt8] = []
-        for octet in octets {
-            if octet == 0x0A && last != 0x0D { result.append(0x0D) }
-            result.append(octet)
-            last = octet
-            if octet == 0x0A {
-                hasQuit = line == Self.quit
-                line = []
-            } else if octet != 0x0D && line.count < 5 {
-                line.append(octet | 0x20)
-            }
+    /// Continues a long line on further lines that begin with a space. Words, addresses and UTF-8 characters stay whole
+    /// where that is possible.
+    private mutating func foldLine() {
+        var rest = Array(content[lineStart...])[...]
+        content.removeSubrange(lineStart...)
+        while rest.count >= Self.lineOctets {
+            let range = (rest.startIndex + Self.lineOctets / 2)..<(rest.startIndex + Self.lineOctets)
+            let end =
+                range.last { rest[$0] == 0x20 || rest[$0 - 1] == 0x2C } ?? range.last {
+                    rest[$0] & 0xC0 != 0x80
+                } ?? range.upperBound - 1
+            content += rest[..<end]
+            content += rest[end] == 0x20 ? [0x0D, 0x0A] : [0x0D, 0x0A, 0x20]
+            rest = rest[end...]
         }
-        return result
+        content += rest
     }
 }

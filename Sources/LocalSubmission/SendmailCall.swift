@@ -112,7 +112,11 @@ package struct SendmailCall: Sendable, Equatable {
             }
         case "b": mode = try Self.mode(value)
         case "o": if value.first == "i" { dotEnds = false }
-        case "O": if value.lowercased().hasPrefix("ignoredots=t") { dotEnds = false }
+        case "O":
+            let option = value.lowercased()
+            if option == "ignoredots" || ["ignoredots=t", "ignoredots=y"].contains(where: option.hasPrefix) {
+                dotEnds = false
+            }
         default: break  // of other mailers, and without meaning here
         }
     }

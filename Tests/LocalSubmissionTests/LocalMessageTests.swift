@@ -31,6 +31,7 @@ struct LocalMessageTests {
             InputCase(text: "a\n.\nc", dotEnds: false, content: "a\r\n.\r\nc\r\n"),
             InputCase(text: "a\n..\n.b\n.", content: "a\r\n..\r\n.b\r\n"),
             InputCase(text: "a\n\nb", content: "a\r\n\r\nb\r\n"),
+            InputCase(text: "To: a\r\r\nBcc: b\r\r\n", content: "To: a\r\nBcc: b\r\n"),
             InputCase(text: "", content: ""),
         ])
     func lines(_ sample: InputCase) {
@@ -179,5 +180,26 @@ struct LocalMessageTests {
             _ = input.converted(Array(text.utf8)[...])
             #expect(input.farewell == farewell.map { Array($0.utf8) })
         }
+    }
+
+    @Test("have long lines folded without cutting an address or a character")
+    func longLines() throws {
+        let names = (0..<200).map { "user\($0)@example.org" }
+        let text = "From: a\nTo: \(names.joined(separator: ","))\n\n" + String(repeating: "ü", count: 2_000)
+        let message = try Self.message(["-t"], text)
+        #expect(message.recipients.map(\.description) == names)
+        #expect(message.content.split(separator: 0x0A).allSatisfy { $0.count <= MessageInput.lineOctets + 1 })
+        #expect(String(decoding: message.content, as: UTF8.self).count { $0 == "ü" } == 2_000)
+    }
+
+    @Test(
+        "keep the counted octets of BDAT as they are",
+        arguments: [
+            ("BDAT 4 LAST\na\nb\nQUIT\n", "BDAT 4 LAST\r\na\nb\nQUIT\r\n"),
+            ("DATA\nBDAT 4\na\n.\n", "DATA\r\nBDAT 4\r\na\r\n.\r\n"),
+        ])
+    func chunks(_ text: String, _ sent: String) {
+        var input = CommandInput()
+        #expect(input.converted(Array(text.utf8)[...]) == Array(sent.utf8))
     }
 }

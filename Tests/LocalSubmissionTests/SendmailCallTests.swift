@@ -59,6 +59,7 @@ struct SendmailCallTests {
                 $0.envelopeID = "id42"
                 $0.recipients = ["root"]
             },
+            Case("sendmail -OIgnoreDots") { $0.dotEnds = false },
             Case("sendmail -bs") { $0.mode = .converse },
             Case("sendmail -bp") { $0.mode = .showQueue },
             Case("/usr/bin/mailq") { $0.mode = .showQueue },

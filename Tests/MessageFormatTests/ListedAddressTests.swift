@@ -28,6 +28,9 @@ struct ListedAddressTests {
             Case("Resent-From: < root >", "Resent-From: < root@mx.example.org >"),
             Case("To: a@x.org, root, Anna <b@x.org>", "To: a@x.org, root@mx.example.org, Anna <b@x.org>"),
             Case("To: Doe, John <john@example.org>", nil),
+            Case(
+                "From: root\r\nReceived: x\r\nTo: root",
+                "From: root@mx.example.org\r\nReceived: x\r\nTo: root"),
             Case("Received: from pc7\r\nTo: root", nil),
             Case("From: Doe, Anna <anna@example.org>", nil),
             Case("Sender: Doe, Anna <anna@example.org>", nil),

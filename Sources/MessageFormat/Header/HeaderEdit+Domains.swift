@@ -7,10 +7,11 @@ extension HeaderEdit {
     /// The content with `domain` behind each address that has none, such as `To: root` (RFC 6409 §4.2 leaves that to a
     /// submission server); nil: all have one.
     package func content(completingAddressesWith domain: Domain) -> [[UInt8]]? {
-        // RFC 5321 §6.4: no relay may touch what another server has taken, and perhaps signed.
-        guard let first = pieces.first, receivedCount == 0 else { return nil }
+        guard let first = pieces.first else { return nil }
         var places: [Int] = []
         for field in scan.fields {
+            // RFC 5321 §6.4: another server has accepted, and perhaps signed, what stands below its Received field.
+            if field.name == .received { break }
             let (name, value) = (first[field.nameOctets], first[field.valueOctets])
             guard Self.holdsAuthors(name) || Self.holdsReaders(name) else { continue }
             let bare = (listedAddresses(inFieldValue: value) ?? []).filter {
