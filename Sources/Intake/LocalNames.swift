@@ -24,7 +24,9 @@ extension RecipientCommand {
     /// `root@localhost` is a name at `domain` too: sent on, it would reach the smarthost's root.
     func completed(with domain: Domain) -> RecipientCommand {
         let isBare = mailbox.domain.name.isEmpty && mailbox.localPart.lowercased() != "postmaster"
-        guard isBare || mailbox.domain.isLocalhost else { return self }
+        // `mail root` appends the machine's short name.
+        let isShortName = mailbox.domain.name.utf8.elementsEqual(domain.name.utf8.prefix { $0 != 0x2E })
+        guard isBare || isShortName || mailbox.domain.isLocalhost else { return self }
         var command = self
         command.mailbox = mailbox.completed(with: domain)
         return command

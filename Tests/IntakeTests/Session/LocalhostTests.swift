@@ -21,7 +21,9 @@ struct LocalhostTests {
         "localhost", "LOCALHOST", "localhost.localdomain", "127.0.0.1", "[127.0.0.1]", "[IPv6:::1]",
     ]
 
-    @Test("from programs of this machine goes to the readers of this host's aliases", arguments: domains)
+    @Test(
+        "from programs of this machine goes to the readers of this host's aliases",
+        arguments: domains + ["relay"])
     func inside(_ domain: String) throws {
         let house = try Self.house(.inside)
         let guest = house.guest()
