@@ -137,7 +137,11 @@ extension TransactionOutcome.RecipientOutcome {
         guard case .refused(let reply, let command) = self, !isAboutHost,
             command.uppercased().hasPrefix("RCPT")
         else { return false }
-        let saysSo = reply.enhanced.map { $0.subject == 5 && $0.detail == 3 }
+        // X.0.0 and X.5.0 name no cause.
+        let saysSo = reply.enhanced.flatMap { status -> Bool? in
+            status.detail == 0 && [0, 5].contains(status.subject)
+                ? nil : status.subject == 5 && status.detail == 3
+        }
         switch reply.code {
         case 452: return saysSo ?? true
         case 552: return saysSo ?? besideAccepted

@@ -41,12 +41,12 @@ struct Preflight {
         // RFC 6531 §3.2: without the extension only what needs none of it may pass. Addresses of the envelope need it. A
         // header in UTF-8 is 8-bit content, which every host met today takes and shows.
         let reply = Reply(553, EnhancedStatus(5, 6, 7), "Host takes no internationalized addresses")
-        guard envelope.reversePath.mailbox?.isASCII ?? true else {
+        guard envelope.reversePath.mailbox?.hasASCIIForm ?? true else {
             refuse(wanted, reply)
             return
         }
         for index in wanted {
-            if envelope.recipients[index].mailbox.isASCII {
+            if envelope.recipients[index].mailbox.hasASCIIForm {
                 indices.append(index)
             } else {
                 refuse([index], reply)
@@ -57,4 +57,9 @@ struct Preflight {
     private mutating func refuse(_ indices: [Int], _ reply: Reply) {
         for index in indices { refused.append(RecipientResult(index: index, kind: .bounced, reply: reply)) }
     }
+}
+
+extension Mailbox {
+    /// A domain can be written as A-labels; a local part cannot.
+    fileprivate var hasASCIIForm: Bool { localPart.utf8.allSatisfy { $0 < 0x80 } && domain.aLabel != nil }
 }

@@ -140,15 +140,20 @@ extension ClientSession {
             actions.append(.authenticate(challenge: nil))
         } else if usable.contains(.plain) {
             state = .authenticating(.plain)
-            let message = [0] + Array(credentials.user.utf8) + [0] + Array(credentials.password.utf8)
-            sendLine("AUTH PLAIN ", base64: message, now: now, &actions)  // RFC 4616 §2
+            sendLine(
+                "AUTH PLAIN ", base64: plainMessage(credentials.user, credentials.password), now: now,
+                &actions)
         } else if usable.contains(.login) {
             state = .authenticating(.loginUser)
             send("AUTH LOGIN\r\n", now: now, &actions)
         } else if !mayShowPassword && !offer.mechanisms.isDisjoint(with: [.plain, .login]) {
             leave(target.tls == .none ? .clearPasswordNotAllowed : .tlsNotOffered, &actions)
         } else {
-            leave(.broken(detail: "no AUTH mechanism in common"), &actions)
+            leave(
+                .broken(
+                    detail:
+                        "the route has credentials, but the host offers none of AUTH PLAIN, LOGIN and SCRAM-SHA-256"
+                ), &actions)
         }
     }
 
@@ -156,11 +161,15 @@ extension ClientSession {
         _ exchange: Authentication, now: Timestamp, _ actions: inout [ClientAction]
     ) {
         let code = parser.code
+        if dropsMechanism(exchange, after: code) { return authenticateOrFinish(now: now, &actions) }
         if code >= 400 { return refuse(during: "AUTH", &actions) }
         guard let credentials = target.credentials else {
             preconditionFailure("AUTH was begun without credentials")
         }
         switch exchange {
+        case .plain where code == 334:  // The host has ignored the initial response.
+            state = .authenticating(.last)
+            sendLine(base64: plainMessage(credentials.user, credentials.password), now: now, &actions)
         case .loginUser where code == 334:
             state = .authenticating(.loginPassword)
             sendLine(base64: Array(credentials.user.utf8), now: now, &actions)
@@ -180,6 +189,23 @@ extension ClientSession {
         case .plain, .loginUser, .loginPassword, .last, .scram:
             breakOff(detail: "unexpected reply to AUTH: \(parser.reply)", &actions)
         }
+    }
+
+    /// RFC 4616 §2.
+    private func plainMessage(_ user: String, _ password: String) -> [UInt8] {
+        [0] + Array(user.utf8) + [0] + Array(password.utf8)
+    }
+
+    /// Whether the host does not support the mechanism after all (504, RFC 4954 §4), and another one is left to try.
+    /// A wrong password is not tried again.
+    private mutating func dropsMechanism(_ exchange: Authentication, after code: UInt16) -> Bool {
+        guard code == 504 else { return false }
+        switch exchange {
+        case .scram: offer.mechanisms.remove(.scramSHA256)
+        case .plain: offer.mechanisms.remove(.plain)
+        case .loginUser, .loginPassword, .last: return false
+        }
+        return !offer.mechanisms.isDisjoint(with: [.plain, .login])
     }
 
     mutating func respond(_ octets: [UInt8]?, now: Timestamp, _ actions: inout [ClientAction]) {

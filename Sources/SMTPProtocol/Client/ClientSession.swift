@@ -66,10 +66,13 @@ package struct ClientSession: Sendable {
         var answerable = owed
         while offset < octets.count {
             if case .closed = state { return }
-            guard answerable > 0 || mayBeToldEarly else {
-                if case .handshaking = state { return interrupted(&actions) }
-                return unsolicited(&actions)
+            if case .handshaking = state { return interrupted(&actions) }
+            // Some hosts send an empty line after a reply.
+            if octets[offset] == 0x0D || octets[offset] == 0x0A, parser.isEmpty {
+                offset += 1
+                continue
             }
+            guard answerable > 0 || mayBeToldEarly else { return unsolicited(&actions) }
             do throws(ReplyError) {
                 guard try parser.consume(octets, from: &offset) else { break }
             } catch {

@@ -63,7 +63,9 @@ struct EnvelopeCommands: Sendable {
         guard octets.appendPathText(mailbox.localPart) else { return false }
         guard !mailbox.domain.name.isEmpty else { return true }
         octets.append(0x40)
-        return octets.appendPathText(mailbox.domain.name)
+        // RFC 6531 §3.2
+        let domain = peer.smtpUTF8 ? mailbox.domain : mailbox.domain.aLabel ?? mailbox.domain
+        return octets.appendPathText(domain.name)
     }
 
     /// RFC 3461 §4.1: NEVER stands alone.

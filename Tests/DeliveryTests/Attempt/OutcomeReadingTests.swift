@@ -179,6 +179,7 @@ struct OutcomeReadingTests {
         "552 beside accepted recipients means too many of them, unless the host says that it means the mailbox",
         arguments: [
             (EnhancedStatus?.none, [1], []), (EnhancedStatus(5, 5, 3), [1], []),
+            (EnhancedStatus(5, 5, 0), [1], []),
             (EnhancedStatus(5, 2, 2), [], [RecipientResult.Kind.bounced]),
         ])
     func tooManyByOldServers(status: EnhancedStatus?, again: [Int], others: [RecipientResult.Kind]) {

@@ -53,6 +53,9 @@ struct PreflightTests {
                 name: "one UTF-8 recipient of two", smtpUTF8: true,
                 recipients: ["jörg@to.example", "r@to.example"],
                 peerUTF8: false, sent: [1], refused: [EnhancedStatus(5, 6, 7)]),
+            Case(
+                name: "UTF-8 only in the domain", smtpUTF8: true, recipients: ["r@bücher.example"],
+                peerUTF8: false),
             Case(name: "too big", peerSize: 99, sent: [], refused: [EnhancedStatus(5, 3, 4)]),
             Case(name: "just fits", peerSize: 100),
             Case(name: "no fixed limit", peerSize: 0),

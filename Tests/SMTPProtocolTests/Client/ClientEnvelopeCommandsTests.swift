@@ -92,4 +92,12 @@ struct ClientEnvelopeCommandsTests {
         #expect(
             recipient(Self.full, original: "utf-8;é@x") == "RCPT TO:<b@x.example> ORCPT=utf-8;\\x{E9}@x\r\n")
     }
+
+    @Test("a host without SMTPUTF8 gets an international domain as A-labels")
+    func internationalDomain() {
+        let sender = Mailbox(localPart: "a", domain: Domain("bücher.example"))
+        #expect(
+            mail(PeerCapabilities()) { $0.reversePath = .mailbox(sender) }
+                == "MAIL FROM:<a@xn--bcher-kva.example>\r\n")
+    }
 }

@@ -237,6 +237,44 @@ extension ClientTranscript {
                 * close
                 """),
         ClientTranscript(
+            title: "after 504 the next mechanism is tried",
+            target: target(credentials: secret, allowsClearCredentials: true),
+            text: """
+                > connected
+                S: 220 x
+                C: EHLO us.example
+                S: 250-x
+                S: 250 AUTH PLAIN LOGIN
+                C: AUTH PLAIN AHUAcA==
+                S: 504 no
+                C: AUTH LOGIN
+                """),
+        ClientTranscript(
+            title: "a host that ignores the initial response gets it again",
+            target: target(credentials: secret, allowsClearCredentials: true),
+            text: """
+                > connected
+                S: 220 x
+                C: EHLO us.example
+                S: 250-x
+                S: 250 AUTH PLAIN LOGIN
+                C: AUTH PLAIN AHUAcA==
+                S: 334 go
+                C: AHUAcA==
+                """),
+        ClientTranscript(
+            title: "an empty line after a reply is ignored",
+            target: target(credentials: secret, allowsClearCredentials: true),
+            text: """
+                > connected
+                S: 220 x
+                S: \("")
+                C: EHLO us.example
+                S: 250-x
+                S: 250 AUTH PLAIN LOGIN
+                C: AUTH PLAIN AHUAcA==
+                """),
+        ClientTranscript(
             title: "wrong credentials are a refusal",
             target: target(credentials: secret, allowsClearCredentials: true),
             text: """
