@@ -25,7 +25,7 @@ enum XclientExtension: ServiceExtension {
             guard let equals = word.firstIndex(of: 0x3D) else { throw .syntax }
             let name = word.part(0..<equals)
             guard let value = Xtext.decodeText(word.part(from: equals + 1)) else { throw .syntax }
-            let known = value != "[UNAVAILABLE]" && value != "[TEMPUNAVAIL]" && !value.isEmpty
+            let known = !["[UNAVAILABLE]", "[TEMPUNAVAIL]", ""].contains(value.uppercased())
             if name.isKeyword("ADDR") {
                 facts.client = known ? try address(value) : ConnectionFacts.unknownClient
                 facts.awaitsXclientAddress = false

@@ -93,7 +93,7 @@ struct ParameterTests {
     @Test("XCLIENT with an address that the peer does not know leaves the client without the peer's own")
     func xclientWithoutAddress() throws {
         guard
-            case .xclient(let facts)? = questions("XCLIENT ADDR=[UNAVAILABLE] LOGIN=[UNAVAILABLE]\r\n").first
+            case .xclient(let facts)? = questions("XCLIENT ADDR=[UNAVAILABLE] LOGIN=[unavailable]\r\n").first
         else {
             Issue.record("it was not taken")
             return
