@@ -119,6 +119,7 @@ struct NodePlan: Sendable {
         options.allowsClearAuthentication = listener.allowsClearAuthentication
         options.lineEnds = listener.lineEnds
         // Scripts and devices of one's own; strangers who end lines in their own way smuggle.
+        options.acceptsAnyHello = listener.kind == .inside
         options.takesLineFeeds = listener.kind == .inside && listener.lineEnds == .repair
         options.earlyTalkers = listener.earlyTalkers
         options.takesBareNames = listener.kind != .mx

@@ -118,7 +118,7 @@ extension ServerSession {
 
     private mutating func hello(_ arguments: Octets, isExtended: Bool, _ actions: inout [ServerAction]) {
         guard countJunk(&actions) else { return }
-        guard let name = helloName(arguments) else {
+        guard let name = helloName(arguments) ?? (settings.options.acceptsAnyHello ? "unknown" : nil) else {
             return refuse(.noName, .hello(Self.said(arguments)), &actions)
         }
         // RFC 5321 §4.1.4: EHLO later in a session is RSET as well.
@@ -172,7 +172,7 @@ extension ServerSession {
     // MARK: MAIL and RCPT
 
     private mutating func mail(_ arguments: Octets, _ actions: inout [ServerAction]) {
-        guard greeted != .no else { return refuse(.helloFirst, &actions) }
+        guard greeted != .no || settings.options.acceptsAnyHello else { return refuse(.helloFirst, &actions) }
         if settings.options.requiresTLS && facts.tls == nil {
             return refuse(.startTLSFirst, .sender(Self.said(arguments, after: "FROM:")), &actions)
         }

@@ -34,6 +34,8 @@ package struct SessionOptions: Sendable, Equatable {
     package var takesBareNames = false
     /// Commands may end with LF alone; after such a DATA the message may end with LF.LF.
     package var takesLineFeeds = false
+    /// HELO may be missing or hold any text, as printers and scanners send it.
+    package var acceptsAnyHello = false
     /// Peers that may say XCLIENT.
     package var xclientPeers = NetworkSet()
     package var limits = SessionLimits()

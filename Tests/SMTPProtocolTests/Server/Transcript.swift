@@ -73,6 +73,7 @@ struct Transcript: CustomStringConvertible, Sendable {
         case "auth": options.authenticationMechanisms = Array(words.dropFirst())
         case "clear-auth": options.allowsClearAuthentication = true
         case "refuse-line-ends": options.lineEnds = .refuse
+        case "any-hello": options.acceptsAnyHello = true
         case "line-feeds": options.takesLineFeeds = true
         case "withhold": options.withheldExtensions = Set(words.dropFirst())
         case "xclient": options.xclientPeers = NetworkSet([Network(words[1])!])
