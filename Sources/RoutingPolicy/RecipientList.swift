@@ -32,6 +32,11 @@ package struct RecipientList: Sendable, Equatable {
                 unusual.append(Unusual(line: line, entry: entry, entriesBefore: localParts.count))
             }
         }
+        for each in unusual where Self.isShortenedExport(each.entry) {
+            note(
+                "PowerShell has left out addresses here; export them with `Select-Object -ExpandProperty`",
+                each.line.number)
+        }
         // One odd line among many names was always borne, and makes no table.
         let divided = unusual.count { RecipientTable.hasSeparator($0.entry) }
         if divided > 0, divided * 2 >= localParts.count + unusual.count {
@@ -61,6 +66,14 @@ package struct RecipientList: Sendable, Equatable {
             if entry.contains(0x40) { return (String(decoding: entry, as: UTF8.self), line.number) }
         }
         return nil
+    }
+
+    /// PowerShell ends a long list with dots, and Export-Csv writes a list's type in place of its values.
+    private static func isShortenedExport(_ entry: ArraySlice<UInt8>) -> Bool {
+        ["...", "…"].contains { entry.reversed().drop { $0 == 0x7D }.starts(with: $0.utf8.reversed()) }
+            || entry.indices.contains {
+                entry[$0] == 0x41 && entry[$0...].starts(with: "ADPropertyValueCollection".utf8)
+            }
     }
 
     /// A line that is more than a name.
