@@ -27,6 +27,8 @@ extension ClusterService {
             // Members whom the store knows are there from the first moment on: no change tells of them, and their links
             // may have come up while this node was still asking.
             for node in member?.book.members ?? [] { await tellStanding(of: node) }
+            // The queue may still hold mail that was offered to a member evicted before this start.
+            for eviction in member?.book.allEvictions ?? [] { await tellStanding(of: eviction.node) }
             if !storeIsOld { await keepJoinPortPromise() }
             await confirmPlace()
         case .storeIsOld:
