@@ -44,12 +44,14 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     package var inapplicable: Int?
     /// Changed messages that lost one hold and still have another. Nil if there are none.
     package var stillHeld: Int?
+    /// Matched messages that are offered to another node in a handover. Nil if there are none.
+    package var offered: Int?
     /// Some of them, at most a hundred.
     package var ids: [String]
 
     package init(
         action: QueueAction, dryRun: Bool, matched: Int, changed: Int, inapplicable: Int? = nil,
-        stillHeld: Int? = nil, ids: [String]
+        stillHeld: Int? = nil, offered: Int? = nil, ids: [String]
     ) {
         self.action = action
         self.dryRun = dryRun
@@ -57,6 +59,7 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
         self.changed = changed
         self.inapplicable = inapplicable
         self.stillHeld = stillHeld
+        self.offered = offered
         self.ids = ids
     }
 }

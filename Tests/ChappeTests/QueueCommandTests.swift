@@ -184,6 +184,9 @@ struct QueueCommandTests {
             ["queue", action, "--all", "--reason", "x"], .holding(2, state: .held))
         #expect(run.output == words)
         #expect(run.outcome == (action == "release" ? .ok : .partial))
+        let offered = QueueChangeAnswer(
+            action: .release, dryRun: false, matched: 1, changed: 0, offered: 1, ids: [])
+        #expect(QueueReleaseCommand.sentence(offered).contains("1 is held for a handover"))
         let mixed = QueueChangeAnswer(
             action: .retry, dryRun: true, matched: 5, changed: 3, inapplicable: 1, ids: [])
         #expect(

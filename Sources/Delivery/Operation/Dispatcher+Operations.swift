@@ -20,8 +20,9 @@ extension Dispatcher {
             try look(at: selection) { item in
                 guard fits(item) else { return true }
                 report.matched += 1
+                if item.envelope.offered != nil { report.offered += 1 }
                 if !order.applies(to: item.envelope) {
-                    report.inapplicable += 1
+                    if item.envelope.offered == nil { report.inapplicable += 1 }
                 } else if order.isDryRun {
                     report.count(item.envelope.id)
                     if order.operation == .release, item.envelope.holds.count > 1 { report.stillHeld += 1 }

@@ -50,6 +50,8 @@ package struct OperationReport: Sendable, Equatable {
     package var inapplicable = 0
     /// Changed messages that lost one hold and still have another.
     package var stillHeld = 0
+    /// Matched messages that are offered to another node. They do not count as `inapplicable`.
+    package var offered = 0
     /// The changed ones, or with a dry run those that would be, at most `idLimit`.
     package var ids: [QueueID] = []
 

@@ -73,7 +73,7 @@ extension RelayNode {
             return QueueChangeAnswer(
                 action: action, dryRun: request.dryRun, matched: report.matched, changed: report.changed,
                 inapplicable: report.inapplicable, stillHeld: report.stillHeld > 0 ? report.stillHeld : nil,
-                ids: report.ids.map(\.description))
+                offered: report.offered > 0 ? report.offered : nil, ids: report.ids.map(\.description))
         } catch {
             switch error {
             case .notYetRead:

@@ -122,6 +122,10 @@ enum LeavePage {
             lines.append("  \(receiver.name) took \(Wording.count(receiver.messages, "message"))")
         }
         if let obstacle = progress.obstacle { lines.append("The handover is stalled: \(obstacle)") }
+        if let count = progress.possibleDuplicates {
+            let messages = Wording.count(count, "message")
+            lines.append("\(messages) taken back from an evicted receiver may be delivered twice")
+        }
         return lines.map(Table.harmless)
     }
 

@@ -17,7 +17,8 @@ enum MessageHistory {
             let padding = String(repeating: " ", count: max(0, 11 - kind.count))
             lines.append(Table.harmless("\(clock)  \(kind)\(padding) \(sentence(event, wide: wide))"))
         }
-        lines.append(end(explanation.entry, now: now))
+        let wasRefused = explanation.events.last?.kind == "rejection"
+        lines.append(wasRefused ? "It was refused and never queued." : end(explanation.entry, now: now))
         return lines
     }
 

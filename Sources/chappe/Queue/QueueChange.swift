@@ -120,6 +120,12 @@ extension QueueChangeCommand {
     }
 
     static func sentence(_ answer: QueueChangeAnswer) -> String {
+        guard let held = answer.stillHeld else { return counts(answer) }
+        return "\(counts(answer)); \(Wording.count(held)) still held for another reason: "
+            + "check with `chappe queue show ID`, then release again"
+    }
+
+    private static func counts(_ answer: QueueChangeAnswer) -> String {
         let matched = Wording.count(answer.matched, "message")
         if answer.matched == 0 { return "no message matches" }
         let verb = answer.dryRun ? "would \(answer.action.rawValue)" : answer.action.past
@@ -131,6 +137,14 @@ extension QueueChangeCommand {
     private static func obstacle(_ answer: QueueChangeAnswer) -> String {
         let moving = "messages that are being delivered or need no change were skipped"
         let rest = answer.matched - answer.changed
+        if let offered = answer.offered {
+            let reason =
+                "\(Wording.count(offered)) \(offered == 1 ? "is" : "are") held for a handover to another node "
+                + "and cannot be changed here (see `chappe status`)"
+            var others = answer
+            (others.matched, others.offered) = (answer.matched - offered, nil)
+            return offered >= rest ? reason : "\(reason); \(obstacle(others))"
+        }
         let unfit = min(answer.inapplicable ?? 0, rest)
         guard unfit > 0, let state = answer.action.skipReason(unfit) else { return moving }
         return unfit == rest ? state : "\(state); \(moving)"
@@ -140,8 +154,10 @@ extension QueueChangeCommand {
 extension QueueChangeAnswer {
     fileprivate mutating func add(_ other: QueueChangeAnswer) {
         matched += other.matched
+        if let more = other.offered { offered = (offered ?? 0) + more }
         changed += other.changed
         if let more = other.inapplicable { inapplicable = (inapplicable ?? 0) + more }
+        if let more = other.stillHeld { stillHeld = (stillHeld ?? 0) + more }
         ids += other.ids
     }
 }

@@ -26,7 +26,7 @@ struct QueueShowCommand: NodeCommand {
         var table = Table([("", .left), ("", .left)])
         table.add(["id", entry.id])
         table.add(["state", entry.state.rawValue])
-        if let hold = entry.hold {
+        for hold in (entry.hold.map { [$0] } ?? []) + (entry.otherHolds ?? []) {
             table.add(["held", "by \(hold.by), \(Wording.age(of: hold.since, now: now)) ago: \(hold.reason)"])
         }
         if entry.hold == nil, let offered = entry.holdText { table.add(["held", offered]) }
