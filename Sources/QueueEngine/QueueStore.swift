@@ -34,7 +34,7 @@ package struct Envelope: Sendable, Equatable {
     /// What tells its campaign, where verdicts are asked for; the queue is indexed by them.
     package var fingerprints: [Fingerprint] = []
     /// Offered to another node by this one, which leaves: it is attempted here no more, whatever is heard or
-    /// not, until that node has answered (`Leaver`).
+    /// not, until that node has answered (`LeavingNode`).
     package var offered: Handover?
     /// Taken over from a node that left, in that leaving.
     package var adopted: Handover?

@@ -33,7 +33,7 @@ package struct ClusterSeams: Sendable {
     /// A frame of the bulk channel, on the transport's thread.
     package var bulk: @Sendable (LinkFrame) -> Void = { _ in }
     /// How a member stands to mail that is handed over, whenever that changes.
-    package var standing: @Sendable (NodeID, Leaver.Standing) -> Void = { _, _ in }
+    package var standing: @Sendable (NodeID, MemberAvailability) -> Void = { _, _ in }
     /// How this node fares, for the others to see.
     package var load: @Sendable () -> MemberLoad = { MemberLoad() }
     package var queueActivity: @Sendable () -> QueueActivity = { QueueActivity() }

@@ -131,7 +131,7 @@ extension ClusterService {
         if standing == .left { await giveUpOldKey() }
     }
 
-    private static func standing(_ state: MemberState?, isReached: Bool) -> Leaver.Standing {
+    private static func standing(_ state: MemberState?, isReached: Bool) -> MemberAvailability {
         switch state {
         case .left: .left
         case .alive, .suspect: isReached ? .alive : .silent

@@ -68,7 +68,7 @@ package actor ClusterService {
         /// Until when an earlier life had promised to open its join port.
         var joinPortPromised: Timestamp?
         /// How the house was told that members stand.
-        var told: [NodeID: Leaver.Standing] = [:]
+        var told: [NodeID: MemberAvailability] = [:]
         /// Members that are reached, and those to which no mail can be handed all the same.
         var linked = LinkWatch()
         var withoutBulk: Set<NodeID> = []

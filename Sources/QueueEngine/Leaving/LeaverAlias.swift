@@ -1,4 +1,0 @@
-/// The name under which the cluster service refers to `MemberAvailability`.
-package enum Leaver {
-    package typealias Standing = MemberAvailability
-}
