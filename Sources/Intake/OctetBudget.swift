@@ -8,7 +8,13 @@ import Synchronization
 package final class OctetBudget: Sendable {
     package let limit: Int
     private let used = Atomic<Int>(0)
-    private let waiting = Mutex<[(lane: any Lane, resume: @Sendable () -> Void)]>([])
+    private let waiting = Mutex(Waiting())
+
+    private struct Waiting {
+        var sessions: [(lane: any Lane, resume: @Sendable () -> Void)] = []
+        /// What these sessions hold and cannot release while they wait.
+        var octets = 0
+    }
 
     package init(limit: Int) { self.limit = limit }
 
@@ -27,16 +33,28 @@ package final class OctetBudget: Sendable {
     }
 
     /// Runs `resume` on `lane` once there is room again.
-    package func waitForRoom(on lane: any Lane, _ resume: @escaping @Sendable () -> Void) {
-        waiting.withLock { $0.append((lane, resume)) }
+    ///
+    /// Returns false if the waiting sessions alone would then exceed the limit, so that they would wait for each other for
+    /// ever. The caller must release its `octets` instead.
+    @discardableResult
+    package func waitForRoom(
+        holding octets: Int = 0, on lane: any Lane, _ resume: @escaping @Sendable () -> Void
+    ) -> Bool {
+        let mayWait = waiting.withLock { waiting in
+            guard waiting.octets + octets <= limit else { return false }
+            waiting.octets += octets
+            waiting.sessions.append((lane, resume))
+            return true
+        }
         // The step over the limit may have come between the caller's look and this line.
         if inUse <= limit { releaseAll() }
+        return mayWait
     }
 
     private func releaseAll() {
         let resumed = waiting.withLock { waiting in
-            defer { waiting = [] }
-            return waiting
+            defer { waiting = Waiting() }
+            return waiting.sessions
         }
         for waiter in resumed { waiter.lane.run(waiter.resume) }
     }

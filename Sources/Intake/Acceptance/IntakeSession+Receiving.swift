@@ -30,8 +30,11 @@ extension IntakeSession {
         guard message.refusal == nil else { return true }
         if message.chunksInFlight >= Self.chunksInFlightMaximum { return false }
         guard !hasRoom else { return true }
-        flow.budget.waitForRoom(on: asker.lane) { [weak asker] in asker?.resumeReading() }
-        return false
+        let waits = flow.budget.waitForRoom(holding: message.budgeted, on: asker.lane) { [weak asker] in
+            asker?.resumeReading()
+        }
+        if !waits { discard(message, .outOfMemory) }
+        return !waits
     }
 
     func endOfMessage(_ facts: MessageFacts, _ ticket: Ticket, _ asker: any AnswerTaker) -> Answer? {

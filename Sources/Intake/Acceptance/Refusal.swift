@@ -7,12 +7,14 @@ enum Refusal {
     case policy(Reply)
     case store(StoreError)
     case chunksTimedOut
+    case outOfMemory
     case judgeTimedOut(name: String)
 
     var reply: Reply {
         switch self {
         case .policy(let reply): reply
         case .store(let error): error.reply
+        case .outOfMemory: Reply(452, EnhancedStatus(4, 3, 1), "Too many messages at once, try again later")
         case .chunksTimedOut: StoreError.sick(detail: "timed out").reply
         case .judgeTimedOut:
             Reply(451, EnhancedStatus(4, 3, 0), "Timed out waiting for the filter, try again later")
@@ -24,6 +26,7 @@ enum Refusal {
         switch self {
         case .policy: nil
         case .store(let error): error.description
+        case .outOfMemory: "unfinished messages fill `octets-in-flight`; raise that limit if this is frequent"
         case .chunksTimedOut: "timed out waiting for the store to write the body"
         case .judgeTimedOut(let name): "timed out waiting for \(name)"
         }
@@ -33,7 +36,7 @@ enum Refusal {
     var goesToLedger: Bool {
         switch self {
         case .policy, .judgeTimedOut: true
-        case .store, .chunksTimedOut: false
+        case .store, .chunksTimedOut, .outOfMemory: false
         }
     }
 }

@@ -107,6 +107,25 @@ struct LargeMessageTests {
         }
     }
 
+    @Test("drops one message if all sessions would wait for each other")
+    func noDeadlock() {
+        let house = IntakeHouse { $0.budgetOctets = 10_000 }
+        let (first, second) = (house.guest(), house.guest())
+        let piece = [UInt8](repeating: 120, count: 4_000)
+        for guest in [first, second] {
+            guest.hello()
+            guest.mail()
+            guest.recipient()
+            guest.session.beginMessage()
+            #expect(guest.session.content(piece, asker: guest))
+        }
+        #expect(!first.session.content(piece, asker: first))
+        #expect(second.session.content(piece, asker: second))
+        first.work()
+        #expect(first.resumed == 1)
+        #expect(house.budget.inUse == 8_000)
+    }
+
     @Test("stops the reading of all sessions that are over the common budget, until one gives back")
     func budget() {
         let house = IntakeHouse { $0.budgetOctets = 10_000 }
