@@ -7,6 +7,7 @@ extension DispatchState {
     ///
     /// - Returns: True if the message has no entry left.
     mutating func recorded(_ record: Record, now: Timestamp, _ effects: inout Effects) -> Bool {
+        if record.isAmending { amending.remove(record.id) }
         if record.tellsOfDelay { scheduler.noticeGiven(record.slot) }
         var isLast = end(record.slot, until: record.nextAttempt, failures: record.failures)
         for other in record.siblings {

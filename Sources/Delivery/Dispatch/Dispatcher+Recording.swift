@@ -119,7 +119,9 @@ extension Dispatcher {
         }
         // If the wall clock was set since acceptance, store the corrected times for the next start.
         let isRedated = envelope.acceptedAt != stored.acceptedAt && settlement.nextAttempt != nil
-        if settlement.tellsOfDelay || isRedated {
+        // While a hold or a release is being written, the stored envelope is stale. The next attempt catches up.
+        if settlement.tellsOfDelay || isRedated, state.withLock({ $0.amending.insert(work.id).inserted }) {
+            record.isAmending = true
             // As it is now: an operator may have held another part of the message meanwhile.
             var told = (try? seams.store.envelope(envelope.id)) ?? envelope
             told.acceptedAt = envelope.acceptedAt
@@ -211,6 +213,7 @@ extension Dispatcher {
 
     private func commitWithoutReport(_ record: Record) {
         guard let plain = record.withoutReport else { return }
+        if record.isAmending { state.withLock { _ = $0.amending.remove(record.id) } }
         var again = makeRecord(
             plain.envelope, plain.first, more: plain.more, worker: record.worker, mayReport: false)
         again.done = record.done

@@ -20,6 +20,8 @@ struct Record: Sendable {
     /// A recipient was delivered or bounced. If the record is lost, that happens twice.
     var isFinal: Bool
     var tellsOfDelay = false
+    /// It rewrites the envelope, and has entered the message in `DispatchState.amending`.
+    var isAmending = false
     var report: NewMessage?
     var tally: Tally
     /// Used to rebuild the record if the store is too full for the report.

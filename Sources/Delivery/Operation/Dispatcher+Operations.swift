@@ -65,15 +65,23 @@ extension Dispatcher {
         }
         defer { state.withLock { state in for envelope in held { state.amending.remove(envelope.id) } } }
         report.busy += batch.count - held.count
-        let current = try readAgain(held, &report) { _, current in order.applies(to: current) }
-        try await record(current, order, .hold, now: now) { envelope in
-            var held = envelope
-            held.add(Envelope.Hold(by: order.by, reason: order.reason, since: now))
-            // It is in the schedule, so it bears no mark now, whatever was read before.
-            held.offered = nil
-            return .amend(held)
+        do throws(OperationError) {
+            let current = try readAgain(held, &report) { _, current in order.applies(to: current) }
+            try await record(current, order, .hold, now: now) { envelope in
+                var held = envelope
+                held.add(Envelope.Hold(by: order.by, reason: order.reason, since: now))
+                // It is in the schedule, so it bears no mark now, whatever was read before.
+                held.offered = nil
+                return .amend(held)
+            }
+            for envelope in current { report.count(envelope.id) }
+        } catch {
+            // Otherwise the message would be held in memory only, where no release finds it.
+            let ids = held.filter { ((try? seams.store.envelope($0.id)) ?? $0).holds.isEmpty }.map(\.id)
+            let moment = seams.clock.now
+            change { state, effects in for id in ids { state.release(id, now: moment, &effects) } }
+            throw error
         }
-        for envelope in current { report.count(envelope.id) }
     }
 
     private func release(
@@ -101,9 +109,7 @@ extension Dispatcher {
             for envelope in current {
                 state.fingerprints.remove(Array(order.overruled(in: envelope)), of: envelope.id)
                 guard order.remainingHolds(of: envelope).isEmpty else { continue }
-                var ready: [DomainIndex] = []
-                state.scheduler.release(envelope.id) { ready.append($0) }
-                for domain in ready { state.wake(domain, now: now, &effects) }
+                state.release(envelope.id, now: now, &effects)
             }
         }
         for envelope in current { report.count(envelope.id) }
@@ -307,6 +313,12 @@ extension DispatchState {
         for slot in slots { _ = fresh.take(slot) }
         scheduler.hold(id)
         return true
+    }
+
+    fileprivate mutating func release(_ id: QueueID, now: Timestamp, _ effects: inout Effects) {
+        var ready: [DomainIndex] = []
+        scheduler.release(id) { ready.append($0) }
+        for domain in ready { wake(domain, now: now, &effects) }
     }
 
     fileprivate func isHeld(_ id: QueueID) -> Bool {

@@ -35,6 +35,18 @@ struct OperationTests {
         return ids
     }
 
+    @Test("a hold that the store refuses leaves the message as it was")
+    func refusedHold() async {
+        let house = deferredHouse()
+        await house.run {
+            let ids = await fill(house)
+            house.store.fail(1, with: .sick(detail: "test"))
+            let report = try? await house.dispatcher.carryOut(order(.hold), on: .ids([ids[0]]))
+            #expect(report == nil)
+            #expect(house.dispatcher.status.held == 0)
+        }
+    }
+
     @Test("a hold is durable, stops attempts, and a release lets go at once")
     func holdAndRelease() async throws {
         let house = deferredHouse()
