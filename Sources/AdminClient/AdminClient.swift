@@ -95,6 +95,9 @@ package struct AdminClient: Sendable {
             method: method, path: AdminAPI.root + "/" + resource, query: query, body: body)
         let received = try UnixConnection(path: path, timeout: timeout, frozenAfter: frozenAfter).exchange(
             request)
+        guard !received.isEmpty else {
+            throw .unreachable(path: path, reason: "it closed the connection without an answer")
+        }
         let response: HTTPAnswer
         do {
             response = try HTTPAnswer(received)
