@@ -35,6 +35,29 @@ struct SchedulerTests {
         #expect(next == later.slot)
     }
 
+    @Test("each pool has its own list for a domain, and forgetting one list keeps the other")
+    func pools() {
+        var scheduler = Scheduler()
+        let domain = Domain("a.example")
+        var bulk = terms()
+        bulk.pool = PoolID(rawValue: 1)
+        let first = scheduler.add(id(1), terms: terms(), domain: domain, due: nil, now: start)
+        let second = scheduler.add(id(2), terms: bulk, domain: domain, due: nil, now: start)
+        #expect(scheduler.pool(second.domain) == bulk.pool)
+        let taken = [scheduler.take(from: second.domain), scheduler.take(from: second.domain)]
+        #expect(taken == [second.slot, nil])
+        scheduler.finish(second.slot)
+        scheduler.forgetIdleDomains { _ in true }
+        #expect(scheduler.index(of: domain, pool: bulk.pool) == nil)
+        #expect(scheduler.index(of: domain) == first.domain)
+    }
+
+    @Test("an entry needs 56 octets, and a domain 64")
+    func sizes() {
+        #expect(MemoryLayout<EntryRecord>.stride == 56)
+        #expect(MemoryLayout<DomainRecord>.stride == 64)
+    }
+
     @Test("a moment between two seconds is never early")
     func roundsUp() {
         var scheduler = Scheduler()
