@@ -95,7 +95,10 @@ struct DispatcherTests {
             while house.dispatcher.status.waiting > 0, house.clock.now - begun < .seconds(4) {
                 await house.pass(.milliseconds(250))
             }
-            await house.idle()
+            // An entry is ready, not in flight, while its connection is being opened.
+            while case let status = house.dispatcher.status, status.ready + status.inFlight > 0 {
+                await Task.yield()
+            }
             #expect(house.dialer.deliveries.count == 2)
         }
     }

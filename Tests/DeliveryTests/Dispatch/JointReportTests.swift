@@ -129,8 +129,12 @@ struct JointReportTests {
     @Test("a stop does not forget what hosts have said")
     func stopped() async {
         let gate = Gate()
+        let isAtGate = Flag()
         let dialer = ScriptedDialer(answering: { transaction, _, target in
-            if target.address == address("192.0.2.1") { await gate.pass() }
+            if target.address == address("192.0.2.1") {
+                isAtGate.raise()
+                await gate.pass()
+            }
             return .allRefused(transaction, Self.no, command: "RCPT")
         })
         let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
@@ -141,6 +145,8 @@ struct JointReportTests {
             while house.dispatcher.state.withLock({ $0.failureGroups[accepted]?.count ?? 0 }) < 2 {
                 await Task.yield()
             }
+            // After the stop, no transaction begins.
+            while !isAtGate.isRaised { await Task.yield() }
             house.dispatcher.stop(grace: .seconds(1))
             await house.store.until {
                 $0.envelopes[accepted]?.recipients.dropFirst().allSatisfy {
