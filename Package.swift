@@ -60,7 +60,7 @@ let engines: [Target] = [
     // Admission, failure detection, gossip
     library(2, "Membership", on: ["MailValues", "Convergence", "Cryptography", protobuf]),
     // Envelopes, scheduling, concurrency limits
-    library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol", protobuf]),
+    library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol"]),
 ]
 
 /// The ways of a message. They reach sockets and disks through protocols.
@@ -79,6 +79,8 @@ let flows: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "RoutingPolicy",
             "QueueEngine", deque,
         ]),
+    // From a leaving node to its receivers
+    library(3, "HandoverProtocol", on: ["MailValues", "QueueEngine", protobuf]),
 ]
 
 /// Threads and files, for the targets that do I/O.
@@ -87,6 +89,8 @@ let system: [Target] = [
     library(4, "Threads"),
     // Bounded reading and durable writing of whole files
     library(4, "SmallFiles"),
+    // RocksDB's file formats, read without the library
+    library(4, "StoreFiles", on: ["CRocksDB", "MailValues"]),
 ]
 
 /// Sockets, RocksDB, ZeroMQ and the operating system.
@@ -100,7 +104,10 @@ let inputOutput: [Target] = [
     // The queue in RocksDB
     library(
         5, "QueueStorage",
-        on: ["CRocksDB", "MailValues", "SMTPProtocol", "QueueEngine", "Threads", "SmallFiles", protobuf]),
+        on: [
+            "CRocksDB", "MailValues", "SMTPProtocol", "QueueEngine", "HandoverProtocol", "Threads",
+            "SmallFiles", "StoreFiles", protobuf,
+        ]),
     // Encrypted links between members
     library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads"]),
     // The event file
@@ -108,13 +115,35 @@ let inputOutput: [Target] = [
     // The admin socket and the metrics port
     library(5, "AdminServer", on: ["MailValues", "AdminProtocol", nioCore, hummingbird, log, lifecycle]),
     // The client of the admin socket
-    library(5, "AdminClient", on: ["AdminProtocol"]),
+    library(5, "AdminClient", on: ["MailValues", "AdminProtocol"]),
+    // Clock, privileges, interfaces, key and account files
+    library(5, "HostSystem", on: ["MailValues", "Cryptography", "Delivery", "SmallFiles"]),
 ]
 
 /// The larger parts of a node.
 let services: [Target] = [
+    // Reading and checking the configuration
+    library(
+        6, "NodeConfiguration",
+        on: [
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "AdminProtocol",
+            "RoutingPolicy", "QueueEngine", "Intake", "Delivery", "SmallFiles", "SMTPTransport",
+            "DNSResolution", "QueueStorage", "EventRecording", "HostSystem", yams,
+        ]),
+    // Moving a queue between running nodes
+    library(
+        6, "QueueHandover",
+        on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
     // Whole clusters on a virtual clock
-    library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap])
+    library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap]),
+    // The running cluster member
+    library(
+        7, "ClusterNode",
+        on: [
+            "MailValues", "Convergence", "Cryptography", "Telemetry", "AdminProtocol", "Filtering",
+            "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
+            "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
+        ]),
 ]
 
 /// The only place where everything meets.
@@ -125,19 +154,21 @@ let node: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
             "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy", "LocalSubmission",
-            "Membership", "QueueEngine", "Intake", "Delivery", "SmallFiles", "SMTPTransport", "DNSResolution",
-            "QueueStorage", "GossipTransport", "EventRecording", "AdminServer", nioCore, nioPosix, yams,
+            "Membership", "QueueEngine", "Intake", "Delivery", "HandoverProtocol", "SmallFiles",
+            "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport", "EventRecording",
+            "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover", "ClusterNode", nioCore,
+            nioPosix,
         ])
 ]
 
 let programs: [Target] = [
-    program("chapped", on: ["RelayNode", arguments]),
+    program("chapped", on: ["HostSystem", "RelayNode", arguments]),
     program(
         "chappe",
         on: [
             "MailValues", "Convergence", "Cryptography", "AdminProtocol", "Filtering", "Reputation",
             "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Threads", "QueueStorage", "AdminClient",
-            "RelayNode", arguments,
+            "HostSystem", "NodeConfiguration", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
     program("simulate", on: ["ClusterSimulation", arguments]),
@@ -156,6 +187,9 @@ let support: [Target] = [
     .target(
         name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"], path: "Tests/AdminSupport",
         swiftSettings: strict),
+    .target(
+        name: "ConfigurationSupport", dependencies: ["NodeConfiguration"], path: "Tests/ConfigurationSupport",
+        swiftSettings: strict),
     .executableTarget(
         name: "StoreCrasher", dependencies: ["QueueStorage"], path: "Tests/StoreCrasher",
         swiftSettings: strict,
@@ -164,8 +198,9 @@ let support: [Target] = [
     .executableTarget(
         name: "LinkTrial", dependencies: ["GossipTransport"], path: "Tests/LinkTrial", swiftSettings: strict),
     .executableTarget(
-        name: "LeavingTrial", dependencies: ["RelayNode", "TestSupport"], path: "Tests/LeavingTrial",
-        swiftSettings: strict),
+        name: "LeavingTrial",
+        dependencies: ["GossipTransport", "HostSystem", "QueueHandover", "TestSupport"],
+        path: "Tests/LeavingTrial", swiftSettings: strict),
 ]
 
 /// A suite can also import what its dependencies depend on.
@@ -187,8 +222,10 @@ let suites: [Target] = [
     tests("QueueEngineTests", on: ["QueueEngine"]),
     tests("IntakeTests", on: ["Intake", "TestSupport"]),
     tests("DeliveryTests", on: ["Delivery", "TestSupport"]),
+    tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
     tests("ThreadsTests", on: ["Threads"]),
     tests("SmallFilesTests", on: ["SmallFiles"]),
+    tests("StoreFilesTests", on: ["StoreFiles"]),
     tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport", nioCore, nioPosix, nioEmbedded]),
     tests("DNSResolutionTests", on: ["DNSResolution"]),
     tests("QueueStorageTests", on: ["QueueStorage", "StoreCrasher", protobuf]),
@@ -196,9 +233,18 @@ let suites: [Target] = [
     tests("EventRecordingTests", on: ["EventRecording"]),
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),
+    tests("HostSystemTests", on: ["HostSystem", "TestSupport"]),
+    tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport"]),
+    tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
-    tests("RelayNodeTests", on: ["RelayNode", "TestSupport"]),
-    tests("ChappeTests", on: ["RelayNode", "chappe", "AdminSupport", arguments]),
+    tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
+    tests("RelayNodeTests", on: ["RelayNode", "TestSupport", "ConfigurationSupport"]),
+    tests(
+        "ChappeTests",
+        on: [
+            "Filtering", "Reputation", "Membership", "QueueStorage", "HostSystem", "chappe", "AdminSupport",
+            arguments,
+        ]),
     tests("EndToEndTests", on: ["chapped", "chappe", "sendmail"]),
     tests("TidyTests"),
 ]

@@ -1,6 +1,7 @@
 import CRocksDB
 import MailValues
 import QueueEngine
+import StoreFiles
 
 /// One RocksDB write batch, filled anew for each group of commits. It belongs to the writer's thread.
 final class Batch {

@@ -1,5 +1,6 @@
 import CRocksDB
 import Glibc
+import StoreFiles
 
 /// Contents lie in blob files, and a blob file stays for as long as one message in it does.
 extension Database {

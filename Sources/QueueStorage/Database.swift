@@ -1,5 +1,6 @@
 import CRocksDB
 import Glibc
+import StoreFiles
 
 /// What RocksDB said, sorted by what we can do about it.
 enum DatabaseError: Error, CustomStringConvertible {

@@ -1,5 +1,6 @@
 import CRocksDB
 import MailValues
+import StoreFiles
 
 /// What to do about a write-ahead log that does not read to its end. The raw values are RocksDB's.
 enum RecoveryMode: Int32 {

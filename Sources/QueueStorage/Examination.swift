@@ -1,3 +1,5 @@
+import StoreFiles
+
 /// Reads the files of a store and compares what stands in them with what was written.
 struct Examination {
     let directory: StoreDirectory

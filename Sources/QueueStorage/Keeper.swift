@@ -1,5 +1,6 @@
 import Glibc
 import MailValues
+import StoreFiles
 import Synchronization
 
 /// Looks after the store once a second: counts what it holds, keeps room and ballast, and gives room back

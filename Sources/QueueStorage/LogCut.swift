@@ -1,4 +1,5 @@
 import Glibc
+import StoreFiles
 
 /// Takes refused changes out of the logs again, so that no start finds them.
 ///

@@ -1,4 +1,5 @@
 import MailValues
+import StoreFiles
 
 /// One examination of the open store: every table, every blob file, every checksum, while mail comes and
 /// goes.

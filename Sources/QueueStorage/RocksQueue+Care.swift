@@ -1,4 +1,5 @@
 package import QueueEngine
+import StoreFiles
 
 /// What an operator asks of a store.
 extension RocksQueue {

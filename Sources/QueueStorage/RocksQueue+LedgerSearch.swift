@@ -1,6 +1,7 @@
 import Glibc
 package import MailValues
 package import QueueEngine
+import StoreFiles
 
 extension RocksQueue {
     /// The messages with a ledger line that contains these octets, oldest first.

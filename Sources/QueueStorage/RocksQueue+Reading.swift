@@ -1,5 +1,6 @@
 package import MailValues
 package import QueueEngine
+import StoreFiles
 
 extension RocksQueue {
     package func envelope(_ id: QueueID) throws(StoreError) -> Envelope? {

@@ -1,3 +1,5 @@
+package import StoreFiles
+
 /// What reading a whole store came to.
 package struct StoreVerification: Sendable, Equatable {
     package var tables = 0

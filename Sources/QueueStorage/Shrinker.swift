@@ -1,4 +1,5 @@
 import Glibc
+import StoreFiles
 import Synchronization
 
 /// Gives the room of removed messages back to the file system, in quiet moments and step by step.

@@ -1,4 +1,5 @@
 import Glibc
+import StoreFiles
 
 /// The folder of a store: looked over before RocksDB touches it, because RocksDB makes anew what it does not
 /// find.

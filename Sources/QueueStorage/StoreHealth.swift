@@ -1,4 +1,5 @@
 import QueueEngine
+import StoreFiles
 import Synchronization
 
 /// Whether the store can write, and what it has done: written by the writer's thread, read by all.

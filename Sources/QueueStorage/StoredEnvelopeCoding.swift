@@ -1,3 +1,4 @@
+import HandoverProtocol
 package import MailValues
 package import QueueEngine
 

@@ -1,6 +1,7 @@
 import CRocksDB
 import MailValues
 import QueueEngine
+import StoreFiles
 import SwiftProtobuf
 
 /// What the store knows about itself: its format, its epoch. Kept in the family `state`.

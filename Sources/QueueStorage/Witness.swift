@@ -1,4 +1,5 @@
 import Glibc
+import StoreFiles
 
 /// A small file beside the store that knows how long the store's growing files were.
 ///

@@ -1,5 +1,5 @@
 import ArgumentParser
-import RelayNode
+import HostSystem
 
 /// The command-line tool for operators.
 @main

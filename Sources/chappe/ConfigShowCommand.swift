@@ -1,6 +1,6 @@
 import AdminProtocol
 import ArgumentParser
-import RelayNode
+import NodeConfiguration
 
 /// `chappe config show [FILE]`: needs no running node.
 struct ConfigShowCommand: ScreenCommand {

@@ -1,7 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
-import RelayNode
+import HostSystem
 
 /// `chappe version`
 struct VersionCommand: NodeCommand {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Dispatch
 import Glibc
+import HostSystem
 import RelayNode
 import Synchronization
 

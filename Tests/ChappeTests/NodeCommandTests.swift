@@ -2,8 +2,8 @@ import AdminClient
 import AdminProtocol
 import AdminSupport
 import ArgumentParser
+import HostSystem
 import MailValues
-import RelayNode
 import Testing
 
 @testable import QueueStorage

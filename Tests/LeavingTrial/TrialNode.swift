@@ -3,11 +3,13 @@ import Delivery
 import Dispatch
 import Glibc
 import GossipTransport
+import HandoverProtocol
+import HostSystem
 import MailValues
 import Membership
 import QueueEngine
+import QueueHandover
 import QueueStorage
-import RelayNode
 import SMTPProtocol
 import Synchronization
 import TestSupport

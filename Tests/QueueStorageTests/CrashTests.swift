@@ -4,6 +4,7 @@ import QueueEngine
 import Testing
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 @Suite(.serialized) struct CrashTests {
     @Test(

@@ -4,6 +4,7 @@ import QueueEngine
 import Testing
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// Octets that change while nobody looks.
 @Suite(.serialized) struct DamageTests {

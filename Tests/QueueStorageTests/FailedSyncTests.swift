@@ -3,6 +3,7 @@ import QueueEngine
 import Testing
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// A disk that fails once. The process dies afterwards, so that only the files tell what became of it.
 @Suite(.serialized) struct FailedSyncTests {

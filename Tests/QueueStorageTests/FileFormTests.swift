@@ -2,6 +2,7 @@ import MailValues
 import Testing
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// The forms of file that we read without the library.
 @Suite struct FileFormTests {

@@ -4,6 +4,7 @@ import SMTPProtocol
 import Testing
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// What goes in comes out, before and after the store was closed.
 @Suite struct KeepingTests {

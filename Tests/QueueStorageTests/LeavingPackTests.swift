@@ -1,4 +1,4 @@
-import QueueEngine
+import HandoverProtocol
 import Testing
 
 @Suite("Frames of leaving in frames of the link") struct LeavingPackTests {

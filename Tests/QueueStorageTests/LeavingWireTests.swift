@@ -1,3 +1,4 @@
+import HandoverProtocol
 import MailValues
 import QueueEngine
 import QueueStorage

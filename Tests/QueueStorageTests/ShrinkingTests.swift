@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import StoreFiles
 import Testing
 
 @testable import QueueStorage

@@ -5,6 +5,7 @@ import SMTPProtocol
 import Synchronization
 
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// Runs jobs where it is asked to.
 final class InlineLane: Lane {

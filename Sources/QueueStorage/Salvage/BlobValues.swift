@@ -1,4 +1,5 @@
 import Glibc
+import StoreFiles
 
 /// Reads values out of blob files, each with its checksum.
 final class BlobValues {

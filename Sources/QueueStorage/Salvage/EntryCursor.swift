@@ -1,3 +1,5 @@
+import StoreFiles
+
 /// Entries of one source in order of their keys, one at a time.
 final class EntryCursor {
     private(set) var current: StoredEntry?

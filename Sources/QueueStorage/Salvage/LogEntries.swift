@@ -1,4 +1,5 @@
 import MailValues
+import StoreFiles
 
 /// What the intact batches of the write-ahead logs hold, damage or not.
 struct LogEntries {

@@ -1,6 +1,7 @@
 import CRocksDB
 import Glibc
 package import MailValues
+import StoreFiles
 
 extension RocksQueue {
     /// Puts what reads of a damaged store into a new one, in its place; says what is gone, and leaves it to

@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import StoreFiles
 
 /// Puts everything that reads of a damaged store into a new one.
 ///

@@ -1,4 +1,5 @@
 import MailValues
+import StoreFiles
 
 /// The files of a damaged store that count, and what is wrong with them before a value is read.
 struct SalvageSources {

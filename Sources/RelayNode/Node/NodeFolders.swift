@@ -1,4 +1,6 @@
 import Glibc
+import HostSystem
+import NodeConfiguration
 
 /// The folders that a node writes to.
 enum NodeFolders {

@@ -1,3 +1,5 @@
+import HostSystem
+import NodeConfiguration
 import SMTPTransport
 
 /// All listening sockets, bound.

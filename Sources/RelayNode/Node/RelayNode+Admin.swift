@@ -4,8 +4,10 @@ import DNSResolution
 import Delivery
 import EventRecording
 import Glibc
+import HostSystem
 import Intake
 import MailValues
+import NodeConfiguration
 import QueueEngine
 import QueueStorage
 import RoutingPolicy
@@ -102,7 +104,7 @@ extension RelayNode: AdminBackend, HealthSource {
         status.delivery.expired = delivery.counters.expired
         status.delivery.connections = delivery.connections
         status.delivery.possibleDuplicates = delivery.counters.possibleDuplicates
-        status.delivery.stopped = store.deliveryRefusal?.words
+        status.delivery.stopped = store.deliveryRefusal?.description
         status.store.format = Int(statistics.format)
         status.store.freeOctets = statistics.freeOctets
         status.store.reserveOctets = statistics.reserveOctets

@@ -1,5 +1,7 @@
 package import AdminProtocol
+import ClusterNode
 import Glibc
+import HostSystem
 import MailValues
 import Synchronization
 

@@ -1,14 +1,19 @@
 package import AdminProtocol
+import ClusterNode
 import Convergence
 import Cryptography
 import DNSResolution
 import Delivery
 import Filtering
 import GossipTransport
+import HandoverProtocol
+import HostSystem
 import Intake
 import MailValues
 import Membership
+import NodeConfiguration
 import QueueEngine
+import QueueHandover
 import QueueStorage
 import Reputation
 import RoutingPolicy

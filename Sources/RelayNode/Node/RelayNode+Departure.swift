@@ -1,6 +1,9 @@
 package import AdminProtocol
+import ClusterNode
+import HostSystem
 import MailValues
 import QueueEngine
+import QueueHandover
 import QueueStorage
 import Synchronization
 import Telemetry
@@ -34,7 +37,7 @@ extension RelayNode {
         leaving.withLock { $0 = nil }
         if offered > 0, let failure = await LeavingShell.takeBackMarks(in: store) {
             throw AdminProblem(
-                .unavailable, "the queue could not be taken back: \(failure.words)",
+                .unavailable, "the queue could not be taken back: \(failure)",
                 advice: "restart the node, then try again")
         }
         offeredAtStart.store(0, ordering: .relaxed)

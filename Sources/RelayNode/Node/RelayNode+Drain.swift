@@ -1,9 +1,14 @@
 package import AdminProtocol
+import ClusterNode
 import Delivery
+import HandoverProtocol
+import HostSystem
 import Intake
 import MailValues
 import Membership
+import NodeConfiguration
 import QueueEngine
+import QueueHandover
 import SMTPTransport
 import Synchronization
 import Telemetry
@@ -82,7 +87,7 @@ extension RelayNode {
             let failure = await localOrders.keepDrain(isOn, reason: reason, by: who, number: number)
             if let failure {
                 NodeLog.say(
-                    "warning: a restart will undo this \(isOn ? "drain" : "undrain"): \(failure.words)")
+                    "warning: a restart will undo this \(isOn ? "drain" : "undrain"): \(failure)")
             }
         }
         let delivery = dispatcher.status

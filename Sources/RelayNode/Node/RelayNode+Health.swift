@@ -39,7 +39,7 @@ extension RelayNode {
     }
 
     /// Why no mail is taken although the doors stand open; nil: it is.
-    var intakeObstacle: String? { intake.bar.why ?? store.intakeRefusal?.words }
+    var intakeObstacle: String? { intake.bar.why ?? store.intakeRefusal?.description }
 }
 
 /// Where answers arrive that must not depend on an event loop.

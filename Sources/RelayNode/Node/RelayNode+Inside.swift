@@ -1,6 +1,7 @@
 import Glibc
 import LocalSubmission
 import MailValues
+import NodeConfiguration
 import RoutingPolicy
 import SMTPProtocol
 import SMTPTransport

@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterNode
 import Delivery
 import Filtering
 import MailValues

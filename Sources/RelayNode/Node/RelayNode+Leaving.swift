@@ -1,7 +1,12 @@
 package import AdminProtocol
+import ClusterNode
 import Delivery
+import HandoverProtocol
+import HostSystem
 import MailValues
+import NodeConfiguration
 import QueueEngine
+import QueueHandover
 import SMTPTransport
 import Synchronization
 import Telemetry
@@ -33,7 +38,7 @@ extension RelayNode {
             leavingRun.withLock { $0 = run }
         case .failure(let error):
             NodeLog.say(
-                "error: this node cannot hand over or receive a queue: \(error.words); run `chappe store verify`"
+                "error: this node cannot hand over or receive a queue: \(error); run `chappe store verify`"
             )
         }
     }

@@ -1,4 +1,6 @@
+import HostSystem
 import MailValues
+import NodeConfiguration
 import SMTPProtocol
 import SMTPTransport
 import Synchronization

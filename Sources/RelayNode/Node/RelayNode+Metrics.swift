@@ -1,11 +1,15 @@
+import ClusterNode
 import DNSResolution
 import Delivery
 import EventRecording
 import GossipTransport
+import HandoverProtocol
+import HostSystem
 import Intake
 import MailValues
 import Membership
 import QueueEngine
+import QueueHandover
 import QueueStorage
 import SMTPTransport
 import Synchronization

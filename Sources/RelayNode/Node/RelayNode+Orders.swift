@@ -1,7 +1,9 @@
 package import AdminProtocol
+import ClusterNode
 import Cryptography
 import Delivery
 import Filtering
+import HostSystem
 import MailValues
 import Membership
 import QueueEngine
@@ -27,7 +29,7 @@ extension RelayNode {
     func obeyLocalOrders() throws(NodeError) {
         do throws(StoreError) { try localOrders.load() } catch {
             throw NodeError(
-                "the orders to this node cannot be read: \(error.words); run `chappe store verify`")
+                "the orders to this node cannot be read: \(error); run `chappe store verify`")
         }
         _ = apply(localOrders.all(now: WallClock.now()))
     }
@@ -55,7 +57,7 @@ extension RelayNode {
         }
         if let failure = await localOrders.keep(order) {
             throw AdminProblem(
-                .unavailable, "the order could not be stored: \(failure.words)", advice: "see `chappe status`"
+                .unavailable, "the order could not be stored: \(failure)", advice: "see `chappe status`"
             )
         }
         let count = apply([order])

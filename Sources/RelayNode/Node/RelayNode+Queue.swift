@@ -1,6 +1,8 @@
 package import AdminProtocol
+import ClusterNode
 import Delivery
 import Filtering
+import HostSystem
 package import MailValues
 import MessageFormat
 import QueueEngine
@@ -138,7 +140,7 @@ extension RelayNode {
     }
 
     static func problem(_ error: StoreError) -> AdminProblem {
-        AdminProblem(.unavailable, error.words, advice: "`chappe status` says how it is")
+        AdminProblem(.unavailable, error.description, advice: "`chappe status` says how it is")
     }
 }
 

@@ -1,8 +1,11 @@
 package import AdminProtocol
+import ClusterNode
 import Delivery
 import Glibc
+import HostSystem
 import Intake
 import MailValues
+import NodeConfiguration
 import SMTPTransport
 import Synchronization
 import Telemetry
@@ -63,7 +66,7 @@ extension RelayNode {
     /// its TLS among it, stays as it is.
     private func adopt(_ plan: NodePlan) {
         intake.adopt(plan.intake)
-        knowledge.adopt(NodePlan.knowledge(plan.configuration))
+        knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)
         dispatcher.apply(plan.delivery)
         sessions.withLock { sessions in

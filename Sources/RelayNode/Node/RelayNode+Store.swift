@@ -1,7 +1,10 @@
 package import AdminProtocol
+import ClusterNode
 import Cryptography
 import Glibc
+import HostSystem
 import MailValues
+import NodeConfiguration
 import QueueEngine
 import QueueStorage
 import Synchronization
@@ -54,7 +57,7 @@ extension RelayNode {
 
     private static func clusterContent(of store: RocksQueue) throws(NodeError) -> ClusterStore.Content? {
         do { return try ClusterStore(store, lane: DispatchLane.shared).load() } catch {
-            throw NodeError("the store: \(error.words); run `chappe store verify`")
+            throw NodeError("the store: \(error); run `chappe store verify`")
         }
     }
 
@@ -82,7 +85,7 @@ extension RelayNode {
                 }
             } catch {
                 throw AdminProblem(
-                    .refused, "no copy was made: \(error.words)",
+                    .refused, "no copy was made: \(error)",
                     advice: "the node's user must be allowed to write there; under systemd that is below "
                         + "\(inForce.withLock { $0.plan.configuration.dataDirectory })")
             }
@@ -116,7 +119,7 @@ extension RelayNode {
             } catch {
                 return StoreTaskAnswer(
                     task: .verify, isSound: false,
-                    lines: [error.words, "stop the node, then `chappe store repair`"])
+                    lines: [error.description, "stop the node, then `chappe store repair`"])
             }
             var octets = 0
             let statistics = store.examine { read in

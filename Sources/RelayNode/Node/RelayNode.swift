@@ -1,3 +1,4 @@
+import ClusterNode
 import Cryptography
 import DNSRecords
 import DNSResolution
@@ -5,11 +6,14 @@ import Delivery
 import Dispatch
 import EventRecording
 import Glibc
+package import HostSystem
 import Intake
 import MailValues
 import NIOCore
 import NIOPosix
+import NodeConfiguration
 import QueueEngine
+import QueueHandover
 import QueueStorage
 import SMTPProtocol
 import SMTPTransport
@@ -154,7 +158,7 @@ package final class RelayNode: Sendable {
         authenticator = Authenticator(
             accounts: plan.accounts, settings: logins, serverSecret: secret, workers: PasswordPool())
         knowledge = SharedKnowledge(
-            node: SharedKnowledge.nobody, settings: NodePlan.knowledge(configuration),
+            node: SharedKnowledge.nobody, settings: SharedKnowledge.Settings(configuration),
             clock: SharedKnowledge.systemClock())
         var random = SystemRandomNumberGenerator()
         intake = IntakeFlow(
@@ -312,7 +316,7 @@ package final class RelayNode: Sendable {
                 "store",
                 StoreOpenError.damaged(file: "the queue", detail: store.statistics.damages.first ?? detail))
         case .failure(let error):
-            NodeLog.say("error: the queue could not be read (\(error.words)); run `chappe store verify`")
+            NodeLog.say("error: the queue could not be read (\(error)); run `chappe store verify`")
         }
         return nil
     }

@@ -1,5 +1,6 @@
 @preconcurrency import Dispatch
 import Glibc
+package import HostSystem
 
 /// Where the handler writes the number of a signal.
 private nonisolated(unsafe) var signalPipeEnd: Int32 = -1  // set once, before any handler is installed

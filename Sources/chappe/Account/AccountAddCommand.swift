@@ -1,7 +1,8 @@
 import ArgumentParser
 import Cryptography
 import Glibc
-import RelayNode
+import HostSystem
+import NodeConfiguration
 import RoutingPolicy
 
 /// `chappe account add NAME`

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Cryptography
-import RelayNode
+import HostSystem
 
 /// `chappe account …`: edits the account file and needs no running node.
 struct AccountCommand: ParsableCommand {

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Cryptography
 import Glibc
-import RelayNode
+import HostSystem
 
 /// Locates and loads the operator's key. Error messages never include the file's content.
 struct OperatorKeyOptions: ParsableArguments {

@@ -2,9 +2,9 @@ import AdminProtocol
 import AdminSupport
 import Cryptography
 import Glibc
+import HostSystem
 import MailValues
 import Membership
-import RelayNode
 import Testing
 
 @testable import chappe

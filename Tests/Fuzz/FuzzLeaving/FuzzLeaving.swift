@@ -1,5 +1,5 @@
+import HandoverProtocol
 import MailValues
-import QueueEngine
 import QueueStorage
 
 /// What a node of the cluster may send a leaving node or a receiver: read, and if it reads, taken by the machine and written again.

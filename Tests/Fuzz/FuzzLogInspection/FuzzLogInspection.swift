@@ -1,4 +1,5 @@
 @testable import QueueStorage
+@testable import StoreFiles
 
 /// Any octets as a log, a manifest, a block of a table, a record of a blob file: a finding or none, and never
 /// a step beyond the end.

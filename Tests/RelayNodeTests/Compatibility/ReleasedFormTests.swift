@@ -1,11 +1,16 @@
+import ConfigurationSupport
 import Cryptography
 import Foundation
 import MailValues
 import Membership
+import NodeConfiguration
 import QueueEngine
 import QueueStorage
+import TestSupport
 import Testing
 
+@testable import ClusterNode
+@testable import HostSystem
 @testable import RelayNode
 
 /// What version 0.1.0 wrote (`Tests/Compatibility/0.1.0`) is read by every later one.

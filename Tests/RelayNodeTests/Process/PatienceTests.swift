@@ -1,5 +1,6 @@
 import Testing
 
+@testable import HostSystem
 @testable import RelayNode
 
 @Suite("Answers that are not waited for too long")

@@ -1,0 +1,322 @@
+package import MailValues
+package import Membership
+package import QueueEngine
+import QueueHandover
+
+/// What a node must still know of its cluster after a restart: notes beside the queue, synced like mail.
+///
+/// It lies in the same store as the mail, so that a store from a backup is as old in the one as in the other:
+/// that is how a restored node is found out.
+package struct ClusterStore: Sendable {
+    private let store: any QueueStore
+    private let lane: any Lane
+
+    package init(_ store: any QueueStore, lane: any Lane) {
+        self.store = store
+        self.lane = lane
+    }
+
+    /// What was stored; nil as long as the node is in no cluster.
+    package struct Content: Sendable {
+        package var book: AdmissionBook
+        /// Of this node; 0: it has never spoken.
+        package var incarnation: UInt64 = 0
+        package var progress = ProgressBook()
+        /// The last that was seen of others.
+        package var seen: [NodeID: UInt64] = [:]
+        /// The last word of members that left in order.
+        package var departed: [NodeID: Claim] = [:]
+        /// How members were reached last.
+        package var introductions: [Introduction] = []
+        /// How evicted members were reached last.
+        package var evictedLinks: [NodeID: Introduction] = [:]
+        /// The operator's, lifted ones among them.
+        package var orders: [Order] = []
+        /// It gave its mail away and went: it is a member of nothing until it is let in anew.
+        package var hasLeft = false
+        /// The members would not have it any more.
+        package var isTurnedAway = false
+        /// Until when it promised to open to new nodes.
+        package var joinPortUntil: Timestamp?
+        /// Where the members know this node, if it listens elsewhere since and no member has answered it there.
+        package var formerPlace: LinkContact?
+
+        /// Whether the store was used under another identity than this: it is a copy of another node's, or the key is new.
+        package func isForeign(to node: NodeID) -> Bool { !book.isMember(node) && !book.isEvicted(node) }
+    }
+
+    // MARK: Keys
+
+    private static let prefix = Array("cluster/".utf8)
+
+    private static func key(_ name: StaticString, _ rest: [UInt8] = []) -> [UInt8] {
+        var key = prefix
+        key.append(name)
+        return key + rest
+    }
+
+    private static let clusterKey = key("cluster")
+    private static let incarnationKey = key("incarnation")
+    private static let progressKey = key("progress")
+    private static let markKey = key("mark/")
+    private static let admissionKey = key("admission/")
+    private static let evictionKey = key("eviction/")
+    private static let evictedLinkKey = key("evicted-link/")
+    private static let seenKey = key("seen/")
+    private static let departedKey = key("departed/")
+    private static let introductionKey = key("introduction/")
+    private static let leftKey = key("left")
+    private static let orderKey = key("order/")
+    /// † Orders by another operator's key than the first lie apart: version 0.1.0 leaves these alone, and takes a store that has
+    /// one among the others for damaged. So a node can go back to it.
+    private static let grantedOrderKey = key("granted-order/")
+    private static let joinPortKey = key("door")
+    private static let formerPlaceKey = key("former-place")
+
+    // MARK: Reading
+
+    /// Waits for the disk.
+    package func load() throws(StoreError) -> Content? {
+        var notes: [(key: [UInt8], value: [UInt8])] = []
+        try store.notes(under: Self.prefix) { key, value in
+            notes.append((key, value))
+            return true
+        }
+        guard let head = notes.first(where: { $0.key == Self.clusterKey })?.value else { return nil }
+        guard head.count == ClusterID.sizeOctets + 32,
+            let cluster = ClusterID(octets: head.prefix(ClusterID.sizeOctets))
+        else { throw .damaged(detail: "the note of the cluster") }
+        var content = Content(
+            book: AdmissionBook(cluster: cluster, operatorKey: Array(head.dropFirst(ClusterID.sizeOctets))))
+        for (key, value) in notes where key != Self.clusterKey {
+            guard Self.take(key, value, into: &content) else {
+                throw .damaged(
+                    detail: "a note of the cluster: \(String(decoding: key.prefix(24), as: UTF8.self))")
+            }
+        }
+        return content
+    }
+
+    /// False: damaged. A kind that a later version wrote is left alone.
+    private static func take(_ key: [UInt8], _ value: [UInt8], into content: inout Content) -> Bool {
+        if key == incarnationKey {
+            guard let number = number(value) else { return false }
+            content.incarnation = number
+        } else if key == progressKey {
+            guard let number = number(value) else { return false }
+            content.progress.storedCount = number
+        } else if key.starts(with: markKey) {
+            guard let mark = ProgressMark(octets: value) else { return false }
+            content.progress.keep(mark)
+        } else if key.starts(with: admissionKey) {
+            guard let admission = Admission(decoding: value) else { return false }
+            // Of two under one permit the loser's note stays; it is believed no more than on the wire.
+            return content.book.take(admission) != .refused
+                || content.book.all.contains { $0.number == admission.number }
+        } else if key.starts(with: evictionKey) {
+            guard let node = NodeID(octets: key.dropFirst(evictionKey.count)), let number = number(value)
+            else {
+                return false
+            }
+            _ = content.book.evict(node, number: number)
+        } else if key.starts(with: evictedLinkKey) {
+            guard let introduction = Introduction(decoding: value) else { return false }
+            content.evictedLinks[introduction.node] = introduction
+        } else if key.starts(with: seenKey) {
+            guard let node = NodeID(octets: key.dropFirst(seenKey.count)), let number = number(value) else {
+                return false
+            }
+            content.seen[node] = number
+        } else if key == joinPortKey {
+            guard let number = number(value) else { return false }
+            content.joinPortUntil = Timestamp(milliseconds: Int64(clamping: number))
+        } else if key == formerPlaceKey {
+            guard let introduction = Introduction(decoding: value) else { return false }
+            content.formerPlace = introduction.contact
+        } else if key.starts(with: departedKey) {
+            guard let node = NodeID(octets: key.dropFirst(departedKey.count)),
+                let incarnation = number(Array(value.prefix(8))),
+                let refutation = number(Array(value.dropFirst(8))).flatMap({ UInt32(exactly: $0) })
+            else { return false }
+            content.departed[node] = Claim(
+                node: node, incarnation: incarnation, refutation: refutation, state: .left)
+        } else if key == leftKey {
+            content.hasLeft = value == hasLeft
+            content.isTurnedAway = value == isTurnedAway
+        } else if key.starts(with: introductionKey) {
+            guard let introduction = Introduction(decoding: value) else { return false }
+            content.introductions.append(introduction)
+        } else if key.starts(with: orderKey) || key.starts(with: grantedOrderKey) {
+            guard let fact = OrderFact(octets: value) else { return false }
+            content.orders.append(fact.order)
+        }
+        return true
+    }
+
+    // MARK: Writing
+
+    /// The whole book, where the node founds or joins a cluster; what it knew of an earlier one goes, but for its own
+    /// incarnation. So does what it gave away when it left: it is others', and they have forgotten that they took it from
+    /// here, so that nobody could say so any more. Waits for the disk. Nil once it is there, else why not.
+    package func found(
+        _ book: AdmissionBook, introductions: [Introduction] = [], orders: [Order] = []
+    ) async -> StoreError? {
+        // † First: once this node is a member again its marks would be settled anew, and all of it delivered twice.
+        if let error = await LeavingShell.forgetLeaving(in: store) { return error }
+        var changes: [QueueChange] = []
+        do throws(StoreError) { changes = try removals(exceptIncarnation: true) } catch { return error }
+        changes.append(.note(key: Self.clusterKey, value: book.cluster.octets + book.operatorKey))
+        changes += book.all.map(Self.change)
+        changes += book.allEvictions.map { Self.change($0.node, evicted: $0.number) }
+        changes += introductions.map(Self.change)
+        changes += orders.flatMap(Self.changes)
+        return await commit(changes)
+    }
+
+    /// The node is in no cluster from now on. How often it has started stays known: the members may remember it.
+    package func depart() async -> StoreError? { await remove(exceptIncarnation: true) }
+
+    /// The node is in no cluster, and never was.
+    package func forget() async -> StoreError? { await remove(exceptIncarnation: false) }
+
+    private func remove(exceptIncarnation isKept: Bool) async -> StoreError? {
+        var changes: [QueueChange] = []
+        do throws(StoreError) { changes = try removals(exceptIncarnation: isKept) } catch { return error }
+        return changes.isEmpty ? nil : await commit(changes)
+    }
+
+    private func removals(exceptIncarnation isKept: Bool) throws(StoreError) -> [QueueChange] {
+        var changes: [QueueChange] = []
+        try store.notes(under: Self.prefix) { key, _ in
+            // The progress count belongs to the incarnation: without it the store would look like an older copy.
+            let isOwn = key == Self.incarnationKey || key == Self.progressKey
+            if !isKept || !isOwn { changes.append(.note(key: key, value: nil)) }
+            return true
+        }
+        return changes
+    }
+
+    package func admit(_ admission: Admission) async -> StoreError? {
+        await commit([
+            Self.change(admission),
+            .note(key: Self.evictionKey + admission.node.octets, value: nil),
+            .note(key: Self.evictedLinkKey + admission.node.octets, value: nil),
+        ])
+    }
+
+    package func evict(_ node: NodeID, number: UInt64, link: Introduction? = nil) async -> StoreError? {
+        await commit([
+            Self.change(node, evicted: number), .note(key: Self.admissionKey + node.octets, value: nil),
+            .note(key: Self.evictedLinkKey + node.octets, value: link?.octets),
+            .note(key: Self.markKey + node.octets, value: nil),
+        ])
+    }
+
+    private static let hasLeft: [UInt8] = [1]
+    private static let isTurnedAway: [UInt8] = [2]
+
+    package func leave() async -> StoreError? {
+        await commit([.note(key: Self.leftKey, value: Self.hasLeft)])
+    }
+
+    package func turnedAway() async -> StoreError? {
+        await commit([.note(key: Self.leftKey, value: Self.isTurnedAway)])
+    }
+
+    package func introduce(_ introduction: Introduction) async -> StoreError? {
+        await commit([Self.change(introduction)])
+    }
+
+    /// Where the members knew this node before it listened elsewhere; nil: they know it where it is.
+    package func formerPlace(_ introduction: Introduction?) async -> StoreError? {
+        await commit([.note(key: Self.formerPlaceKey, value: introduction?.octets)])
+    }
+
+    package func order(_ order: Order) async -> StoreError? {
+        await commit(Self.changes(order))
+    }
+
+    /// Orders that this node no longer knows. If the disk refuses that, they go after the next start.
+    package func forget(_ orders: [Order]) async {
+        guard !orders.isEmpty else { return }
+        _ = await commit(
+            orders.flatMap { order in
+                Self.keys(order.subject).map { .note(key: $0, value: nil) }
+            })
+    }
+
+    /// A join line that was printed is good after a restart too.
+    package func joinPort(until: Timestamp) async -> StoreError? {
+        await commit([
+            .note(key: Self.joinPortKey, value: Self.octets(UInt64(clamping: until.milliseconds)))
+        ])
+    }
+
+    /// This node's own incarnation; nothing may be said under it before.
+    package func persist(incarnation: UInt64) async -> StoreError? {
+        await commit([.note(key: Self.incarnationKey, value: Self.octets(incarnation))])
+    }
+
+    /// This node's progress count and the marks of other members, with one sync. Refused while the store needs its
+    /// last free space to open again.
+    package func persist(progress count: UInt64, marks: [ProgressMark]) async -> StoreError? {
+        if let refusal = store.deliveryRefusal { return refusal }
+        let notes = marks.map { QueueChange.note(key: Self.markKey + $0.node.octets, value: $0.octets) }
+        return await commit(notes + [.note(key: Self.progressKey, value: Self.octets(count))])
+    }
+
+    package func persist(seen incarnation: UInt64, of node: NodeID) async -> StoreError? {
+        await commit([.note(key: Self.seenKey + node.octets, value: Self.octets(incarnation))])
+    }
+
+    package func persist(departed claim: Claim) async -> StoreError? {
+        let value = Self.octets(claim.incarnation) + Self.octets(UInt64(claim.refutation))
+        return await commit([.note(key: Self.departedKey + claim.node.octets, value: value)])
+    }
+
+    private func commit(_ changes: [QueueChange]) async -> StoreError? {
+        await withCheckedContinuation { continuation in
+            store.commit(changes, lane: lane) { result in
+                switch result {
+                case .success: continuation.resume(returning: nil)
+                case .failure(let error): continuation.resume(returning: error)
+                }
+            }
+        }
+    }
+
+    // MARK: Octets
+
+    private static func change(_ admission: Admission) -> QueueChange {
+        .note(key: admissionKey + admission.node.octets, value: admission.octets)
+    }
+
+    /// One of the two notes about its subject goes.
+    private static func changes(_ order: Order) -> [QueueChange] {
+        let octets = OrderFact(order).octets
+        return zip(keys(order.subject), [false, true]).map { key, isGranted in
+            .note(key: key, value: isGranted == order.isByGrantedKey ? octets : nil)
+        }
+    }
+
+    /// Where an order about this may lie: by the first key, and by another.
+    private static func keys(_ subject: Order.Subject) -> [[UInt8]] {
+        [orderKey, grantedOrderKey].map { $0 + OrderFact.octets(of: subject) }
+    }
+
+    private static func change(_ introduction: Introduction) -> QueueChange {
+        .note(key: introductionKey + introduction.node.octets, value: introduction.octets)
+    }
+
+    private static func change(_ node: NodeID, evicted number: UInt64) -> QueueChange {
+        .note(key: evictionKey + node.octets, value: octets(number))
+    }
+
+    private static func octets(_ number: UInt64) -> [UInt8] {
+        withUnsafeBytes(of: number.bigEndian) { Array($0) }
+    }
+
+    private static func number(_ octets: [UInt8]) -> UInt64? {
+        octets.count == 8 ? octets.reduce(0) { $0 << 8 | UInt64($1) } : nil
+    }
+}

@@ -1,0 +1,40 @@
+import AdminProtocol
+import MailValues
+import Membership
+import NodeConfiguration
+
+/// Members that are set up differently: a client would be accepted by one of them and refused by another.
+extension ClusterService {
+    /// Sections of the configuration in which others differ from this node, and who they are. Members of version 0.1.0 do not say
+    /// how their sections are.
+    func differences(_ loads: [NodeID: MemberLoad]) -> [(section: Int, members: [String])] {
+        guard let member else { return [] }
+        let own = seams.load().sections
+        return own.indices.compactMap { section in
+            let others = loads.filter { node, load in
+                node != member.me && member.book.isMember(node) && section < load.sections.count
+                    && load.sections[section] != own[section]
+            }
+            return others.isEmpty ? nil : (section, others.keys.map(name).sorted())
+        }
+    }
+
+    func differenceProblem(_ loads: [NodeID: MemberLoad]) -> NodeStatus.Problem? {
+        let differences = differences(loads).filter { SharedSections.decisive.contains($0.section) }
+        guard !differences.isEmpty else { return nil }
+        return .init(
+            .degraded, "the configuration differs between members: \(Self.words(differences))",
+            advice:
+                "make these sections, and the files that they name, the same on all members; then `chappe reload`"
+        )
+    }
+
+    package static func words(_ differences: [(section: Int, members: [String])]) -> String {
+        differences.map { difference in
+            let name =
+                difference.section < SharedSections.names.count
+                ? SharedSections.names[difference.section] : "a section of a newer version"
+            return "`\(name)` (not as on \(difference.members.joined(separator: ", ")))"
+        }.joined(separator: ", ")
+    }
+}

@@ -1,0 +1,113 @@
+import HostSystem
+import MailValues
+import RoutingPolicy
+import Yams
+
+extension ConfigurationReader {
+    /// Octets of a file of aliases.
+    private static let aliasFileOctets = 4 << 20
+    /// Problems of one file that are named; who has more has read enough.
+    private static let problemsShown = 20
+    /// Most systems have one, and few operators of a node wrote it.
+    private static let systemFile = "/etc/aliases"
+
+    /// Who reads mail for names at this host. What cannot be used is a warning: the rest counts.
+    ///
+    /// After `relay` and `routes`, which say who has a mailbox here.
+    func readAliases(_ top: Section, into configuration: inout Configuration) {
+        let section = top.section("aliases")
+        var own: [(alias: Alias, place: Place)] = []
+        for (name, key, _) in section.freeEntries() {
+            guard let alias = readAlias(name, key, section) else { continue }
+            if own.contains(where: { $0.alias.name == alias.name }) {
+                problems.error(at: key, "`\(alias.name.printable(limit: 80))` stands twice in `aliases`")
+            }
+            own.append((alias, key))
+        }
+        section.finish()
+        let (path, entries) = readAliasFile(top)
+        let names = Set(own.map(\.alias.name))
+        let listed = entries.filter { !names.contains($0.alias.name) }
+        configuration.relay.aliases = own.map(\.alias) + listed.map(\.alias)
+
+        let table = AliasTable(configuration.relay)
+        for (alias, place) in own {
+            for problem in table.problems(of: alias) { problems.warning(at: place, "`aliases`: \(problem)") }
+        }
+        // A host name that is missing is an error already.
+        if configuration.hostname.name != "invalid", table.isDeadEnd(configuration.postmaster),
+            configuration.relay.routes.configuredRoute(for: configuration.postmaster.domain) == nil
+        {
+            problems.warning(
+                at: top.place(of: "postmaster"),
+                "`postmaster` is a name at this node itself, where nobody has a mailbox; name an address elsewhere, or add an alias for it"
+            )
+        }
+        // The system's file names postmaster and abuse on every machine; only here somebody would wait for an effect.
+        let found = listed.filter { !AliasTable.isRole($0.alias.name) }.flatMap { entry in
+            table.problems(of: entry.alias).map { AliasFile.Problem(line: entry.line, message: $0) }
+        }
+        warn(found, path, at: top.place(of: "aliases-file"))
+    }
+
+    private func readAlias(_ name: String, _ key: Place, _ section: Section) -> Alias? {
+        let values = section.list(name, SettingKind<String>.text)
+        var targets: [Alias.Target] = []
+        for (value, place) in values {
+            let read = AliasTargets(value)
+            targets += read.targets
+            for problem in read.problems {
+                problems.warning(at: place, "`aliases.\(name.printable(limit: 80))`: \(problem)")
+            }
+        }
+        guard let alias = Alias(name, targets: targets) else {
+            problems.error(
+                at: key,
+                "`aliases`: `\(name.printable(limit: 80))` is no name at this host, such as root; or `*` for all others"
+            )
+            return nil
+        }
+        return targets.isEmpty ? nil : alias
+    }
+
+    private func readAliasFile(_ top: Section) -> (path: String, entries: [AliasFile.Entry]) {
+        let setting = top.value("aliases-file", paths.path.or("none"))
+        guard let path = setting ?? Self.systemFile else { return ("", []) }
+        let place = top.place(of: "aliases-file")
+        guard let facts = paths.files.inspect(path) else {
+            if path != Self.systemFile {
+                problems.error(at: place, "`aliases-file`: there is no file \(path)")
+            }
+            return (path, [])
+        }
+        guard !facts.isDirectory, let octets = paths.files.read(path, Self.aliasFileOctets) else {
+            let message =
+                "`aliases-file`: \(path) cannot be read by the user \(Privileges.userName), is no file, or is longer than "
+                + sizeText(Self.aliasFileOctets)
+            if path == Self.systemFile {
+                problems.warning(at: place, message)
+            } else {
+                problems.error(at: place, message)
+            }
+            return (path, [])
+        }
+        do throws(FileText.Problem) {
+            let file = AliasFile(parsing: try FileText(octets))
+            warn(file.problems, path, at: place)
+            return (path, file.entries)
+        } catch {
+            problems.warning(at: place, "\(path), \(error)")
+            return (path, [])
+        }
+    }
+
+    private func warn(_ found: [AliasFile.Problem], _ path: String, at place: Place) {
+        for problem in found.prefix(Self.problemsShown) {
+            problems.warning(at: place, "\(path), line \(problem.line): \(problem.message)")
+        }
+        if found.count > Self.problemsShown {
+            problems.warning(
+                at: place, "\(path): \(found.count - Self.problemsShown) more problems like these")
+        }
+    }
+}

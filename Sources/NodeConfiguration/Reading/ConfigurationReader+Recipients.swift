@@ -1,0 +1,164 @@
+import HostSystem
+import MailValues
+import RoutingPolicy
+import Yams
+
+extension ConfigurationReader {
+    /// Octets of a file of recipients.
+    private static let recipientFileOctets = 256 << 20
+
+    /// `above`: the domain above a pattern like `.example.org`, if the node accepts no mail for it.
+    func readRecipients(_ section: Section, _ pattern: String, above: String?) -> RecipientDirectory? {
+        guard let node = section.node("recipients") else {
+            problems.error(
+                at: section.place,
+                "\(section.display("recipients")) is missing: a list, `file: …`, or `any` (which makes bounces)"
+            )
+            return nil
+        }
+        if case .scalar(let word) = node, word.string == "any" {
+            problems.warning(
+                at: node.place,
+                "\(section.display("recipients")): `any` also accepts mail for recipients that do not exist; the bounces go to forged senders"
+            )
+            return .any
+        }
+        let domain = Domain(pattern.drop { $0 == "." })
+        if case .mapping = node {
+            let source = section.section("recipients")
+            defer { source.finish() }
+            let path = paths.file(source, "file")
+            if !source.has("file") {
+                problems.error(at: source.place, "\(source.display("file")) is missing")
+            }
+            return path.flatMap { readRecipientFile($0, domain, above: above, source) }
+        }
+        // A word that stands for something else would become the only mailbox, and all others would hear 550.
+        if case .scalar(let word) = node, let remedy = RecipientForm.remedy(for: word.string) {
+            problems.error(
+                at: node.place,
+                "\(section.display("recipients")): `\(word.string.printable(limit: 80))` would be the only recipient; "
+                    + remedy)
+            return nil
+        }
+        let listed = section.list("recipients", .recipient(of: domain))
+        for (name, place) in listed {
+            guard let meant = RecipientForm.remedy(inList: name) else { continue }
+            problems.warning(
+                at: place,
+                "\(section.display("recipients")): `\(name.printable(limit: 80))` is a mailbox of that name here; "
+                    + meant)
+        }
+        if let above, let address = Self.texts(of: node).first(where: { $0.contains("@") }) {
+            problems.warning(
+                at: node.place, "\(section.display("recipients")): \(Self.refused(address, above: above))")
+        }
+        return .listed(RecipientSet(listed.map(\.value)))
+    }
+
+    private static func texts(of node: Node) -> [String] {
+        switch node {
+        case .sequence(let items): items.compactMap { $0.scalar?.string }
+        default: node.scalar.map { [$0.string] } ?? []
+        }
+    }
+
+    private static func refused(_ address: String, above domain: String) -> String {
+        "mail for `\(address.printable(limit: 80))` is refused, because `.\(domain)` covers only the names below "
+            + "\(domain); add `\(domain)` to `relay.domains`"
+    }
+
+    private func readRecipientFile(
+        _ path: String, _ domain: Domain, above: String?, _ source: Section
+    ) -> RecipientDirectory? {
+        let place = source.place(of: "file")
+        guard let octets = paths.files.read(path, Self.recipientFileOctets) else {
+            problems.error(
+                at: place,
+                "\(path) cannot be read by the user \(Privileges.userName), or is longer than "
+                    + sizeText(Self.recipientFileOctets))
+            return nil
+        }
+        do {
+            let list = try RecipientList(parsing: octets, domain: domain)
+            for doubt in list.doubts {
+                problems.warning(at: place, "\(path), line \(doubt.line): \(doubt.message)")
+            }
+            if list.localParts.isEmpty {
+                problems.warning(
+                    at: place,
+                    "\(path) has no recipient: mail for \(domain) is refused, except for postmaster and abuse"
+                )
+            }
+            if let above, let (address, line) = RecipientList.firstAddress(in: octets) {
+                problems.warning(at: place, "\(path), line \(line): \(Self.refused(address, above: above))")
+            }
+            return .listed(RecipientSet(list.localParts))
+        } catch {
+            problems.error(at: place, "\(path), line \(error.line): \(error.message)")
+            return nil
+        }
+    }
+}
+
+/// What people write for `recipients` that is no mailbox.
+enum RecipientForm {
+    /// The right form of what was meant; nil: the word is a recipient.
+    static func remedy(for word: String) -> String? {
+        let plain = LookalikeLetter.replaced(in: word).filter { !"\"' ".contains($0) }
+        if let remedy = fileRemedy(for: plain) {
+            // `sales/support` and `news.list` may be mailboxes; `/etc/list` and `hash:list` are none.
+            let isPath = plain.hasPrefix("/") || plain.contains(":")
+            return isPath ? remedy : "\(remedy), and for a mailbox of that name `[\(plain)]`"
+        }
+        switch RecipientWord(plain) {
+        case .everybody:
+            let other = plain == "*" ? "" : ", and for a mailbox of that name `[\(plain)]`"
+            return "for everybody write `any`\(other)"
+        case .nobody:
+            return
+                "for nobody but postmaster and abuse write `[]`, and for a mailbox of that name `[\(plain)]`"
+        case nil: return nil
+        }
+    }
+
+    /// The same for an item of a list, where `all` may be a mailbox.
+    static func remedy(inList word: String) -> String? {
+        switch word.lowercased() {
+        case "*": "for everybody write `any`"
+        case "any": "for everybody write `recipients: any`, without brackets"
+        default: fileRemedy(for: word)
+        }
+    }
+
+    /// Nil: the word names no file.
+    static func fileRemedy(for word: String) -> String? {
+        file(word).map { "for a file write `recipients: {file: \($0.printable(limit: 200))}`" }
+    }
+
+    /// The path in `/etc/chappe/list`, `file:list` or `hash:/etc/postfix/relay_recipients`.
+    private static func file(_ word: String) -> String? {
+        guard !word.contains("@"), !word.contains("=") else { return nil }
+        var path = word[...]
+        if let colon = path.firstIndex(of: ":") { path = path[path.index(after: colon)...] }
+        guard !path.isEmpty else { return nil }
+        let endings = [".txt", ".csv", ".tsv", ".list", ".lst", ".map", ".cf"]
+        let isFile =
+            path.contains("/") || word.hasPrefix("file:")
+            || endings.contains { path.lowercased().hasSuffix($0) }
+        return isFile ? String(path) : nil
+    }
+}
+
+extension SettingKind where Value == String {
+    /// A local part, or an address of the domain; the result is the local part.
+    fileprivate static func recipient(of domain: Domain) -> SettingKind {
+        SettingKind("a recipient: `user` or `user@\(domain)`") { text in
+            let address = text.utf8.contains(0x40) ? text : "\(text)@\(domain)"
+            guard let mailbox = SettingKind<Mailbox>.mailbox.parse(address),
+                mailbox.domain.aLabel == domain.aLabel
+            else { return nil }
+            return mailbox.localPart
+        }
+    }
+}

@@ -1,0 +1,110 @@
+import Cryptography
+import MailValues
+import Yams
+
+/// Says section by section whether two members are set up alike: digests of the settings and of the files that they name,
+/// without what belongs to one machine.
+package struct SharedSections {
+    /// Their order is that of the digests on the wire: new ones are added at the end, and none is ever removed.
+    package static let names = [
+        "authentication", "relay", "routes", "aliases", "listeners", "tls", "limits", "gate", "credentials",
+        "delivery", "dns", "queue", "events", "shutdown", "further settings",
+    ]
+
+    /// These decide who may send and where mail goes, so `status` warns if they differ. The others may follow from the
+    /// machine's size; `doctor` names them.
+    package static let decisive = 0..<4
+
+    /// Addresses, names and places of one machine.
+    private static let own: Set<String> = [
+        "hostname", "data-directory", "event-loops", "admin", "cluster", "listeners.address",
+        "tls.certificates",
+        "events.file", "delivery.hello-name", "delivery.source-v4", "delivery.source-v6",
+        "delivery.own-names",
+        "delivery.own-addresses", "relay.own-addresses", "dns.trust-anchor",
+    ]
+    /// Of these files the content counts, and not the place.
+    private static let files: Set<String> = [
+        accounts, "tls.client-authorities", "tls.server-authorities",
+    ]
+    private static let accounts = "authentication.accounts"
+    private static let fileOctets = 64 << 20
+
+    let paths: PathReader
+
+    /// One for each name, 0 for a section that is not there.
+    func digests(of root: Node?) -> [UInt32] {
+        var digests = [UInt32](repeating: 0, count: Self.names.count)
+        guard let settings = root?.mapping else { return digests }
+        var rest: [(name: String, value: Node)] = []
+        for (key, value) in settings {
+            guard let name = key.string, !Self.own.contains(name) else { continue }
+            if let place = Self.names.firstIndex(of: name) {
+                digests[place] = digest(of: [(name, value)])
+            } else {
+                rest.append((name, value))
+            }
+        }
+        if !rest.isEmpty { digests[Self.names.count - 1] = digest(of: rest) }
+        return digests
+    }
+
+    private func digest(of settings: [(name: String, value: Node)]) -> UInt32 {
+        var digest = SHA256()
+        for (name, value) in settings.sorted(by: { $0.name < $1.name }) {
+            Self.add("k", name, to: &digest)
+            add(value, at: name, to: &digest)
+        }
+        return digest.finish().prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+    }
+
+    private func add(_ node: Node, at path: String, to digest: inout SHA256) {
+        switch node {
+        case .scalar(let scalar):
+            if Self.files.contains(path) || path.hasSuffix(".file") {
+                add(file: scalar.string, isAccounts: path == Self.accounts, to: &digest)
+            } else {
+                Self.add("s", scalar.string, to: &digest)
+            }
+        case .sequence(let sequence):
+            Self.add("l", "\(sequence.count)", to: &digest)
+            for each in sequence { add(each, at: path, to: &digest) }
+        case .mapping(let mapping):
+            let settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
+                // Of a password not even a part of a digest leaves the machine.
+                .filter { !Self.own.contains("\(path).\($0.name)") && $0.name != "password-file" }
+                .sorted { $0.name < $1.name }
+            Self.add("m", "\(settings.count)", to: &digest)
+            for (name, value) in settings {
+                Self.add("k", name, to: &digest)
+                add(value, at: "\(path).\(name)", to: &digest)
+            }
+        case .alias: break
+        }
+    }
+
+    /// Its lines in any order, without comments and empty ones.
+    ///
+    /// † Of an account the name and the senders count. What follows from its password has a salt, which differs on each machine where
+    /// somebody ran `chappe account add`; and no part of it is to leave the machine.
+    private func add(file name: String, isAccounts: Bool, to digest: inout SHA256) {
+        let path = name.first == "/" ? name : "\(paths.directory)/\(name)"
+        guard let octets = paths.files.read(path, Self.fileOctets) else {
+            return Self.add("f", "", to: &digest)
+        }
+        let lines = FileText.unwrapped(octets).split { $0 == 0x0A || $0 == 0x0D }.filter { $0.first != 0x23 }
+            .map { isAccounts ? Self.withoutVerifier($0) : Array($0) }
+            .sorted { $0.lexicographicallyPrecedes($1) }
+        Self.add("f", "\(lines.count)", to: &digest)
+        for line in lines { digest.update(line + [0x0A]) }
+    }
+
+    private static func withoutVerifier(_ line: ArraySlice<UInt8>) -> [UInt8] {
+        let fields = line.split { $0 == 0x20 || $0 == 0x09 }
+        return Array((fields.prefix(1) + fields.dropFirst(2)).joined(separator: [0x20]))
+    }
+
+    private static func add(_ kind: String, _ text: String, to digest: inout SHA256) {
+        digest.update(Array("\(kind)\(text.utf8.count):\(text)".utf8))
+    }
+}

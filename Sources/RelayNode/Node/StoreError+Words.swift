@@ -1,6 +1,0 @@
-import QueueEngine
-
-extension StoreError {
-    /// As operators read it.
-    var words: String { description }
-}

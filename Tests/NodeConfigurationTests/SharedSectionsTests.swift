@@ -1,0 +1,73 @@
+import Testing
+
+@testable import NodeConfiguration
+
+@Suite("What members compare of their configurations")
+struct SharedSectionsTests {
+    struct Case: Sendable, CustomTestStringConvertible {
+        var what: String
+        var first: String
+        var second: String
+        /// Sections that differ.
+        var differ: [String]
+        /// What the account file of the second holds.
+        var accounts = "anna SCRAM\nbob SCRAM\n"
+        var testDescription: String { what }
+    }
+
+    private static let base = "hostname: a.example.org\npostmaster: p@example.org\n"
+
+    private func digests(_ text: String, accounts: String) throws -> [UInt32] {
+        let files = ConfigurationFiles(
+            inspect: { _ in ConfigurationFiles.Facts(mode: 0o600) },
+            read: { path, _ in path == "/etc/chappe/accounts" ? Array(accounts.utf8) : nil })
+        return try Configuration.parse(Self.base + text, directory: "/etc/chappe", files: files)
+            .sharedSections
+    }
+
+    private static let listener = "listeners: [{kind: inside, address: \"127.0.0.1:2525\"}]\n"
+
+    @Test(
+        "a route's port and the content of files count; what one machine has to itself does not",
+        arguments: [
+            Case(what: "the same", first: listener, second: listener, differ: []),
+            Case(
+                what: "listeners' addresses", first: listener,
+                second: "listeners: [{kind: inside, address: \"127.0.0.2:25\"}]\n", differ: []),
+            Case(
+                what: "a route's port",
+                first: listener + "routes: {default: {smarthost: \"192.0.2.1:25\"}}\n",
+                second: listener + "routes: {default: {smarthost: \"192.0.2.1:26\"}}\n", differ: ["routes"]),
+            Case(
+                what: "the port of MX hosts", first: listener, second: listener + "delivery: {port: 26}\n",
+                differ: ["delivery"]),
+            Case(
+                what: "the path of a file", first: listener + "authentication: {accounts: accounts}\n",
+                second: listener + "authentication: {accounts: /etc/chappe/accounts}\n", differ: []),
+            Case(
+                what: "the order of a file's lines",
+                first: listener + "authentication: {accounts: accounts}\n",
+                second: listener + "authentication: {accounts: accounts}\n", differ: [],
+                accounts: "# ours\nbob SCRAM\n\nanna SCRAM\n"),
+            Case(
+                what: "the salt of a password, and the mark that an editor wrote",
+                first: listener + "authentication: {accounts: accounts}\n",
+                second: listener + "authentication: {accounts: accounts}\n", differ: [],
+                accounts: "\u{FEFF}anna OTHER\nbob\tSCRAM\n"),
+            Case(
+                what: "the content of a file", first: listener + "authentication: {accounts: accounts}\n",
+                second: listener + "authentication: {accounts: accounts}\n", differ: ["authentication"],
+                accounts: "anna SCRAM\n"),
+            Case(
+                what: "relay networks", first: listener,
+                second: listener + "relay: {networks: [10.0.0.0/8]}\n",
+                differ: ["relay"]),
+        ])
+    func compares(_ sample: Case) throws {
+        let first = try digests(sample.first, accounts: "anna SCRAM\nbob SCRAM\n")
+        let second = try digests(sample.second, accounts: sample.accounts)
+        #expect(first.count == SharedSections.names.count)
+        let differ = SharedSections.names.indices.filter { first[$0] != second[$0] }
+        #expect(differ.map { SharedSections.names[$0] } == sample.differ)
+    }
+}
