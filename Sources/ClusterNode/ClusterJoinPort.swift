@@ -17,11 +17,11 @@ package struct ClusterJoinPort: Sendable {
         package var failure: StoreError?
     }
 
-    private let keeper: Doorkeeper
+    private let keeper: JoinHandler
     private let store: ClusterStore
 
     package init(identity: Ed25519PrivateKey, store: ClusterStore) {
-        keeper = Doorkeeper(identity: identity)
+        keeper = JoinHandler(identity: identity)
         self.store = store
     }
 

@@ -13,7 +13,7 @@ enum FactCatalog {
             MemberFact.description,
             ReputationFact.description,
             BlockFact.description,
-            VerdictFact.description,
+            CampaignFact.description,
         ])
         guard let table else { preconditionFailure("two kinds of facts share a number") }
         return table

@@ -6,7 +6,7 @@ package import SMTPProtocol
 /// What intake goes by: made at each reload, then shared by all transactions that begin under it.
 package final class IntakePolicy: Sendable {
     package struct Listener: Sendable {
-        package var kind: ClientStanding.ListenerKind
+        package var kind: ClientIdentity.ListenerKind
         /// Look up the client's name (PTR, confirmed) beside the session, for the trace header.
         package var looksUpNames = false
         /// Peers that may say XCLIENT.
@@ -21,9 +21,9 @@ package final class IntakePolicy: Sendable {
         /// What is done about those of whom nothing good is known.
         package var reputation = GateRule.off
         /// What is done about messages of which nothing good is known.
-        package var verdicts = VerdictRule.off
+        package var verdicts = CampaignRule.off
 
-        package init(kind: ClientStanding.ListenerKind) { self.kind = kind }
+        package init(kind: ClientIdentity.ListenerKind) { self.kind = kind }
     }
 
     package let hostname: Domain

@@ -20,7 +20,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     let listener: ListenerName
     /// What the policy says of the listener; several questions a message are asked of it.
     private(set) var terms: IntakePolicy.Listener?
-    private(set) var kind: ClientStanding.ListenerKind
+    private(set) var kind: ClientIdentity.ListenerKind
     var facts: ConnectionFacts
     var clientName: String?
     var helloName: String?
@@ -49,14 +49,14 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         terms = policy.listeners[listener]
         kind = terms?.kind ?? .mx
         clientName = facts.clientName
-        isTrusted = policy.relay.right(of: ClientStanding(address: facts.client, listener: .mx)) != nil
+        isTrusted = policy.relay.right(of: ClientIdentity(address: facts.client, listener: .mx)) != nil
         accountAtProxy = facts.login.flatMap { PreparedName($0)?.text }
         account = accountAtProxy
     }
 
     /// What the session has proved about its client.
-    var standing: ClientStanding {
-        ClientStanding(
+    var standing: ClientIdentity {
+        ClientIdentity(
             address: facts.client, listener: kind, account: account,
             certificateFingerprint: facts.tls?.peerFingerprint,
             certificateNames: facts.tls?.verifiedPeerNames ?? [])

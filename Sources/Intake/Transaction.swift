@@ -7,7 +7,7 @@ import SMTPProtocol
 struct Transaction {
     let mail: MailCommand
     /// Who spoke at MAIL; AUTH and STARTTLS cannot come within a transaction.
-    let standing: ClientStanding
+    let standing: ClientIdentity
     var recipients: [Recipient] = []
     var right: Right?
     var provisional: SharedRight?
@@ -16,7 +16,7 @@ struct Transaction {
     /// An alias leads to an address that only SMTPUTF8 can name.
     var needsUTF8 = false
 
-    init(_ mail: MailCommand, standing: ClientStanding) {
+    init(_ mail: MailCommand, standing: ClientIdentity) {
         self.mail = mail
         self.standing = standing
     }

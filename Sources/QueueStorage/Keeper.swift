@@ -7,7 +7,7 @@ import Synchronization
 /// when it is short.
 final class Keeper: Sendable {
     private let database: OpenDatabase
-    private let room: Room
+    private let room: DiskSpace
     private let health: StoreHealth
     private let directory: StoreDirectory
     private let witness: Witness
@@ -16,7 +16,8 @@ final class Keeper: Sendable {
     private let isClosing = Atomic<Bool>(false)
 
     init(
-        database: OpenDatabase, room: Room, health: StoreHealth, directory: StoreDirectory, witness: Witness
+        database: OpenDatabase, room: DiskSpace, health: StoreHealth, directory: StoreDirectory,
+        witness: Witness
     ) {
         self.directory = directory
         self.witness = witness
@@ -50,7 +51,7 @@ final class Keeper: Sendable {
 
     /// Counts, and decides about room anew.
     func look() {
-        var usage = RoomPolicy.Usage(waitingMessages: health.statistics.waitingMessages)
+        var usage = DiskSpacePolicy.Usage(waitingMessages: health.statistics.waitingMessages)
         _ = try? database.read { (database) throws(DatabaseError) in
             for family in Family.allCases {
                 usage.unwrittenOctets += database.property("rocksdb.cur-size-all-mem-tables", family)

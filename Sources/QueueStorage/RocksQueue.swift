@@ -11,7 +11,7 @@ package final class RocksQueue: QueueStore {
     let options: StoreOptions
     let database: OpenDatabase
     let health = StoreHealth()
-    let room: Room
+    let room: DiskSpace
     let epoch: Epoch
     private let lock: DirectoryLock
     private let witness: Witness
@@ -36,7 +36,7 @@ package final class RocksQueue: QueueStore {
         self.database = OpenDatabase(database)
         epoch = state.epoch
         format = state.format
-        room = Room(directory: folder.path, options: options)
+        room = DiskSpace(directory: folder.path, options: options)
         health.counted(database.property("rocksdb.estimate-num-keys", .envelope), before: 0)
         witness = Witness(folder.path)
         witness.forgetLog()
@@ -72,11 +72,11 @@ package final class RocksQueue: QueueStore {
     ) throws(StoreOpenError) -> RocksQueue {
         let directory = try StoreDirectory(directory, create: wished.createIfMissing)
         let lock = try DirectoryLock(directory.path)
-        let options = wished.fitted(to: Room.capacity(of: directory.path) ?? .max)
+        let options = wished.fitted(to: DiskSpace.capacity(of: directory.path) ?? .max)
         if let manifest = try directory.inspect(mayCreate: wished.createIfMissing) {
             try directory.checkTables(of: manifest, patience: options.startExamination)
         }
-        try Room.makeRoomToOpen(directory.path)
+        try DiskSpace.makeRoomToOpen(directory.path)
         do {
             let (database, state) = try load(directory, options, now: now)
             directory.removeMarker()
@@ -101,7 +101,7 @@ package final class RocksQueue: QueueStore {
                 directory: directory.path, options: options, recovery: .tolerateCorruptedTail)
             return (database, try StoredState.load(from: database, marker: directory.marker, now: now))
         }
-        do { return try load() } catch DatabaseError.noSpace where Room.dropBallast(of: directory.path) {
+        do { return try load() } catch DatabaseError.noSpace where DiskSpace.dropBallast(of: directory.path) {
             return try load()
         }
     }

@@ -10,13 +10,13 @@ import Synchronization
 /// the contents nobody needs; if that is much, what is needed is written anew, one table's messages at a time.
 final class Shrinker: Sendable {
     private let database: OpenDatabase
-    private let room: Room
+    private let room: DiskSpace
     private let health: StoreHealth
     private let options: StoreOptions
     private let wake = Semaphore()
     private let isClosing = Atomic<Bool>(false)
 
-    init(database: OpenDatabase, room: Room, health: StoreHealth, options: StoreOptions) {
+    init(database: OpenDatabase, room: DiskSpace, health: StoreHealth, options: StoreOptions) {
         self.database = database
         self.room = room
         self.health = health

@@ -11,7 +11,7 @@ final class Writer: @unchecked Sendable {
     // which lock for themselves.
     private let inbox: Inbox
     private let database: OpenDatabase
-    private let room: Room
+    private let room: DiskSpace
     private let health: StoreHealth
     private let options: StoreOptions
     private let witness: Witness
@@ -42,7 +42,7 @@ final class Writer: @unchecked Sendable {
     private var hasSmall = false
 
     init(
-        inbox: Inbox, database: OpenDatabase, room: Room, health: StoreHealth, options: StoreOptions,
+        inbox: Inbox, database: OpenDatabase, room: DiskSpace, health: StoreHealth, options: StoreOptions,
         witness: Witness, directory: StoreDirectory, epoch: UInt64,
         openedAt: Timestamp, reopen: @escaping @Sendable () throws(DatabaseError) -> Database
     ) {

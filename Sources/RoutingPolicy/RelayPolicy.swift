@@ -35,18 +35,18 @@ package final class RelayPolicy: Sendable {
     }
 
     /// The client's own right to send anywhere, if it has one.
-    package func right(of client: ClientStanding) -> Right? {
+    package func right(of client: ClientIdentity) -> Right? {
         if let account = client.account { return .account(account) }
         if let network = network(of: client, in: networks) { return .network(network) }
         return certificateRight(of: client)
     }
 
     /// Nil for a client whose address only its proxy knew, even where all the world is listed.
-    private func network(of client: ClientStanding, in set: NetworkSet) -> Network? {
+    private func network(of client: ClientIdentity, in set: NetworkSet) -> Network? {
         client.address == ConnectionFacts.unknownClient ? nil : set.network(containing: client.address)
     }
 
-    private func certificateRight(of client: ClientStanding) -> Right? {
+    private func certificateRight(of client: ClientIdentity) -> Right? {
         if let fingerprint = client.certificateFingerprint,
             fingerprints.contains(Self.plainFingerprint(fingerprint))
         {
@@ -63,7 +63,7 @@ package final class RelayPolicy: Sendable {
     // MARK: MAIL
 
     /// Whether this client may send as `sender` here. nil: yes.
-    package func senderDecision(_ sender: ReversePath, client: ClientStanding) -> Reply? {
+    package func senderDecision(_ sender: ReversePath, client: ClientIdentity) -> Reply? {
         switch client.listener {
         case .mx:
             break
@@ -95,7 +95,7 @@ package final class RelayPolicy: Sendable {
     // MARK: RCPT
 
     package func recipientDecision(
-        _ recipient: RecipientCommand, sender: ReversePath, client: ClientStanding
+        _ recipient: RecipientCommand, sender: ReversePath, client: ClientIdentity
     ) -> RecipientDecision {
         let mailbox = recipient.mailbox
         if AddressTrick.hasControls(recipient.rawPath) { return .refuse(Replies.badAddress) }
@@ -114,7 +114,7 @@ package final class RelayPolicy: Sendable {
     ///
     /// Everybody may write to an alias, because what the machine's own users send is answered, and returned, to there;
     /// `*` is only for those who have a right of their own.
-    private func hostDecision(_ recipient: RecipientCommand, client: ClientStanding) -> RecipientDecision {
+    private func hostDecision(_ recipient: RecipientCommand, client: ClientIdentity) -> RecipientDecision {
         let mailbox = recipient.mailbox
         guard Self.trick(in: recipient).isHarmlessHere else {
             return .refuse(Replies.noSuchRecipient)
@@ -142,7 +142,7 @@ package final class RelayPolicy: Sendable {
 
     /// A recipient in one of our domains.
     private func ownDecision(
-        _ recipient: RecipientCommand, directory: RecipientDirectory, client: ClientStanding
+        _ recipient: RecipientCommand, directory: RecipientDirectory, client: ClientIdentity
     ) -> RecipientDecision {
         let mailbox = recipient.mailbox
         let match: RecipientSet.Match? =
@@ -164,7 +164,7 @@ package final class RelayPolicy: Sendable {
 
     /// A recipient elsewhere: only for those who have a right.
     private func foreignDecision(
-        _ recipient: RecipientCommand, sender: ReversePath, client: ClientStanding
+        _ recipient: RecipientCommand, sender: ReversePath, client: ClientIdentity
     ) -> RecipientDecision {
         let mailbox = recipient.mailbox
         if let right = right(of: client) {
@@ -181,7 +181,7 @@ package final class RelayPolicy: Sendable {
     }
 
     /// The refusal of a domain that mail cannot reach, whatever rights the client has.
-    private func unroutable(_ domain: Domain, on listener: ClientStanding.ListenerKind) -> Reply? {
+    private func unroutable(_ domain: Domain, on listener: ClientIdentity.ListenerKind) -> Reply? {
         if let route = routes.configuredRoute(for: domain) {
             if case .refuse(let reply) = route { return reply }
             return nil
@@ -219,7 +219,7 @@ package final class RelayPolicy: Sendable {
 
     // MARK: End of data
 
-    private func sharedRight(of client: ClientStanding, sender: ReversePath) -> SharedRight? {
+    private func sharedRight(of client: ClientIdentity, sender: ReversePath) -> SharedRight? {
         guard !sharedNetworks.isEmpty, let domain = sender.mailbox?.domain else { return nil }
         let candidates = sharedNetworks.filter {
             network(of: client, in: $0.networks) != nil && $0.senderDomains.contains(domain)

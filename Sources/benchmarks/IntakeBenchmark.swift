@@ -32,7 +32,7 @@ enum IntakeBenchmark {
     }
 
     private static func measure(
-        _ name: String, _ rounds: Int, _ content: [UInt8], gate: (any IntakeGate)?, _ verdicts: VerdictRule
+        _ name: String, _ rounds: Int, _ content: [UInt8], gate: (any IntakeGate)?, _ verdicts: CampaignRule
     ) -> Measurement {
         let flow = flow(gate: gate, verdicts)
         return Measurement(name, rounds: rounds, operations: messages) {
@@ -61,7 +61,7 @@ enum IntakeBenchmark {
         _ = receiver.ask(.endOfMessage(MessageFacts(sizeOctets: content.count)), ticket: 3, asker: asker)
     }
 
-    private static func flow(gate: (any IntakeGate)?, _ verdicts: VerdictRule) -> IntakeFlow {
+    private static func flow(gate: (any IntakeGate)?, _ verdicts: CampaignRule) -> IntakeFlow {
         let hostname = Domain("relay.example")
         let postmaster = Mailbox(localPart: "postmaster", domain: hostname)
         var relay = RelaySettings(hostname: hostname, postmaster: postmaster)
@@ -112,7 +112,7 @@ private final class CountingGate: IntakeGate {
     var edition: UInt64 { 1 }
     func opinion(of client: IPAddress) -> GateOpinion { .nothing }
     func opinion(ofAccount name: String) -> GateOpinion { .nothing }
-    func opinion(of fingerprints: [Fingerprint]) -> VerdictOpinion { .nothing }
+    func opinion(of fingerprints: [Fingerprint]) -> CampaignOpinion { .nothing }
     func count(_ kind: Counters.Kind, _ amount: Int, by sender: GateSender) {
         reputations.withLock {
             $0.count(kind, from: sender.client, by: Float(amount), now: Uptime(milliseconds: 1))

@@ -40,7 +40,7 @@ final class KnowledgeFixture: Sendable {
         knowledge = SharedKnowledge(node: SharedKnowledge.nobody, settings: settings) { time.reading }
         milliseconds = { time.advance($0) }
         knowledge.join(as: Self.node(1), sayer: ear)
-        knowledge.watchVerdicts { [weak self] fingerprints in
+        knowledge.watchCampaigns { [weak self] fingerprints in
             self?.touched.withLock { $0 += fingerprints }
         }
     }
@@ -99,8 +99,8 @@ final class KnowledgeFixture: Sendable {
         for origin in origins { hear(Self.verdict(at: now), about: fingerprint, from: origin) }
     }
 
-    static func verdict(at moment: Timestamp) -> VerdictFact {
-        VerdictFact(
+    static func verdict(at moment: Timestamp) -> CampaignFact {
+        CampaignFact(
             seen: 100, senders: 2, networks: 3, band: 15, first: moment, last: moment, isCertain: true)
     }
 

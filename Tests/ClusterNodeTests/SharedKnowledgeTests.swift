@@ -231,10 +231,10 @@ struct KnownVerdictsTests {
 
     struct Case: Sendable, CustomTestStringConvertible {
         let testDescription: String
-        let decision: VerdictDecision
+        let decision: CampaignDecision
         let world: @Sendable (World) -> Void
 
-        init(_ name: String, _ decision: VerdictDecision, _ world: @escaping @Sendable (World) -> Void) {
+        init(_ name: String, _ decision: CampaignDecision, _ world: @escaping @Sendable (World) -> Void) {
             testDescription = name
             self.decision = decision
             self.world = world
@@ -314,7 +314,7 @@ struct KnownVerdictsTests {
         #expect(world.takeTouched() == [World.fingerprint])
         world.revoke(.origin(World.node(2)))
         #expect(world.takeTouched() == [], "known already")
-        world.withdraw(VerdictFact.self, about: World.fingerprint, by: 2)
+        world.withdraw(CampaignFact.self, about: World.fingerprint, by: 2)
         #expect(world.takeTouched() == [World.fingerprint])
     }
 
@@ -333,13 +333,13 @@ struct KnownVerdictsTests {
 
     @Test("a listener's rule says what follows: one other node never rejects, an order is held by note too")
     func rules() {
-        let word = VerdictOpinion(.hold, World.fingerprint, isOrder: false, reason: "")
-        let agreed = VerdictOpinion(.act, World.fingerprint, isOrder: false, reason: "")
-        let order = VerdictOpinion(.act, World.fingerprint, isOrder: true, reason: "")
-        #expect(VerdictRule.allCases.map { $0.deed(about: .nothing) } == [.take, .take, .take, .take])
-        #expect(VerdictRule.allCases.map { $0.deed(about: word) } == [.take, .note, .hold, .hold])
-        #expect(VerdictRule.allCases.map { $0.deed(about: agreed) } == [.take, .note, .hold, .reject])
-        #expect(VerdictRule.allCases.map { $0.deed(about: order) } == [.take, .hold, .hold, .reject])
+        let word = CampaignOpinion(.hold, World.fingerprint, isOrder: false, reason: "")
+        let agreed = CampaignOpinion(.act, World.fingerprint, isOrder: false, reason: "")
+        let order = CampaignOpinion(.act, World.fingerprint, isOrder: true, reason: "")
+        #expect(CampaignRule.allCases.map { $0.deed(about: .nothing) } == [.take, .take, .take, .take])
+        #expect(CampaignRule.allCases.map { $0.deed(about: word) } == [.take, .note, .hold, .hold])
+        #expect(CampaignRule.allCases.map { $0.deed(about: agreed) } == [.take, .note, .hold, .reject])
+        #expect(CampaignRule.allCases.map { $0.deed(about: order) } == [.take, .hold, .hold, .reject])
         let ordered = GateOpinion(.refuse, .order)
         let counted = GateOpinion(.refuse, .reputation)
         #expect(GateRule.allCases.map { $0.consequence(of: ordered) } == [.none, .refuse, .refuse, .refuse])

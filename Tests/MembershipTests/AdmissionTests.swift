@@ -51,7 +51,7 @@ struct Town {
     mutating func knock(
         _ request: [UInt8], _ attempt: JoinAttempt, at time: Timestamp? = nil
     ) -> Result<AdmissionBook, JoinRefusal> {
-        let actions = Doorkeeper(identity: founder).handle(
+        let actions = JoinHandler(identity: founder).handle(
             request, from: attempt.admission.link.linkKey, book: &book, introductions: [], now: time ?? now)
         guard case .answer(let answer)? = actions.last else { return .failure(.wrong) }
         return Result { () throws(JoinRefusal) in try attempt.welcome(from: answer, now: now).book }
@@ -76,7 +76,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         let text = town.token(number: 2).text
         let token = try #require(Token(text))
         let attempt = town.attempt(token)
-        let actions = Doorkeeper(identity: town.founder).handle(
+        let actions = JoinHandler(identity: town.founder).handle(
             attempt.request, from: attempt.admission.link.linkKey, book: &town.book, introductions: [],
             now: town.now)
         guard case .admit(let admission)? = actions.first, case .answer(let answer)? = actions.last else {
@@ -132,7 +132,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         expect(town.knock(old), nil)
         let new = town.attempt(town.token(number: 3), link: 3)
         expect(town.knock(new), .nameTaken)
-        let actions = Doorkeeper(identity: town.founder).handle(
+        let actions = JoinHandler(identity: town.founder).handle(
             new.request, from: new.admission.link.linkKey, book: &town.book, introductions: [],
             departed: [old.admission.node], now: town.now)
         guard case .admit? = actions.first else { throw JoinRefusal.nameTaken }
@@ -145,7 +145,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         var town = Town()
         let attempt = town.attempt(town.token(number: 2))
         let thief = [UInt8](repeating: 9, count: 32)
-        let actions = Doorkeeper(identity: town.founder).handle(
+        let actions = JoinHandler(identity: town.founder).handle(
             attempt.request, from: thief, book: &town.book, introductions: [],
             now: town.now)
         #expect(actions == [.refused(.wrong), .answer(JoinAnswer.refused(.wrong).octets)])
@@ -275,7 +275,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         let heard = try welcome([forged, eviction])
         #expect(heard.book.members == three.subtracting([gone]) && heard.orders == [eviction])
         // What the doorkeeper's own code says.
-        let actions = Doorkeeper(identity: town.founder).handle(
+        let actions = JoinHandler(identity: town.founder).handle(
             attempt.request, from: attempt.admission.link.linkKey, book: &town.book, introductions: [],
             evictions: [eviction], now: town.now)
         guard case .answer(let answer)? = actions.last else { throw JoinRefusal.wrong }

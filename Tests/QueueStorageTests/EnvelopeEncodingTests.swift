@@ -135,14 +135,14 @@ import Testing
     }
 }
 
-@Suite struct RoomPolicyTests {
-    private static let policy = RoomPolicy(StoreOptions().fitted(to: 64 << 20))
+@Suite struct DiskSpacePolicyTests {
+    private static let policy = DiskSpacePolicy(StoreOptions().fitted(to: 64 << 20))
 
     struct Case: Sendable {
         var free: Int
         var waiting: Int
         var holds: Bool
-        var verdict: RoomPolicy.Verdict
+        var verdict: DiskSpacePolicy.Verdict
     }
 
     @Test(

@@ -114,7 +114,7 @@ struct AliasTableTests {
         let mailbox = Mailbox(localPart: String(parts[0]), domain: Domain(parts[1]))
         return RelayPolicy(settings).recipientDecision(
             RecipientCommand(mailbox: mailbox, rawPath: Array(path.utf8)), sender: .null,
-            client: ClientStanding(address: IPAddress(client)!, listener: .mx))
+            client: ClientIdentity(address: IPAddress(client)!, listener: .mx))
     }
 
     @Test("take mail from everybody, and names without one only from those who may send to anybody")

@@ -45,10 +45,10 @@ enum House {
     }
 
     static let policy = RelayPolicy(settings())
-    static let stranger = ClientStanding(address: .v4(0xC633_6401), listener: .mx)
-    static let inside = ClientStanding(address: .v4(0x0A01_0203), listener: .inside)
-    static let cloud = ClientStanding(address: .v4(0xCB00_7105), listener: .mx)
-    static let account = ClientStanding(address: .v4(0xC633_6401), listener: .submission, account: "printer")
+    static let stranger = ClientIdentity(address: .v4(0xC633_6401), listener: .mx)
+    static let inside = ClientIdentity(address: .v4(0x0A01_0203), listener: .inside)
+    static let cloud = ClientIdentity(address: .v4(0xCB00_7105), listener: .mx)
+    static let account = ClientIdentity(address: .v4(0xC633_6401), listener: .submission, account: "printer")
 }
 
 /// A recipient from its path, split at the last `@` behind any source route, as the session's parser does.
@@ -82,7 +82,7 @@ struct RecipientCase: Sendable, CustomTestStringConvertible {
     var testDescription: String { path }
 }
 
-private func check(_ sample: RecipientCase, client: ClientStanding, sender: ReversePath = someone) {
+private func check(_ sample: RecipientCase, client: ClientIdentity, sender: ReversePath = someone) {
     let decision = House.policy.recipientDecision(recipient(sample.path), sender: sender, client: client)
     switch (decision, sample.expected) {
     case (.accept(let right, let target), .taken(let expected)):
@@ -116,7 +116,7 @@ private func check(_ sample: RecipientCase, client: ClientStanding, sender: Reve
     @Test(
         "a typo at our host's own name is refused at RCPT where the name is a relay domain with a list, whoever asks",
         arguments: [House.stranger, House.inside, House.cloud, House.account])
-    func hostIsRelayDomain(_ client: ClientStanding) {
+    func hostIsRelayDomain(_ client: ClientIdentity) {
         var settings = House.settings()
         settings.relayDomains.append(
             RelayDomain("mx.example.com", recipients: .listed(RecipientSet(["root"]))))
@@ -219,51 +219,51 @@ private func check(_ sample: RecipientCase, client: ClientStanding, sender: Reve
     @Test(
         "an account, a fingerprint and a name under the authority give a right; their likes do not",
         arguments: [
-            (ClientStanding(address: .v4(1), listener: .submission, account: "x"), Right.account("x")),
+            (ClientIdentity(address: .v4(1), listener: .submission, account: "x"), Right.account("x")),
             (
-                ClientStanding(address: .v4(1), listener: .mx, certificateFingerprint: "aabbcc"),
+                ClientIdentity(address: .v4(1), listener: .mx, certificateFingerprint: "aabbcc"),
                 .certificate("aabbcc")
             ),
-            (ClientStanding(address: .v4(1), listener: .mx, certificateFingerprint: "aabbcd"), nil),
+            (ClientIdentity(address: .v4(1), listener: .mx, certificateFingerprint: "aabbcd"), nil),
             (
-                ClientStanding(
+                ClientIdentity(
                     address: .v4(1), listener: .mx, certificateNames: ["a.example", "relay.partner.example"]),
                 .certificate("relay.partner.example")
             ),
             (
-                ClientStanding(address: .v4(1), listener: .mx, certificateNames: ["x.relay.partner.example"]),
+                ClientIdentity(address: .v4(1), listener: .mx, certificateNames: ["x.relay.partner.example"]),
                 nil
             ),
             (
-                ClientStanding(address: IPAddress("::ffff:10.9.9.9")!, listener: .mx),
+                ClientIdentity(address: IPAddress("::ffff:10.9.9.9")!, listener: .mx),
                 .network(Network("10.0.0.0/8")!)
             ),
             (
-                ClientStanding(address: IPAddress("2001:db8:1::9")!, listener: .mx),
+                ClientIdentity(address: IPAddress("2001:db8:1::9")!, listener: .mx),
                 .network(Network("2001:db8:1::/48")!)
             ),
-            (ClientStanding(address: IPAddress("2001:db8:2::9")!, listener: .mx), nil),
+            (ClientIdentity(address: IPAddress("2001:db8:2::9")!, listener: .mx), nil),
         ]
     )
-    func rights(_ client: ClientStanding, _ expected: Right?) {
+    func rights(_ client: ClientIdentity, _ expected: Right?) {
         #expect(House.policy.right(of: client) == expected)
     }
 }
 
 @Suite("Senders") struct SenderDecisionTests {
     struct Case: Sendable {
-        let client: ClientStanding
+        let client: ClientIdentity
         let sender: String?
         let code: UInt16?
-        init(_ client: ClientStanding, _ sender: String?, _ code: UInt16?) {
+        init(_ client: ClientIdentity, _ sender: String?, _ code: UInt16?) {
             self.client = client
             self.sender = sender
             self.code = code
         }
     }
 
-    private static func submitting(_ account: String?) -> ClientStanding {
-        ClientStanding(address: .v4(1), listener: .submission, account: account)
+    private static func submitting(_ account: String?) -> ClientIdentity {
+        ClientIdentity(address: .v4(1), listener: .submission, account: account)
     }
 
     @Test(
@@ -282,8 +282,8 @@ private func check(_ sample: RecipientCase, client: ClientStanding, sender: Reve
             Case(submitting("unlisted"), "unlisted@example.com", 553),
             Case(submitting(nil), "alice@example.com", 530),
             Case(House.inside, "whoever@example.com", nil),
-            Case(ClientStanding(address: .v4(0xC633_6401), listener: .inside), "alice@example.com", 550),
-            Case(ClientStanding(address: .v4(0xCB00_7105), listener: .inside), "alice@example.com", nil),
+            Case(ClientIdentity(address: .v4(0xC633_6401), listener: .inside), "alice@example.com", 550),
+            Case(ClientIdentity(address: .v4(0xCB00_7105), listener: .inside), "alice@example.com", nil),
             Case(House.stranger, "alice@example.com", nil),
             Case(House.stranger, "SRS0=x=y=z=q%odd@example.com", nil),
         ]
@@ -380,7 +380,7 @@ private func check(_ sample: RecipientCase, client: ClientStanding, sender: Reve
 func unqualifiedDomain() {
     var settings = House.settings()
     settings.routes.defaultRoute = .smarthost(SmarthostRoute(hosts: [HostPort(host: "::1", port: 25)]))
-    func refusal(_ path: String, _ client: ClientStanding) -> Reply? {
+    func refusal(_ path: String, _ client: ClientIdentity) -> Reply? {
         let decision = RelayPolicy(settings).recipientDecision(
             recipient(path), sender: someone, client: client)
         if case .refuse(let reply) = decision { return reply } else { return nil }

@@ -20,7 +20,7 @@ extension SharedKnowledge: IntakeGate {
         return state.withLock { $0.opinion(ofAccount: name, now: now) }
     }
 
-    package func opinion(of fingerprints: [Fingerprint]) -> VerdictOpinion {
+    package func opinion(of fingerprints: [Fingerprint]) -> CampaignOpinion {
         guard !fingerprints.isEmpty else { return .nothing }
         let now = clock()
         return state.withLock { $0.opinion(of: fingerprints, now: now.wall) }
@@ -89,8 +89,8 @@ extension SharedKnowledge.State {
 
     // MARK: Messages
 
-    func opinion(of fingerprints: [Fingerprint], now: Timestamp) -> VerdictOpinion {
-        var worst = VerdictOpinion.nothing
+    func opinion(of fingerprints: [Fingerprint], now: Timestamp) -> CampaignOpinion {
+        var worst = CampaignOpinion.nothing
         let revoked = revoked(now: now)
         for fingerprint in fingerprints {
             let opinion = opinion(of: fingerprint, revoked, now: now)
@@ -101,12 +101,12 @@ extension SharedKnowledge.State {
 
     private func opinion(
         of fingerprint: Fingerprint, _ revoked: Set<NodeID>, now: Timestamp
-    ) -> VerdictOpinion {
+    ) -> CampaignOpinion {
         guard !verdicts.isEmpty else { return .nothing }
         let (ordered, order) = verdicts.order(fingerprint, now: now)
         if ordered == .nothing && verdicts.words[fingerprint] == nil { return .nothing }
         let view = verdicts.view(fingerprint, without: revoked)
-        let decision = VerdictDecision.decide(view, at: node, ordered: ordered)
+        let decision = CampaignDecision.decide(view, at: node, ordered: ordered)
         guard decision != .none else { return .nothing }
         let reason: String
         if ordered == .against, let order {
@@ -115,7 +115,7 @@ extension SharedKnowledge.State {
             let origins = view.origins.keys.sorted().prefix(4).map { $0 == node ? "this node" : "node \($0)" }
             reason = "a campaign, says \(origins.joined(separator: ", "))"
         }
-        return VerdictOpinion(decision, fingerprint, isOrder: ordered == .against, reason: reason)
+        return CampaignOpinion(decision, fingerprint, isOrder: ordered == .against, reason: reason)
     }
 
     // MARK: Counting

@@ -66,10 +66,10 @@ extension SharedKnowledge.State {
                 blocks.remove(subject, by: origin)
             }
             turnPage()
-        case VerdictFact.description.kind:
-            guard let fingerprint = VerdictFact.subject(record.key.subject) else { return }
-            if let fact = VerdictFact(octets: value) {
-                let word = KnownVerdicts.Word(fact: fact, counter: record.counter, stamp: record.stamp)
+        case CampaignFact.description.kind:
+            guard let fingerprint = CampaignFact.subject(record.key.subject) else { return }
+            if let fact = CampaignFact(octets: value) {
+                let word = KnownCampaigns.Word(fact: fact, counter: record.counter, stamp: record.stamp)
                 verdicts.set(word, about: fingerprint, by: origin)
             } else {
                 _ = verdicts.remove(fingerprint, by: origin)
@@ -85,8 +85,8 @@ extension SharedKnowledge.State {
             guard let subject = BlockFact.subject(key.subject) else { return }
             blocks.remove(subject, by: origin)
             turnPage()
-        case VerdictFact.description.kind:
-            guard let fingerprint = VerdictFact.subject(key.subject),
+        case CampaignFact.description.kind:
+            guard let fingerprint = CampaignFact.subject(key.subject),
                 verdicts.remove(fingerprint, by: origin)
             else { return }
             touched.append(fingerprint)

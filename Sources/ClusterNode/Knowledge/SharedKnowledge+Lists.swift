@@ -46,10 +46,10 @@ package enum Protection: Sendable, Equatable {
 }
 
 /// A campaign that somebody condemns, or the operator took back.
-package struct KnownVerdict: Sendable, Equatable {
+package struct KnownCampaign: Sendable, Equatable {
     package struct Word: Sendable, Equatable {
         package var origin: NodeID
-        package var fact: VerdictFact
+        package var fact: CampaignFact
         /// The second part of its version.
         package var counter: UInt64
         /// Counts for nothing, by the operator's word.
@@ -59,7 +59,7 @@ package struct KnownVerdict: Sendable, Equatable {
     package var words: [Word]
     package var condemned: KnownOrder?
     package var revoked: KnownOrder?
-    package var decision: VerdictDecision
+    package var decision: CampaignDecision
 }
 
 /// What is thought of a network, an account or a domain, and by whom.
@@ -94,14 +94,14 @@ extension SharedKnowledge {
     }
 
     /// In order of their names.
-    package func verdicts() -> [KnownVerdict] {
+    package func verdicts() -> [KnownCampaign] {
         let now = clock()
         return state.withLock { state in
             state.verdicts.fingerprints.map { state.known($0, now: now.wall) }
         }.sorted { $0.fingerprint.octets.lexicographicallyPrecedes($1.fingerprint.octets) }
     }
 
-    package func verdict(_ fingerprint: Fingerprint) -> KnownVerdict? {
+    package func verdict(_ fingerprint: Fingerprint) -> KnownCampaign? {
         let now = clock()
         return state.withLock { state in
             state.verdicts.fingerprints.contains(fingerprint) ? state.known(fingerprint, now: now.wall) : nil
@@ -163,19 +163,19 @@ extension SharedKnowledge.State {
             consequence: decision == .refuse ? .refuse : decision == .slowDown ? .slowDown : .none)
     }
 
-    fileprivate func known(_ fingerprint: Fingerprint, now: Timestamp) -> KnownVerdict {
+    fileprivate func known(_ fingerprint: Fingerprint, now: Timestamp) -> KnownCampaign {
         let revoked = revoked(now: now)
         let (ordered, order) = verdicts.order(fingerprint, now: now)
         let words = (verdicts.words[fingerprint] ?? [:]).sorted { $0.key < $1.key }.map {
-            KnownVerdict.Word(
+            KnownCampaign.Word(
                 origin: $0.key, fact: $0.value.fact, counter: $0.value.counter,
                 isRevoked: revoked.contains($0.key))
         }
-        return KnownVerdict(
+        return KnownCampaign(
             fingerprint: fingerprint, words: words,
             condemned: ordered == .against ? order.map(KnownOrder.init) : nil,
             revoked: ordered == .revoked ? order.map(KnownOrder.init) : nil,
-            decision: VerdictDecision.decide(
+            decision: CampaignDecision.decide(
                 verdicts.view(fingerprint, without: revoked), at: node, ordered: ordered))
     }
 }

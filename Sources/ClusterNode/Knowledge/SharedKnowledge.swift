@@ -37,7 +37,7 @@ package final class SharedKnowledge: Sendable {
         var settings: Settings
         var reputations: Reputations
         var blocks = KnownBlocks()
-        var verdicts = KnownVerdicts()
+        var verdicts = KnownCampaigns()
         /// By node: the operator's word that what it says counts for nothing.
         var revokedOrigins: [NodeID: Order] = [:]
         let signs = Signs()
@@ -113,7 +113,7 @@ package final class SharedKnowledge: Sendable {
     }
 
     /// Who is told of each fingerprint of which something changed; one at a time.
-    package func watchVerdicts(_ watcher: @escaping @Sendable ([Fingerprint]) -> Void) {
+    package func watchCampaigns(_ watcher: @escaping @Sendable ([Fingerprint]) -> Void) {
         state.withLock { $0.watcher = watcher }
     }
 
@@ -133,14 +133,14 @@ package final class SharedKnowledge: Sendable {
     }
 
     /// This node's own verdict on a campaign, told to the others.
-    package func observe(_ fact: VerdictFact, about fingerprint: Fingerprint, lifetime: Duration) {
+    package func observe(_ fact: CampaignFact, about fingerprint: Fingerprint, lifetime: Duration) {
         let now = clock()
         let (sayer, watcher) = state.withLock { state in
             let isFull =
                 state.verdicts.words[fingerprint] == nil
-                && state.verdicts.words.count >= KnownVerdicts.ownWordsMost
+                && state.verdicts.words.count >= KnownCampaigns.ownWordsMost
             if !isFull || state.isInCluster {
-                let word = KnownVerdicts.Word(
+                let word = KnownCampaigns.Word(
                     fact: fact, counter: 0, stamp: now.wall, until: now.uptime + lifetime)
                 state.verdicts.set(word, about: fingerprint, by: state.node)
             }

@@ -20,7 +20,7 @@ struct DispatchState: ~Copyable, Sendable {
     var fresh: FreshCache
     var fingerprints = FingerprintIndex()
     /// Fingerprints for which messages were already on hold when they were scheduled. Each is reported once.
-    var verdictHolds: Set<Fingerprint> = []
+    var campaignHolds: Set<Fingerprint> = []
     var counters = DeliveryCounters()
     /// At most one for each host and credentials of the configuration.
     var refusedLogins: [RefusedLogin] = []

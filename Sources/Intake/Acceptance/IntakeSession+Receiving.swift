@@ -12,7 +12,7 @@ extension IntakeSession {
         guard transaction != nil else { return }
         let now = flow.clock()
         let message = IncomingMessage(id: flow.ids.next(at: now), at: now)
-        if asksForVerdicts { message.fingerprints = FingerprintReader() }
+        if checksCampaigns { message.fingerprints = FingerprintReader() }
         incoming = message
     }
 

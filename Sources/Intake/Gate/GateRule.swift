@@ -26,7 +26,7 @@ package enum GateRule: String, CaseIterable, Sendable {
 }
 
 /// How far one listener follows what is said of messages.
-package enum VerdictRule: String, CaseIterable, Sendable {
+package enum CampaignRule: String, CaseIterable, Sendable {
     /// Nobody looks for fingerprints.
     case off
     /// What other nodes say is noted; what the operator condemned is held.
@@ -38,7 +38,7 @@ package enum VerdictRule: String, CaseIterable, Sendable {
 
     package enum Deed: Sendable, Equatable { case take, note, hold, reject }
 
-    package func deed(about opinion: VerdictOpinion) -> Deed {
+    package func deed(about opinion: CampaignOpinion) -> Deed {
         guard opinion.decision != .none else { return .take }
         switch self {
         case .off: return .take

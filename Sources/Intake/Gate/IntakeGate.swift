@@ -11,7 +11,7 @@ package protocol IntakeGate: AnyObject, Sendable {
     func opinion(of client: IPAddress) -> GateOpinion
     func opinion(ofAccount name: String) -> GateOpinion
 
-    func opinion(of fingerprints: [Fingerprint]) -> VerdictOpinion
+    func opinion(of fingerprints: [Fingerprint]) -> CampaignOpinion
 
     func count(_ kind: Counters.Kind, _ amount: Int, by sender: GateSender)
 }
@@ -60,17 +60,17 @@ package struct GateOpinion: Sendable, Equatable {
 }
 
 /// What speaks against a message.
-package struct VerdictOpinion: Sendable, Equatable {
-    package var decision: VerdictDecision
+package struct CampaignOpinion: Sendable, Equatable {
+    package var decision: CampaignDecision
     /// The fingerprint that it is about, where there is something to do.
     package var fingerprint: Fingerprint?
     package var isOrder: Bool
     /// Who says so and why, for the operator's eye.
     package var reason: String
 
-    package static let nothing = VerdictOpinion(.none, nil, isOrder: false, reason: "")
+    package static let nothing = CampaignOpinion(.none, nil, isOrder: false, reason: "")
 
-    package init(_ decision: VerdictDecision, _ fingerprint: Fingerprint?, isOrder: Bool, reason: String) {
+    package init(_ decision: CampaignDecision, _ fingerprint: Fingerprint?, isOrder: Bool, reason: String) {
         self.decision = decision
         self.fingerprint = fingerprint
         self.isOrder = isOrder

@@ -8,7 +8,7 @@ package struct ReceivedMessage: Sendable {
     package let id: QueueID
     package let receivedAt: Timestamp
     package let listener: ListenerName
-    package let client: ClientStanding
+    package let client: ClientIdentity
     /// The confirmed reverse DNS name, if the lookup has finished.
     package let clientName: String?
     package let helloName: String?

@@ -152,7 +152,7 @@ extension ConfigurationReader {
     }
 }
 
-extension SettingKind where Value == ClientStanding.ListenerKind {
+extension SettingKind where Value == ClientIdentity.ListenerKind {
     fileprivate static var kind: SettingKind { .choice }
 }
 

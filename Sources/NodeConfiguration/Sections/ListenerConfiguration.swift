@@ -13,7 +13,7 @@ package struct ListenerConfiguration: Sendable {
 
     package var name: ListenerName
     package var endpoints: [SocketEndpoint]
-    package var kind: ClientStanding.ListenerKind
+    package var kind: ClientIdentity.ListenerKind
     package var tls: SessionOptions.TLSMode
     /// MAIL only after TLS.
     package var requiresTLS = false
@@ -37,14 +37,14 @@ package struct ListenerConfiguration: Sendable {
     /// What is done about clients and accounts of whom nothing good is known.
     package var reputation: GateRule
     /// What is done about messages that somebody has condemned.
-    package var verdicts = VerdictRule.reject
+    package var verdicts = CampaignRule.reject
     package var greeting = "ESMTP"
     /// The general ones, changed by what this listener says.
     package var limits: SessionLimits
 
     /// The defaults follow the kind: strangers get the least.
     package init(
-        name: ListenerName, endpoints: [SocketEndpoint], kind: ClientStanding.ListenerKind,
+        name: ListenerName, endpoints: [SocketEndpoint], kind: ClientIdentity.ListenerKind,
         limits: SessionLimits
     ) {
         self.name = name

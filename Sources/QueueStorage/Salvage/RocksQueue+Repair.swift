@@ -20,7 +20,7 @@ extension RocksQueue {
         let sources = try SalvageSources(directory)
         try place.checkRoom(for: sources.octets)
         try place.prepare()
-        var options = wished.fitted(to: Room.capacity(of: place.path) ?? .max)
+        var options = wished.fitted(to: DiskSpace.capacity(of: place.path) ?? .max)
         options.createIfMissing = true
         var report = try fill(place.path, from: sources, options, tell)
         report.missingLogOctets = directory.missingLogOctets(firstLog: sources.manifest?.firstLog ?? 0)

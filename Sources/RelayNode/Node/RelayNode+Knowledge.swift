@@ -44,7 +44,7 @@ extension RelayNode {
         return VerdictList(rows, revokedOrigins: revoked)
     }
 
-    private func row(_ verdict: KnownVerdict) async throws(AdminProblem) -> VerdictRow {
+    private func row(_ verdict: KnownCampaign) async throws(AdminProblem) -> VerdictRow {
         var origins: [VerdictRow.Origin] = []
         for word in verdict.words {
             let mark = try? await cluster.mark(of: word.origin.hex)
@@ -158,7 +158,7 @@ extension ReputationReport.Consequence {
 }
 
 extension VerdictRow.Consequence {
-    fileprivate init(_ decision: VerdictDecision) {
+    fileprivate init(_ decision: CampaignDecision) {
         switch decision {
         case .none: self = .none
         case .hold: self = .hold

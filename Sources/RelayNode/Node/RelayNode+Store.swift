@@ -36,7 +36,7 @@ extension RelayNode {
     private static func open(
         _ configuration: Configuration, _ sockets: NodeSockets, now: Timestamp
     ) throws(NodeError) -> RocksQueue {
-        var wait = RoomWait()
+        var wait = DiskSpaceWait()
         while true {
             let store: RocksQueue
             do throws(StoreOpenError) {

@@ -47,7 +47,7 @@ package final class RelayNode: Sendable {
     let dispatcher: Dispatcher
     let knowledge: SharedKnowledge
     let intake: IntakeFlow
-    let verdictWatch: VerdictWatch
+    let campaignWatch: CampaignWatch
     let authenticator: Authenticator
     let server: SMTPServer
     let certificates: [ListenerName: TLSServerContextStore]
@@ -166,7 +166,7 @@ package final class RelayNode: Sendable {
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: QueueIDSource(using: &random), gate: knowledge, clock: { WallClock.now() })
-        verdictWatch = VerdictWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
+        campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
         server = SMTPServer(group: group, lanes: lanes, clock: { WallClock.now() })
@@ -208,7 +208,7 @@ package final class RelayNode: Sendable {
         await closeListenersIfDraining()
         let delivery = Task { await dispatcher.run() }
         let loading = Task { await load() }
-        let judging = Task { await verdictWatch.run() }
+        let judging = Task { await campaignWatch.run() }
         let watchdog = Task { await keepWatchdog() }
         publishInsideAddress()
         let reminding = Task { await remindOfLocalOrders() }
@@ -233,7 +233,7 @@ package final class RelayNode: Sendable {
         dispatcher.stop(grace: grace)
         await server.drain(grace: grace)
         failure = await loading.value
-        verdictWatch.stop()
+        campaignWatch.stop()
         await judging.value
         await delivery.value
         watchdog.cancel()
@@ -307,7 +307,7 @@ package final class RelayNode: Sendable {
             // Who has left has given them away.
             if clusterContent?.hasLeft != true { offeredAtStart.store(report.offered, ordering: .relaxed) }
             isLoaded.store(true, ordering: .releasing)
-            verdictWatch.queueLoaded()
+            campaignWatch.queueLoaded()
             NodeLog.say("queue: \(report.messages) messages scheduled")
             store.beginExamining()
         case .failure(.damaged(let detail)):

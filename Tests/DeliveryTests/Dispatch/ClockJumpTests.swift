@@ -20,7 +20,7 @@ struct ClockJumpTests {
         arguments: [Duration.seconds(3600), .seconds(30 * 86_400)])
     func wasAhead(ahead: Duration) async {
         let isBack = Flag()
-        let house = DeliveryHouse(dialer: Self.dialer(isBack))
+        let house = DeliveryFixture(dialer: Self.dialer(isBack))
         house.clock.setWall(ahead: ahead)
         let begun = house.clock.now
         await house.run {
@@ -40,7 +40,7 @@ struct ClockJumpTests {
 
     @Test("mail that came while the clock was years behind has its whole lifetime")
     func wasBehind() async {
-        let house = DeliveryHouse(dialer: Self.dialer(Flag()))
+        let house = DeliveryFixture(dialer: Self.dialer(Flag()))
         house.clock.setWall(ahead: .seconds(-6 * 365 * 86_400))
         await house.run {
             let id = house.accept(to: ["a@single.example"])
@@ -65,7 +65,7 @@ struct ClockJumpTests {
         arguments: [(days: 5, untried: 0), (days: 11, untried: 7), (days: 6 * 365, untried: 6 * 365)])
     func untriedBeforeStart(days: Int, untried: Int) async {
         let isReturned = untried < 365
-        let house = DeliveryHouse(dialer: Self.dialer(Flag()))
+        let house = DeliveryFixture(dialer: Self.dialer(Flag()))
         let content = "x: y\r\n\r\n"
         var envelope = house.envelope(to: ["a@single.example"], content: content)
         let accepted = house.clock.now - .seconds(days * 86_400)
@@ -88,7 +88,7 @@ struct ClockJumpTests {
 
     @Test("if the clock is years behind at boot and then corrected, deferred mail is retried on time")
     func behindAtBoot() async throws {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         let behind = Duration.seconds(6 * 365 * 86_400)
         let content = "x: y\r\n\r\n"
         let boot = house.clock.now
@@ -117,7 +117,7 @@ struct ClockJumpTests {
 
     @Test("a stored due time that is further away than any wait is cut to the longest")
     func dueTooLate() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         let content = "x: y\r\n\r\n"
         var envelope = house.envelope(to: ["a@single.example"], content: content)
         envelope.recipients[0].progress.attempts = 1

@@ -12,7 +12,7 @@ struct DamagedContentTests {
         "such a message is held with the reason, neither tried again nor returned, and goes once it is released"
     )
     func holds() async throws {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         let envelope = house.envelope(to: ["a@single.example"], content: "A: b\r\n\r\n")
         house.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))
         house.store.damage(envelope.id)
@@ -40,7 +40,7 @@ struct DamagedContentTests {
 
     @Test("a peer without SMTPUTF8 is no reason to return what cannot be read")
     func withholdsFromPreflight() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         let envelope = house.envelope(to: ["a@single.example"], content: "A: b\r\n\r\n") {
             $0.smtpUTF8 = true
         }

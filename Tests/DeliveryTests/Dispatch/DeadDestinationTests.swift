@@ -10,7 +10,7 @@ import Testing
 @Suite("Dead destinations")
 struct DeadDestinationTests {
     /// Hosts named `dead…` hang until they are given up; the others answer.
-    private static func world(dead: Int, living: Int) -> DeliveryHouse {
+    private static func world(dead: Int, living: Int) -> DeliveryFixture {
         let resolver = ZoneResolver { zone in
             for number in 0..<dead {
                 zone.mx["dead\(number).example"] = [
@@ -32,7 +32,7 @@ struct DeadDestinationTests {
             }
             return .everything
         })
-        return DeliveryHouse(resolver: resolver, dialer: dialer)
+        return DeliveryFixture(resolver: resolver, dialer: dialer)
     }
 
     @Test("two thousand hosts that swallow every connection keep no living one waiting")

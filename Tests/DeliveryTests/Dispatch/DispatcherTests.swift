@@ -11,7 +11,7 @@ import Testing
 struct DispatcherTests {
     @Test("a message goes to a host of the best rank and leaves the queue")
     func delivers() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -26,7 +26,7 @@ struct DispatcherTests {
 
     @Test("recipients of one domain share a transaction, those of another have their own")
     func groups() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         await house.run {
             let id = house.accept(to: ["a@to.example", "b@single.example", "c@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -37,7 +37,7 @@ struct DispatcherTests {
 
     @Test("a connection is used again for the next message")
     func reuses() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         await house.run {
             for number in 1...5 {
                 let id = house.accept(to: ["user\(number)@single.example"])
@@ -58,7 +58,7 @@ struct DispatcherTests {
                 ? .allRefused(transaction, Reply(450, EnhancedStatus(4, 2, 0), "greylisted"), command: "RCPT")
                 : .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -80,7 +80,7 @@ struct DispatcherTests {
             guard isBack.isRaised else { throw .notConnected(detail: "refused") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer) {
+        let house = DeliveryFixture(dialer: dialer) {
             $0.routes.setRoute(
                 .smarthost(SmarthostRoute(hosts: [HostPort(host: "198.51.100.1", port: 25)])),
                 for: "to.example")
@@ -110,7 +110,7 @@ struct DispatcherTests {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in
             .allLost(transaction, afterDot: afterDot)
         })
-        let house = DeliveryHouse(dialer: dialer) {
+        let house = DeliveryFixture(dialer: dialer) {
             $0.routes.setRoute(
                 .smarthost(SmarthostRoute(hosts: [HostPort(host: "198.51.100.1", port: 25)])),
                 for: "to.example")
@@ -132,7 +132,7 @@ struct DispatcherTests {
                     : .delivered(Reply(250, nil, "ok"))
             }
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["gone@to.example", "here@to.example"])
             await house.store.until { $0.removed.count == 2 && $0.removed.contains(id) }
@@ -150,7 +150,7 @@ struct DispatcherTests {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in
             .allRefused(transaction, Reply(550, EnhancedStatus(5, 1, 1), "no"), command: "RCPT")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             house.accept(to: ["gone@to.example"])
             await house.store.until { $0.removed.count == 2 }
@@ -162,7 +162,7 @@ struct DispatcherTests {
 
     @Test("what was offered to another node is not attempted after a start")
     func leavesOffersAlone() async throws {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         let content = "x: y\r\n\r\n"
         var offered = house.envelope(to: ["a@to.example"], content: content)
         let heir = try #require(NodeID(octets: [UInt8](repeating: 1, count: 32)))
@@ -181,7 +181,7 @@ struct DispatcherTests {
 
     @Test("a start delivers what the store holds, once, though the same mail arrives meanwhile")
     func rebuilds() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         var ids: [QueueID] = []
         for number in 0..<2_000 {
             let envelope = house.envelope(to: ["u\(number)@to.example"], content: "x: y\r\n\r\n")

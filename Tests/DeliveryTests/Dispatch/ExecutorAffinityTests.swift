@@ -38,7 +38,7 @@ struct ExecutorAffinityTests {
             await (transaction.recipients[0].mailbox.localPart == "held" ? held : gate).pass()
             return .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer, executors: loops) { $0.limits.connectionsPerSite = 2 }
+        let house = DeliveryFixture(dialer: dialer, executors: loops) { $0.limits.connectionsPerSite = 2 }
         await house.run {
             for number in 1...3 { house.accept(to: ["user\(number)@single.example"]) }
             await dialer.until { dials, _ in dials == 2 }

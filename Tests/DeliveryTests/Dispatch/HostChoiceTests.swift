@@ -16,7 +16,7 @@ struct HostChoiceTests {
             if target.hostName != "mx3.to.example" { throw .notConnected(detail: "refused") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -33,7 +33,7 @@ struct HostChoiceTests {
                 : .allRefused(
                     transaction, Reply(421, nil, "closing"), command: "MAIL", connectionUsable: false)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example", "b@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -49,7 +49,7 @@ struct HostChoiceTests {
                 transaction, Reply(421, EnhancedStatus(4, 7, 0), "too much"), command: "MAIL",
                 connectionUsable: false)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -69,7 +69,7 @@ struct HostChoiceTests {
             target.hostName == "mx3.to.example"
                 ? .allTaken(transaction) : .allRefused(transaction, full, command: "MAIL")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example", "b@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -88,7 +88,7 @@ struct HostChoiceTests {
             transaction.sizeOctets > 100
                 ? .allRefused(transaction, full, command: "MAIL") : .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer) { $0.hostsPerAttempt = 2 }
+        let house = DeliveryFixture(dialer: dialer) { $0.hostsPerAttempt = 2 }
         await house.run {
             let big = house.accept(to: ["a@to.example"]) { $0.sizeOctets = 1000 }
             await house.store.until { $0.envelopes[big]?.recipients[0].progress.attempts == 1 }
@@ -109,7 +109,7 @@ struct HostChoiceTests {
             if target.tls != .none { throw .tlsFailed(detail: "handshake") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -126,7 +126,7 @@ struct HostChoiceTests {
             }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -145,7 +145,7 @@ struct HostChoiceTests {
             }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer) {
+        let house = DeliveryFixture(dialer: dialer) {
             $0.credentials["hub"] = DialTarget.Credentials(user: "u", password: "p")
             var route = SmarthostRoute(hosts: [HostPort(host: "198.51.100.1", port: 587)])
             route.tls = tls
@@ -167,7 +167,7 @@ struct HostChoiceTests {
             if target.hostName != "mx3.to.example" { throw .broken(detail: "words in clear") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.removed.contains(id) }
@@ -182,7 +182,7 @@ struct HostChoiceTests {
             if target.tls != .none { throw .tlsFailed(detail: "handshake") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer) { $0.routes.setTLS(mode, for: "to.example") }
+        let house = DeliveryFixture(dialer: dialer) { $0.routes.setTLS(mode, for: "to.example") }
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -197,7 +197,7 @@ struct HostChoiceTests {
         let dialer = ScriptedDialer(answering: { transaction, number, _ in
             number == 0 ? .allTaken(transaction) : .allLost(transaction, afterDot: false)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             for _ in 0..<3 {
                 let id = house.accept(to: ["a@single.example"])
@@ -212,7 +212,7 @@ struct HostChoiceTests {
     @Test("what was lost behind the dot is tried later, not elsewhere, and counted")
     func lostBehindDot() async {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in .allLost(transaction, afterDot: true) })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -235,7 +235,7 @@ struct HostChoiceTests {
             if target.tls != .none { throw .tlsFailed(detail: "handshake") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer) {
+        let house = DeliveryFixture(dialer: dialer) {
             $0.credentials["hub"] = DialTarget.Credentials(user: "u", password: "p")
             let route = SmarthostRoute(hosts: [HostPort(host: "198.51.100.1", port: 587)], credentials: "hub")
             $0.routes.setRoute(.smarthost(route), for: "to.example")
@@ -262,7 +262,7 @@ struct HostChoiceTests {
             answering: { transaction, _, _ in
                 .allRefused(transaction, Reply(530, nil, "Must issue STARTTLS"), command: "MAIL")
             })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -284,7 +284,7 @@ struct HostChoiceTests {
             }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         let begun = house.clock.now
         await house.run {
             let id = house.accept(to: ["a@to.example"])
@@ -302,7 +302,7 @@ struct HostChoiceTests {
         let dialer = ScriptedDialer(greeting: { _ throws(DialError) in
             throw .refused(Reply(554, nil, "blocked"), during: "connection")
         })
-        let house = DeliveryHouse(dialer: dialer) {
+        let house = DeliveryFixture(dialer: dialer) {
             $0.retry.retryDelayFirst = .seconds(7 * 3600)
             $0.retry.retryDelayLongest = .seconds(7 * 3600)
             $0.retry.jitter = 0
@@ -324,7 +324,7 @@ struct HostChoiceTests {
             let code: UInt16 = target.hostName == "mx2.to.example" ? 450 : 554
             throw .refused(Reply(code, nil, "no"), during: "connection")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.wait(upTo: .seconds(10 * 3600)) { house.store.contents.removed.contains(id) }
@@ -338,7 +338,7 @@ struct HostChoiceTests {
         let dialer = ScriptedDialer(greeting: { _ throws(DialError) in
             throw .refused(Reply(code, nil, "go away"), during: "greeting")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -359,7 +359,7 @@ struct HostChoiceTests {
             zone.mx["ten.example"] = [.init(preference: 0, exchange: "ten.mx.example")]
             zone.addresses["ten.mx.example"] = [address("10.0.0.1")]
         }
-        let house = DeliveryHouse(resolver: resolver)
+        let house = DeliveryFixture(resolver: resolver)
         await house.run {
             for domain in ["loop", "lo", "ten"] { house.accept(from: nil, to: ["a@\(domain).example"]) }
             await house.store.until { $0.removed.count == 3 }

@@ -21,7 +21,7 @@ struct JointReportTests {
 
     private static let recipients = (0..<6).map { "u@d\($0).example" }
 
-    private func reports(_ house: DeliveryHouse) -> [String] {
+    private func reports(_ house: DeliveryFixture) -> [String] {
         house.dialer.deliveries.filter { $0.transaction.reversePath == .null }.map {
             String(decoding: $0.content, as: UTF8.self)
         }
@@ -37,7 +37,7 @@ struct JointReportTests {
             transaction.reversePath == .null
                 ? .allTaken(transaction) : .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await house.run {
             let id = house.accept(to: Self.recipients)
             await house.store.until { $0.removed.contains(id) }
@@ -63,7 +63,7 @@ struct JointReportTests {
             if target.address == address("192.0.2.6") { await gate.pass() }
             return .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await house.run {
             let id = house.accept(to: Self.recipients)
             await gate.untilSomebodyWaits()
@@ -94,7 +94,7 @@ struct JointReportTests {
             let isLater = target.address == address("192.0.2.1")
             return .allRefused(transaction, isLater ? Reply(450, nil, "later") : Self.no, command: "RCPT")
         })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await house.run {
             let id = house.accept(to: Array(Self.recipients.prefix(2)))
             await house.store.until { contents in
@@ -113,7 +113,7 @@ struct JointReportTests {
                 if target.address != address("192.0.2.99") { throw .notConnected(detail: "refused") }
                 return .everything
             })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await house.run {
             let id = house.accept(to: Self.recipients) { $0.deadline = house.clock.now + .seconds(600) }
             while !house.store.contents.removed.contains(id) {
@@ -137,7 +137,7 @@ struct JointReportTests {
             }
             return .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         var id: QueueID?
         await house.run {
             let accepted = house.accept(to: Array(Self.recipients.prefix(3)))
@@ -167,7 +167,7 @@ struct JointReportTests {
             transaction.reversePath == .null
                 ? .allTaken(transaction) : .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryHouse(resolver: Self.resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await house.run {
             let envelope = house.envelope(to: Self.recipients, content: "A: b\r\n\r\n")
             house.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))

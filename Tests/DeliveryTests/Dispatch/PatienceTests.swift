@@ -23,7 +23,7 @@ struct PatienceTests {
             if Task.isCancelled { throw .timedOut(detail: "no greeting, our own time limit") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer, clock: clock)
+        let house = DeliveryFixture(dialer: dialer, clock: clock)
         func pass(_ condition: () -> Bool) async {
             while !condition() {
                 await house.pass(.seconds(1))

@@ -11,7 +11,7 @@ struct PoolTests {
     @Test("each message leaves from the address of its pool, over a reused connection")
     func sources() async {
         let (standard, bulk) = (address("203.0.113.1"), address("203.0.113.2"))
-        let house = DeliveryHouse { settings in
+        let house = DeliveryFixture { settings in
             settings.sourceV4 = standard
             settings.limits.connectionsPerSite = 1
             settings.pool = { $0.origin.listener == "bulk" ? PoolID(rawValue: 1) : .standard }

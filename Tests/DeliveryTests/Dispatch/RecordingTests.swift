@@ -10,7 +10,7 @@ import Testing
 struct RecordingTests {
     @Test("a delivery that the store refuses to record is offered again, and never made again")
     func refusedRecord() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             house.store.fail(3, with: .sick(detail: "test"))
@@ -28,7 +28,7 @@ struct RecordingTests {
                     : .delivered(Reply(250, nil, "ok"))
             }
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let envelope = house.envelope(
                 to: ["gone@single.example", "here@single.example"], content: "A: b\r\n\r\n")
@@ -50,7 +50,7 @@ struct RecordingTests {
 
     @Test("nothing is attempted that could not be recorded")
     func noAttemptWithoutRoom() async {
-        let house = DeliveryHouse()
+        let house = DeliveryFixture()
         await house.run {
             house.store.deliveryRefusal = .full
             let id = house.accept(to: ["a@single.example"])
@@ -68,7 +68,7 @@ struct RecordingTests {
             transaction.reversePath == .null
                 ? .allTaken(transaction) : .allRefused(transaction, Reply(451, nil, "later"), command: "RCPT")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             while !house.store.contents.removed.contains(id) {
@@ -95,7 +95,7 @@ struct RecordingTests {
             if target.hostName == "mx.single.example" { throw .notConnected(detail: "timed out") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let ids = (0..<20).map { house.accept(to: ["u\($0)@single.example"]) }
             while !ids.allSatisfy({ house.store.contents.removed.contains($0) }) {
@@ -118,7 +118,7 @@ struct RecordingTests {
             peer.recipientMaximum = 100
             return peer
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: (0..<500).map { "u\($0)@single.example" })
             await house.store.until { $0.removed.contains(id) }
@@ -136,7 +136,7 @@ struct RecordingTests {
             peer.mailMaximum = 2
             return peer
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             for _ in 0..<5 {
                 let id = house.accept(to: ["a@single.example"])
@@ -155,7 +155,7 @@ struct RecordingTests {
             await gate.pass()
             return .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer) { $0.limits.connectionsPerSite = 1 }
+        let house = DeliveryFixture(dialer: dialer) { $0.limits.connectionsPerSite = 1 }
         await house.run {
             let ids = (0..<10).map { house.accept(to: ["u\($0)@single.example"]) }
             await gate.untilSomebodyWaits()
@@ -174,7 +174,7 @@ struct RecordingTests {
 
     @Test("the content of a message that was not kept in memory comes from the store")
     func storedContent() async throws {
-        let house = DeliveryHouse { $0.freshOctetLimit = 0 }
+        let house = DeliveryFixture { $0.freshOctetLimit = 0 }
         await house.run {
             let id = house.accept(to: ["a@single.example"], content: "From: x\r\n\r\nstored\r\n")
             await house.store.until { $0.removed.contains(id) }
@@ -186,7 +186,7 @@ struct RecordingTests {
     @Test("a report about success is sent where the next hop does not send one")
     func successReport() async {
         let dialer = ScriptedDialer(greeting: { _ in PeerCapabilities() })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             house.accept(to: ["a@single.example"]) { $0.recipients[0].notify = .success }
             await house.store.until { $0.removed.count == 2 }
@@ -203,7 +203,7 @@ struct RecordingTests {
             await gate.pass()
             return .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         let isOver = Flag()
         async let running: Void = {
             await house.dispatcher.run()

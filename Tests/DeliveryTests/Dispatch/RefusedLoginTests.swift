@@ -17,12 +17,12 @@ struct RefusedLoginTests {
     }
 
     /// A house whose smarthost answers AUTH with `reply` until the flag is raised.
-    private static func house(_ reply: Reply, until isMended: Flag) -> DeliveryHouse {
+    private static func house(_ reply: Reply, until isMended: Flag) -> DeliveryFixture {
         let dialer = ScriptedDialer(greeting: { target throws(DialError) in
             if target.credentials != nil, !isMended.isRaised { throw .refused(reply, during: "AUTH") }
             return .everything
         })
-        return DeliveryHouse(dialer: dialer) { adjust(&$0) }
+        return DeliveryFixture(dialer: dialer) { adjust(&$0) }
     }
 
     private static let refusal = Reply(535, EnhancedStatus(5, 7, 8), "secret is wrong")

@@ -19,7 +19,7 @@ struct ReportReaderTests {
 
     @Test("a report for a sender at this host goes to the readers of its alias")
     func alias() async {
-        let house = DeliveryHouse(dialer: Self.refusing("gone")) {
+        let house = DeliveryFixture(dialer: Self.refusing("gone")) {
             $0.readers = { _ in [mailbox("ops@single.example"), mailbox("b@single.example")] }
         }
         await house.run {
@@ -35,7 +35,7 @@ struct ReportReaderTests {
 
     @Test("a reader who refuses a report gets no report about that")
     func noCircle() async {
-        let house = DeliveryHouse(dialer: Self.refusing("*")) {
+        let house = DeliveryFixture(dialer: Self.refusing("*")) {
             $0.doubleBounceRecipient = mailbox("root@mx.example")
             $0.readers = { _ in [mailbox("ops@single.example")] }
         }

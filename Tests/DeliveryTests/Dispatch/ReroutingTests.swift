@@ -24,13 +24,14 @@ struct ReroutingTests {
 
     /// A house whose mail for to.example goes to a host that takes no connection, with a message that has
     /// met it and one that rests with it.
-    private static func blockedHouse(_ body: (DeliveryHouse, [QueueID]) async -> Void) async -> DeliveryHouse
-    {
+    private static func blockedHouse(
+        _ body: (DeliveryFixture, [QueueID]) async -> Void
+    ) async -> DeliveryFixture {
         let dialer = ScriptedDialer(greeting: { target throws(DialError) in
             if target.address == address(dead) { throw .notConnected(detail: "refused") }
             return .everything
         })
-        let house = DeliveryHouse(dialer: dialer) { $0.routes.setRoute(route(dead), for: "to.example") }
+        let house = DeliveryFixture(dialer: dialer) { $0.routes.setRoute(route(dead), for: "to.example") }
         await house.run {
             let tried = house.accept(to: ["a@to.example"])
             await house.store.until { $0.envelopes[tried]?.recipients[0].progress.attempts == 1 }
@@ -78,7 +79,7 @@ struct ReroutingTests {
 
     @Test("does not hurry what is not to go before its time")
     func notBefore() async {
-        let house = DeliveryHouse { $0.routes.setRoute(Self.route(Self.dead), for: "to.example") }
+        let house = DeliveryFixture { $0.routes.setRoute(Self.route(Self.dead), for: "to.example") }
         await house.run {
             house.accept(to: ["a@to.example"]) { $0.notBefore = house.clock.now + .seconds(3600) }
             house.dispatcher.apply(
@@ -102,7 +103,7 @@ struct ReroutingTests {
             settings.routes.setRoute(Self.route(Self.living, credentials: "us"), for: "to.example")
             settings.credentials = ["us": DialTarget.Credentials(user: "us", password: password)]
         }
-        let house = DeliveryHouse(dialer: dialer) { adjust(&$0, password: "wrong") }
+        let house = DeliveryFixture(dialer: dialer) { adjust(&$0, password: "wrong") }
         await house.run {
             let id = house.accept(to: ["a@to.example"])
             await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
@@ -117,7 +118,7 @@ struct ReroutingTests {
     @Test("what was asked before it was written is not believed")
     func lookUpInFlight() async {
         let gate = Gate()
-        let house = DeliveryHouse(
+        let house = DeliveryFixture(
             resolver: ZoneResolver {
                 $0.addresses["old.host.example"] = [address(Self.dead)]
             } asked: { name in

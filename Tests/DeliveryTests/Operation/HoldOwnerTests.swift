@@ -8,7 +8,7 @@ import Testing
 @Suite("A message with holds of two owners")
 struct HoldOwnerTests {
     private static let owners = ["operator:0", "verdict:x"]
-    private let house = DeliveryHouse()
+    private let house = DeliveryFixture()
 
     private func run(_ operation: QueueOperation, by owner: String) async throws -> OperationReport {
         try await house.dispatcher.carryOut(OperationOrder(operation, by: owner, reason: "test"), on: .all)

@@ -13,8 +13,8 @@ struct OperationTests {
     }
 
     /// Ten messages that were deferred once, five for each of two senders.
-    private func deferredHouse() -> DeliveryHouse {
-        DeliveryHouse(
+    private func deferredHouse() -> DeliveryFixture {
+        DeliveryFixture(
             dialer: ScriptedDialer(answering: { transaction, _, _ in
                 transaction.reversePath == .null || transaction.dsnEnvelopeID == nil
                     ? .allTaken(transaction)
@@ -22,7 +22,7 @@ struct OperationTests {
             }))
     }
 
-    private func fill(_ house: DeliveryHouse) async -> [QueueID] {
+    private func fill(_ house: DeliveryFixture) async -> [QueueID] {
         let ids = (0..<10).map { number in
             house.accept(from: "s\(number % 2)@from.example", to: ["u\(number)@single.example"]) {
                 $0.dsnEnvelopeID = "x"
@@ -131,7 +131,7 @@ struct OperationTests {
         let dialer = ScriptedDialer(greeting: { _ throws(DialError) in
             throw .notConnected(detail: "connection refused")
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let first = house.accept(to: ["a@single.example"])
             await house.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
@@ -178,7 +178,7 @@ struct OperationTests {
             for number in 0..<30 { zone.addresses["d\(number).example"] = [address("192.0.2.\(number + 1)")] }
             zone.addresses["from.example"] = [address("192.0.2.99")]
         }
-        let house = DeliveryHouse(resolver: resolver, dialer: dialer)
+        let house = DeliveryFixture(resolver: resolver, dialer: dialer)
         await house.run {
             let id = house.accept(to: (0..<30).map { "u@d\($0).example" })
             await house.store.until { contents in
@@ -205,7 +205,7 @@ struct OperationTests {
             await gate.pass()
             return .allTaken(transaction)
         })
-        let house = DeliveryHouse(dialer: dialer)
+        let house = DeliveryFixture(dialer: dialer)
         await house.run {
             let id = house.accept(to: ["a@single.example"])
             await gate.untilSomebodyWaits()

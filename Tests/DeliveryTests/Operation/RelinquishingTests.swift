@@ -13,7 +13,7 @@ struct RelinquishingTests {
     })
 
     /// Deferred once.
-    private func deferred(_ house: DeliveryHouse, count: Int) async -> [QueueID] {
+    private func deferred(_ house: DeliveryFixture, count: Int) async -> [QueueID] {
         let ids = (0..<count).map { house.accept(to: ["u\($0)@single.example", "v\($0)@to.example"]) }
         await house.store.until { contents in
             ids.allSatisfy { id in
@@ -26,7 +26,7 @@ struct RelinquishingTests {
 
     @Test("what is given out of the schedule is attempted no more, and again once it arrives")
     func isLeftAlone() async throws {
-        let house = DeliveryHouse(dialer: Self.later)
+        let house = DeliveryFixture(dialer: Self.later)
         await house.run {
             let ids = await deferred(house, count: 4)
             let answer = house.dispatcher.relinquish([ids[0], ids[1]])
@@ -48,7 +48,7 @@ struct RelinquishingTests {
     @Test("an attempt in hand is left alone; so is what an order is rewriting")
     func answersBusy() async throws {
         let gate = Gate()
-        let house = DeliveryHouse(
+        let house = DeliveryFixture(
             dialer: ScriptedDialer(answering: { transaction, _, _ in
                 await gate.pass()
                 return .allRefused(transaction, Reply(450, nil, "later"), command: "RCPT")
@@ -74,7 +74,7 @@ struct RelinquishingTests {
 
     @Test("a message under a mark is not scheduled, whoever brings it")
     func schedulesNoMarked() throws {
-        let house = DeliveryHouse(dialer: Self.later)
+        let house = DeliveryFixture(dialer: Self.later)
         let node = try #require(NodeID(octets: [UInt8](repeating: 1, count: 32)))
         let envelope = house.envelope(to: ["u@single.example"], content: "x") {
             $0.offered = Envelope.Handover(node, epoch: 1)

@@ -21,7 +21,7 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     _ = JoinAnswer(decoding: octets)
     _ = Token(String(decoding: octets, as: UTF8.self))
     var book = AdmissionBook(cluster: cluster, operatorKey: key.publicKey)
-    let actions = Doorkeeper(identity: key).handle(
+    let actions = JoinHandler(identity: key).handle(
         octets, from: [UInt8](repeating: 1, count: 32), book: &book, introductions: [],
         now: Timestamp(seconds: 1))
     precondition(actions.count == 2 && book.members.isEmpty, "nobody comes in without a token")

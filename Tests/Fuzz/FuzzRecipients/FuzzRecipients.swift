@@ -22,7 +22,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let local = String(decoding: octets[..<(at ?? count)], as: UTF8.self)
     let domain = Domain(at.map { String(decoding: octets[($0 + 1)...], as: UTF8.self) } ?? "")
     let recipient = RecipientCommand(mailbox: Mailbox(localPart: local, domain: domain), rawPath: octets)
-    let stranger = ClientStanding(address: .v4(0xC633_6401), listener: .mx)
+    let stranger = ClientIdentity(address: .v4(0xC633_6401), listener: .mx)
     switch policy.recipientDecision(recipient, sender: .null, client: stranger) {
     case .refuse(let reply):
         precondition(reply.isPermanent || reply.isTransient, "a refusal refuses")

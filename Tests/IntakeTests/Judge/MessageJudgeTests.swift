@@ -42,7 +42,7 @@ struct MessageJudgeTests {
         String(decoding: Base64.encode(SHA256.digest(of: octets)), as: UTF8.self)
     }
 
-    private func send(_ content: [UInt8], to house: IntakeHouse) async -> Answer? {
+    private func send(_ content: [UInt8], to house: IntakeFixture) async -> Answer? {
         let guest = house.guest()
         guest.hello()
         if let answer = guest.send(content.pieces(of: 64 * 1024)) { return answer }
@@ -54,7 +54,7 @@ struct MessageJudgeTests {
         "a message, also one over 1 MiB, gets a header line that is known only after its last octet",
         arguments: sizes)
     func lateHeader(size: Int) async throws {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.judge = ScriptedJudge {
                 $1.tags = [AddedField("X-Digest", Self.digest(try Self.octets(of: $0)))]
             }
@@ -77,7 +77,7 @@ struct MessageJudgeTests {
     func original(size: Int, blankLine: String) async throws {
         let content = Self.message(
             size, header: "From root today\r\nBcc: b@example.net\r\nTo: root\r\n" + blankLine)
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.kind = .inside
             $0.judge = ScriptedJudge {
                 $1.tags = [AddedField("X-Digest", Self.digest(try Self.octets(of: $0)))]
@@ -95,7 +95,7 @@ struct MessageJudgeTests {
         "a refusal names the id, and the ledger has a bounded list of findings that adds up", arguments: sizes
     )
     func refusal(size: Int) async throws {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.judge = ScriptedJudge { _, judgement in
                 let weak = Judgement.Finding(
                     rule: "weak", weight: 0.1, evidence: String(repeating: "e", count: 5000))
@@ -119,7 +119,9 @@ struct MessageJudgeTests {
     func headLimit(isOver: Bool) async {
         let tag = AddedField("X-Long", String(repeating: "x", count: 990))
         let count = Envelope.Head.octetsLongest / tag.octets.count + (isOver ? 1 : 0)
-        let house = IntakeHouse { $0.judge = ScriptedJudge { $1.tags = Array(repeating: tag, count: count) } }
+        let house = IntakeFixture {
+            $0.judge = ScriptedJudge { $1.tags = Array(repeating: tag, count: count) }
+        }
         #expect(await send(Self.message(100), to: house)?.refusalCode == (isOver ? 451 : nil))
         #expect(house.isClean && house.feed.arrived.isEmpty == isOver)
     }
@@ -127,8 +129,8 @@ struct MessageJudgeTests {
     @Test("the listener, the judge and a campaign each keep their hold")
     func holds() async {
         let gate = StubGate()
-        gate.think(verdict: VerdictOpinion(.hold, nil, isOrder: false, reason: "reported"))
-        let house = IntakeHouse {
+        gate.think(verdict: CampaignOpinion(.hold, nil, isOrder: false, reason: "reported"))
+        let house = IntakeFixture {
             $0.gate = gate
             $0.verdicts = .hold
             $0.holdsMessages = true
@@ -144,7 +146,7 @@ struct MessageJudgeTests {
         "a timeout or a disconnect cancels it, and its late result is ignored", arguments: sizes,
         [false, true])
     func cancelled(size: Int, timesOut: Bool) async {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.judge = ScriptedJudge { _, _ in while !Task.isCancelled { await Task.yield() } }
         }
         let guest = house.guest()
@@ -164,7 +166,7 @@ struct MessageJudgeTests {
 
     @Test("without a judge the commit starts at once, and a disconnect does not undo it")
     func withoutJudge() {
-        let house = IntakeHouse { $0.chunkOctets = 1024 }
+        let house = IntakeFixture { $0.chunkOctets = 1024 }
         let guest = house.guest()
         guest.hello()
         guest.mail()

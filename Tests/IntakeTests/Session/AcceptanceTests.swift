@@ -15,7 +15,7 @@ struct AcceptanceTests {
 
     @Test("is in the store before its 250, and the 250, the store and the event bear the same id")
     func accepted() throws {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.mail()
@@ -35,7 +35,7 @@ struct AcceptanceTests {
 
     @Test("is recorded with its Message-ID, be it the sender's or ours")
     func messageID() throws {
-        let house = IntakeHouse { $0.kind = .inside }
+        let house = IntakeFixture { $0.kind = .inside }
         let guest = house.guest()
         guest.hello()
         guest.send("Message-ID:\r\n <one.two@example.org>\r\n" + message)
@@ -47,7 +47,7 @@ struct AcceptanceTests {
 
     @Test("bears our trace header and is otherwise as it came")
     func trace() throws {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.send(message)
@@ -64,7 +64,7 @@ struct AcceptanceTests {
 
     @Test("loses Return-Path, Bcc and results of authentication that claim to be ours")
     func headerRepair() throws {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.send(
@@ -90,15 +90,15 @@ struct AcceptanceTests {
 
     @Test("gets a missing Date and Message-ID on submission and inside, never on the open door")
     func completed() throws {
-        for kind in [ClientStanding.ListenerKind.mx, .inside, .submission] {
-            let house = IntakeHouse { $0.kind = kind }
+        for kind in [ClientIdentity.ListenerKind.mx, .inside, .submission] {
+            let house = IntakeFixture { $0.kind = kind }
             let guest = house.guest(account: kind == .submission ? "sender@example.test" : nil)
             guest.hello()
             guest.send(own)
             let content = try #require(house.onlyContent, "\(kind)")
             #expect(content.contains("\r\nDate: ") == (kind != .mx))
             #expect(content.contains("\r\nMessage-ID: <") == (kind != .mx))
-            let whole = IntakeHouse { $0.kind = kind }
+            let whole = IntakeFixture { $0.kind = kind }
             let other = whole.guest(account: kind == .submission ? "sender@example.test" : nil)
             other.hello()
             other.send("Date: Mon, 1 Jan 2024 00:00:00 +0000\r\nMessage-ID: <1@example.test>\r\n\r\n")
@@ -110,7 +110,7 @@ struct AcceptanceTests {
 
     @Test("with text where the header should be gets an empty line between our fields and it")
     func noHeader() throws {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.send("just words\r\nmore words\r\n")
@@ -120,8 +120,8 @@ struct AcceptanceTests {
 
     @Test("names the account in its record, and an account is held to its own addresses")
     func account() throws {
-        let house = IntakeHouse { $0.kind = .submission }
-        let guest = house.guest(from: IntakeHouse.foreign, account: "sender@example.test")
+        let house = IntakeFixture { $0.kind = .submission }
+        let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
         guest.hello()
         #expect(guest.mail("somebody-else@example.test")?.refusalCode == 553)
         guest.send(own)
@@ -144,17 +144,17 @@ struct AcceptanceTests {
             (.any, "From: boss@example.test", true),
         ])
     func authors(_ rule: AuthorRule, _ field: String, _ isTaken: Bool) {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.kind = .submission
             $0.authors = rule
         }
-        let guest = house.guest(from: IntakeHouse.foreign, account: "sender@example.test")
+        let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
         guest.hello()
         let answer = guest.send("\(field)\r\n\r\ntext\r\n")
         #expect(answer?.refusalCode == (isTaken ? nil : 550))
         #expect(house.queue.contents.envelopes.count == (isTaken ? 1 : 0))
         // Who comes without an account is asked for none of it.
-        let neighbour = IntakeHouse { $0.authors = rule }
+        let neighbour = IntakeFixture { $0.authors = rule }
         let other = neighbour.guest()
         other.hello()
         #expect(other.send("\(field)\r\n\r\ntext\r\n")?.text != nil)
@@ -163,7 +163,7 @@ struct AcceptanceTests {
 
     @Test("leaves the session ready for the next one")
     func many() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         for number in 1...20 {
@@ -176,11 +176,11 @@ struct AcceptanceTests {
     @Test("tells the client's name once it is known and confirmed, and waits for it never")
     func clientName() async throws {
         let resolver = ZoneResolver { zone in
-            zone.names[IntakeHouse.inside] = ["forged.example.org", "client.example.test"]
-            zone.addresses["forged.example.org"] = [IntakeHouse.foreign]
-            zone.addresses["client.example.test"] = [IntakeHouse.inside]
+            zone.names[IntakeFixture.inside] = ["forged.example.org", "client.example.test"]
+            zone.addresses["forged.example.org"] = [IntakeFixture.foreign]
+            zone.addresses["client.example.test"] = [IntakeFixture.inside]
         }
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.looksUpNames = true
             $0.resolver = resolver
         }

@@ -21,7 +21,7 @@ final class StubGate: IntakeGate {
         var edition: UInt64 = 1
         var client = GateOpinion.nothing
         var account = GateOpinion.nothing
-        var verdict = VerdictOpinion.nothing
+        var verdict = CampaignOpinion.nothing
         var counted: [Said] = []
         var asked = 0
         var shown: [[Fingerprint]] = []
@@ -29,7 +29,7 @@ final class StubGate: IntakeGate {
     private let state = Mutex(State())
 
     func think(
-        of client: GateOpinion? = nil, ofAccount account: GateOpinion? = nil, verdict: VerdictOpinion? = nil
+        of client: GateOpinion? = nil, ofAccount account: GateOpinion? = nil, verdict: CampaignOpinion? = nil
     ) {
         state.withLock { state in
             state.edition += 1
@@ -52,7 +52,7 @@ final class StubGate: IntakeGate {
         }
     }
     func opinion(ofAccount name: String) -> GateOpinion { state.withLock { $0.account } }
-    func opinion(of fingerprints: [Fingerprint]) -> VerdictOpinion {
+    func opinion(of fingerprints: [Fingerprint]) -> CampaignOpinion {
         state.withLock { state in
             state.shown.append(fingerprints)
             return state.verdict
@@ -67,8 +67,8 @@ final class StubGate: IntakeGate {
 struct GateTests {
     private let gate = StubGate()
 
-    private func house(_ rule: GateRule, slowing: Slowing = Slowing(pause: { _ in })) -> IntakeHouse {
-        IntakeHouse {
+    private func house(_ rule: GateRule, slowing: Slowing = Slowing(pause: { _ in })) -> IntakeFixture {
+        IntakeFixture {
             $0.gate = gate
             $0.reputation = rule
             $0.slowing = slowing
@@ -101,7 +101,7 @@ struct GateTests {
     func connection(_ sample: Case) {
         gate.think(of: sample.opinion)
         let house = house(sample.rule)
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let guest = house.guest(from: IntakeFixture.foreign)
         let answer = guest.ask(.connection)
         #expect(answer?.refusalCode == sample.code)
         guest.session.disconnected()
@@ -117,7 +117,7 @@ struct GateTests {
     @Test("the refusal says what it is and whom to ask, and nothing of how we know")
     func words() {
         gate.think(of: GateOpinion(.refuse, .order))
-        let answer = house(.slow).guest(from: IntakeHouse.foreign).ask(.connection)
+        let answer = house(.slow).guest(from: IntakeFixture.foreign).ask(.connection)
         #expect(
             answer
                 == .refuse(
@@ -155,10 +155,10 @@ struct GateTests {
             house.guest(from: IPAddress("10.\(number / 250).\(number % 250).1")!)
         }
         for guest in guests { #expect(guest.askOnly(.connection) == nil) }
-        #expect(house.guest(from: IntakeHouse.foreign).askOnly(.connection)?.refusalCode == 421)
+        #expect(house.guest(from: IntakeFixture.foreign).askOnly(.connection)?.refusalCode == 421)
         for _ in guests { pauses.endOne() }
         for guest in guests { await guest.workUntilAnswered() }
-        let last = house.guest(from: IntakeHouse.foreign)
+        let last = house.guest(from: IntakeFixture.foreign)
         #expect(last.askOnly(.connection) == nil, "there is room again")
         pauses.endOne()
         await last.workUntilAnswered()
@@ -199,12 +199,12 @@ struct GateTests {
         "what a session does is counted once, by kind: relay attempts, unknown recipients, nonsense, good mail"
     )
     func counts() {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.gate = gate
             $0.reputation = .note
             $0.recipients = .listed(RecipientSet(["anna"]))
         }
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let guest = house.guest(from: IntakeFixture.foreign)
         guest.hello()
         guest.mail()
         guest.recipient("x@elsewhere.example")
@@ -217,7 +217,7 @@ struct GateTests {
         #expect(gate.counted.map(\.amount) == [1, 1, 3, 1])
         #expect(
             gate.counted.allSatisfy {
-                $0.sender.client == IntakeHouse.foreign && $0.sender.listener == "door"
+                $0.sender.client == IntakeFixture.foreign && $0.sender.listener == "door"
             })
     }
 

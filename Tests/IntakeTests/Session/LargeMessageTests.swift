@@ -22,7 +22,7 @@ struct LargeMessageTests {
         "is stored in chunks whose number, size and digest the envelope tells",
         arguments: [1, 700, 1_024, 5_000])
     func chunks(pieceOctets: Int) throws {
-        let house = IntakeHouse { $0.chunkOctets = 4_096 }
+        let house = IntakeFixture { $0.chunkOctets = 4_096 }
         let guest = house.guest()
         guest.hello()
         let content = Self.content(2_000)
@@ -43,7 +43,7 @@ struct LargeMessageTests {
 
     @Test("has no empty chunk if its header section fills the first one", arguments: ["", "body\r\n"])
     func headerFillsChunk(body: String) throws {
-        let house = IntakeHouse { $0.chunkOctets = Self.head.utf8.count }
+        let house = IntakeFixture { $0.chunkOctets = Self.head.utf8.count }
         let guest = house.guest()
         guest.hello()
         #expect(guest.send(Array((Self.head + body).utf8).pieces(of: 1))?.text != nil)
@@ -55,7 +55,7 @@ struct LargeMessageTests {
 
     @Test("that fits one chunk is one value of the store, without a digest")
     func small() throws {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.send(Self.content(10).pieces(of: 7))
@@ -67,7 +67,7 @@ struct LargeMessageTests {
 
     @Test("holds the client back while two chunks wait for the store, and lets it go on afterwards")
     func backPressure() {
-        let house = IntakeHouse { $0.chunkOctets = 4_096 }
+        let house = IntakeFixture { $0.chunkOctets = 4_096 }
         let guest = house.guest()
         guest.hello()
         guest.mail()
@@ -90,7 +90,7 @@ struct LargeMessageTests {
     @Test("is dropped from the store when the client resets or goes away, whatever is still being written")
     func abandoned() {
         for worksFirst in [false, true] {
-            let house = IntakeHouse { $0.chunkOctets = 4_096 }
+            let house = IntakeFixture { $0.chunkOctets = 4_096 }
             let guest = house.guest()
             guest.hello()
             guest.mail()
@@ -109,7 +109,7 @@ struct LargeMessageTests {
 
     @Test("drops one message if all sessions would wait for each other")
     func noDeadlock() {
-        let house = IntakeHouse { $0.budgetOctets = 10_000 }
+        let house = IntakeFixture { $0.budgetOctets = 10_000 }
         let (first, second) = (house.guest(), house.guest())
         let piece = [UInt8](repeating: 120, count: 4_000)
         for guest in [first, second] {
@@ -128,7 +128,7 @@ struct LargeMessageTests {
 
     @Test("stops the reading of all sessions that are over the common budget, until one gives back")
     func budget() {
-        let house = IntakeHouse { $0.budgetOctets = 10_000 }
+        let house = IntakeFixture { $0.budgetOctets = 10_000 }
         let first = house.guest()
         let second = house.guest()
         for guest in [first, second] {
@@ -153,10 +153,11 @@ struct LargeMessageTests {
 @Suite("Faults of the store during intake")
 struct IntakeFaultTests {
     /// Tries to send `content`; what the client heard.
-    private func run(_ content: [UInt8], failing call: Int, afterwards: Bool) -> (Answer?, IntakeHouse, Bool)
-    {
+    private func run(
+        _ content: [UInt8], failing call: Int, afterwards: Bool
+    ) -> (Answer?, IntakeFixture, Bool) {
         let faulty = Mutex<FaultyStore?>(nil)
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.chunkOctets = 4_096
             $0.store = { queue in
                 let store = FaultyStore(queue, failingCall: call, afterwards: afterwards)

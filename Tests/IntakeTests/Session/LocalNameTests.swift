@@ -9,9 +9,10 @@ import Testing
 
 @Suite("Names of this host")
 struct LocalNameTests {
-    private static func house(_ kind: ClientStanding.ListenerKind, _ targets: String) throws -> IntakeHouse {
+    private static func house(_ kind: ClientIdentity.ListenerKind, _ targets: String) throws -> IntakeFixture
+    {
         let alias = try #require(Alias("root", targets: AliasTargets(targets).targets))
-        return IntakeHouse {
+        return IntakeFixture {
             $0.kind = kind
             $0.aliases = [alias]
         }
@@ -38,7 +39,7 @@ struct LocalNameTests {
     @Test("are left as they are on a listener for strangers")
     func strangers() throws {
         let house = try Self.house(.mx, "a@example.net")
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let guest = house.guest(from: IntakeFixture.foreign)
         guest.hello()
         guest.send("To: root\r\n\r\nx\r\n", to: ["root@relay.example.test"])
         #expect(house.onlyContent?.contains("\r\nTo: root\r\n") == true)
@@ -62,7 +63,7 @@ struct LocalNameTests {
         let guest = house.guest()
         guest.hello()
         guest.mail()
-        let root = Mailbox(localPart: "root", domain: IntakeHouse.host)
+        let root = Mailbox(localPart: "root", domain: IntakeFixture.host)
         guest.ask(
             .recipient(
                 RecipientCommand(mailbox: root, rawPath: Array("\(root)".utf8), notify: [.success, .failure]))

@@ -9,9 +9,9 @@ import Testing
 
 @Suite("Mail to localhost")
 struct LocalhostTests {
-    private static func house(_ kind: ClientStanding.ListenerKind) throws -> IntakeHouse {
+    private static func house(_ kind: ClientIdentity.ListenerKind) throws -> IntakeFixture {
         let alias = try #require(Alias("root", targets: AliasTargets("a@example.net").targets))
-        return IntakeHouse {
+        return IntakeFixture {
             $0.kind = kind
             $0.aliases = [alias]
         }
@@ -38,7 +38,7 @@ struct LocalhostTests {
 
     @Test("from strangers is refused", arguments: domains)
     func strangers(_ domain: String) throws {
-        let guest = try Self.house(.mx).guest(from: IntakeHouse.foreign)
+        let guest = try Self.house(.mx).guest(from: IntakeFixture.foreign)
         guest.hello()
         guest.mail()
         #expect(guest.recipient("root@\(domain)")?.refusalCode == 550)

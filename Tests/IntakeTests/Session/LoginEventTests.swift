@@ -52,8 +52,8 @@ struct LoginEventTests {
         ])
     func names(_ sample: Case) throws {
         let accounts = try Self.accounts()
-        let house = IntakeHouse { $0.accounts = accounts }
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let house = IntakeFixture { $0.accounts = accounts }
+        let guest = house.guest(from: IntakeFixture.foreign)
         guest.hello()
         let before = house.events.lines.count
         for step in sample.steps { guest.ask(.authenticate(step)) }

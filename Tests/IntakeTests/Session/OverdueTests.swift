@@ -11,8 +11,8 @@ struct OverdueTests {
     private static let letter = "From: a@example.test\r\nSubject: late\r\n\r\nlate\r\n"
 
     /// A guest at the end of data, with a store that has fallen silent.
-    private func stalled(begun: Bool, chunked: Bool) -> (IntakeHouse, Guest) {
-        let house = IntakeHouse { $0.chunkOctets = chunked ? 4_096 : 256 * 1024 }
+    private func stalled(begun: Bool, chunked: Bool) -> (IntakeFixture, Guest) {
+        let house = IntakeFixture { $0.chunkOctets = chunked ? 4_096 : 256 * 1024 }
         let guest = house.guest()
         guest.hello()
         guest.mail()
@@ -57,7 +57,7 @@ struct OverdueTests {
 
     @Test("is dropped while its chunks are still on their way")
     func chunksUnderWay() {
-        let house = IntakeHouse { $0.chunkOctets = 4_096 }
+        let house = IntakeFixture { $0.chunkOctets = 4_096 }
         let guest = house.guest()
         guest.hello()
         guest.mail()

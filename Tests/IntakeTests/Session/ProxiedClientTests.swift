@@ -12,11 +12,11 @@ import Testing
 struct ProxiedClientTests {
     private let message = "From: sender@example.test\r\n\r\nbody\r\n"
 
-    /// As they are once XCLIENT or a PROXY header has been taken from `IntakeHouse.inside`.
+    /// As they are once XCLIENT or a PROXY header has been taken from `IntakeFixture.inside`.
     private func facts(_ client: IPAddress, login: String? = nil, byXclient: Bool = true) -> ConnectionFacts {
         var facts = ConnectionFacts(
             session: 1, client: client, clientPort: 4321, local: IPAddress("192.0.2.25")!, localPort: 25,
-            proxy: IntakeHouse.inside)
+            proxy: IntakeFixture.inside)
         facts.isNamedByXclient = byXclient
         facts.login = login
         return facts
@@ -24,8 +24,8 @@ struct ProxiedClientTests {
 
     @Test("that has logged in there has the rights of its account, and no others")
     func login() {
-        let house = IntakeHouse { $0.kind = .submission }
-        let guest = Guest(house.flow, facts(IntakeHouse.foreign, login: "sender@example.test"))
+        let house = IntakeFixture { $0.kind = .submission }
+        let guest = Guest(house.flow, facts(IntakeFixture.foreign, login: "sender@example.test"))
         guest.hello()
         #expect(guest.mail("boss@example.test")?.refusalCode == 553)
         #expect(guest.send(message)?.text != nil)
@@ -37,8 +37,8 @@ struct ProxiedClientTests {
 
     @Test("that has not logged in there is a stranger where accounts are needed")
     func noLogin() {
-        let house = IntakeHouse { $0.kind = .submission }
-        let guest = Guest(house.flow, facts(IntakeHouse.foreign))
+        let house = IntakeFixture { $0.kind = .submission }
+        let guest = Guest(house.flow, facts(IntakeFixture.foreign))
         guest.hello()
         #expect(guest.mail()?.refusalCode == 530)
     }
@@ -48,7 +48,7 @@ struct ProxiedClientTests {
         let certified = TLSFacts(
             version: "TLSv1.3", cipher: "x", peerFingerprint: "00ff", verifiedPeerNames: ["proxy.example"])
         for byXclient in [true, false] {
-            let guest = Guest(IntakeHouse().flow, facts(IntakeHouse.foreign, byXclient: byXclient))
+            let guest = Guest(IntakeFixture().flow, facts(IntakeFixture.foreign, byXclient: byXclient))
             guest.session.tlsEstablished(certified)
             let standing = try #require(guest.session as? IntakeSession).standing
             // Behind a PROXY header TLS is the client's own.
@@ -59,7 +59,7 @@ struct ProxiedClientTests {
 
     @Test("whose address nobody knows does not fill the sessions of all others like it")
     func hiddenSessions() {
-        let house = IntakeHouse {
+        let house = IntakeFixture {
             $0.sessionLimits.perNetwork = 1
             $0.sessionLimits.total = 4
         }
@@ -69,13 +69,13 @@ struct ProxiedClientTests {
         #expect(enter(ConnectionFacts.unknownClient) == nil)
         #expect(enter(ConnectionFacts.unknownClient) == nil)
         #expect(enter(ConnectionFacts.unknownClient) == 421)
-        #expect(enter(IntakeHouse.foreign) == nil)
+        #expect(enter(IntakeFixture.foreign) == nil)
     }
 
     @Test("whose address nobody knows may send to our domains, and nowhere else, even if all the world may")
     func unknownAddress() {
         for byXclient in [true, false] {
-            let house = IntakeHouse { $0.networks = NetworkSet([Network("0.0.0.0/0")!]) }
+            let house = IntakeFixture { $0.networks = NetworkSet([Network("0.0.0.0/0")!]) }
             let guest = Guest(house.flow, facts(ConnectionFacts.unknownClient, byXclient: byXclient))
             guest.hello()
             #expect(guest.mail() == .accept)
@@ -86,31 +86,32 @@ struct ProxiedClientTests {
 
     @Test("cannot name another client, though its proxy could")
     func noSecondXclient() {
-        let house = IntakeHouse { $0.xclientPeers = NetworkSet([Network("192.0.2.0/24")!]) }
-        let named = facts(IntakeHouse.foreign)
+        let house = IntakeFixture { $0.xclientPeers = NetworkSet([Network("192.0.2.0/24")!]) }
+        let named = facts(IntakeFixture.foreign)
         #expect(house.guest().ask(.xclient(named)) == .accept)
         // Named by XCLIENT with an address that is listed, and by a PROXY header with one that is not.
-        #expect(Guest(house.flow, facts(IntakeHouse.inside)).ask(.xclient(named))?.refusalCode == 550)
+        #expect(Guest(house.flow, facts(IntakeFixture.inside)).ask(.xclient(named))?.refusalCode == 550)
         #expect(
-            Guest(house.flow, facts(IntakeHouse.foreign, byXclient: false)).ask(.xclient(named))?.refusalCode
+            Guest(house.flow, facts(IntakeFixture.foreign, byXclient: false)).ask(.xclient(named))?
+                .refusalCode
                 == 550)
     }
 
     @Test("takes the place of its proxy among the open sessions, and leaves it again")
     func census() {
-        let house = IntakeHouse { $0.sessionLimits.perNetwork = 1 }
-        let proxy = house.guest(from: IntakeHouse.cloud)
+        let house = IntakeFixture { $0.sessionLimits.perNetwork = 1 }
+        let proxy = house.guest(from: IntakeFixture.cloud)
         proxy.hello()
         #expect(house.census.total == 1)
         // As the shell does it: the old session ends, and the new one is asked about.
         proxy.session.disconnected()
-        let client = Guest(house.flow, facts(IntakeHouse.foreign))
+        let client = Guest(house.flow, facts(IntakeFixture.foreign))
         #expect(client.ask(.connection) == .accept)
         #expect(house.census.total == 1)
-        #expect(Guest(house.flow, facts(IntakeHouse.foreign)).ask(.connection)?.refusalCode == 421)
-        #expect(house.guest(from: IntakeHouse.cloud).ask(.connection) == .accept)
+        #expect(Guest(house.flow, facts(IntakeFixture.foreign)).ask(.connection)?.refusalCode == 421)
+        #expect(house.guest(from: IntakeFixture.cloud).ask(.connection) == .accept)
         client.session.disconnected()
-        #expect(house.guest(from: IntakeHouse.foreign).ask(.connection) == .accept)
+        #expect(house.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
         #expect(house.metrics.sessionsOpened.value == 3)
     }
 }

@@ -15,8 +15,8 @@ struct RefusalTests {
 
     @Test("relaying for strangers: 550 at RCPT, an event, and nothing in the queue")
     func noRight() {
-        let house = IntakeHouse()
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let house = IntakeFixture()
+        let guest = house.guest(from: IntakeFixture.foreign)
         guest.hello()
         #expect(guest.mail("x@example.org") == .accept)
         #expect(guest.recipient("y@example.net")?.refusalCode == 550)
@@ -44,8 +44,8 @@ struct RefusalTests {
             ("a@example.test", "X-OriginatorOrg: example.test\r\n\r\n", false),
         ])
     func shared(sender: String, content: String, isTaken: Bool) {
-        let house = IntakeHouse()
-        let guest = house.guest(from: IntakeHouse.cloud)
+        let house = IntakeFixture()
+        let guest = house.guest(from: IntakeFixture.cloud)
         guest.hello()
         let answer = guest.send(content, from: sender)
         #expect(answer?.refusalCode == (isTaken ? nil : 550), "\(String(describing: answer))")
@@ -55,14 +55,14 @@ struct RefusalTests {
 
     @Test("a network that a reload takes away loses its right at the next message of an open session")
     func networkIsTakenAway() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         #expect(guest.send(message)?.refusalCode == nil)
         #expect(guest.mail() == .accept)
-        var wishes = IntakeHouse.Wishes()
+        var wishes = IntakeFixture.Wishes()
         wishes.networks = NetworkSet()
-        house.flow.adopt(IntakeHouse.policy(wishes))
+        house.flow.adopt(IntakeFixture.policy(wishes))
         #expect(guest.recipient() == .accept)  // what was begun ends as it began
         #expect(guest.send(message)?.refusalCode == 550)
         #expect(house.queue.contents.envelopes.count == 1)
@@ -80,11 +80,11 @@ struct RefusalTests {
             (try accounts("pencil"), nil), (try accounts("eraser"), 421), (AccountTable(), 421),
         ]
         for (after, code) in cases {
-            let house = IntakeHouse {
+            let house = IntakeFixture {
                 $0.kind = .submission
                 $0.accounts = before
             }
-            let guest = house.guest(from: IntakeHouse.foreign, account: "sender@example.test")
+            let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
             guest.hello()
             #expect(guest.mail() == .accept)
             house.flow.authenticator.adopt(after)
@@ -95,7 +95,7 @@ struct RefusalTests {
 
     @Test("what the session refuses by itself is written down and counted")
     func unaskedRefusals() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         guest.mail("x@example.org")
@@ -110,7 +110,7 @@ struct RefusalTests {
 
     @Test("what was not understood is written down as it came")
     func misunderstood() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         let bad = Reply(501, EnhancedStatus(5, 1, 3), "recipient address has no valid form")
@@ -128,8 +128,8 @@ struct RefusalTests {
 
     @Test("a shared network's sender of another domain: at RCPT already")
     func sharedSender() {
-        let house = IntakeHouse()
-        let guest = house.guest(from: IntakeHouse.cloud)
+        let house = IntakeFixture()
+        let guest = house.guest(from: IntakeFixture.cloud)
         guest.hello()
         guest.mail("a@example.org")
         #expect(guest.recipient()?.refusalCode == 550)
@@ -137,7 +137,7 @@ struct RefusalTests {
 
     @Test("a message that has seen a hundred relays")
     func loops() {
-        let house = IntakeHouse { $0.hopLimit = 3 }
+        let house = IntakeFixture { $0.hopLimit = 3 }
         let guest = house.guest()
         guest.hello()
         let hop = "Received: from a by b; Mon, 1 Jan 2024 00:00:00 +0000\r\n"
@@ -155,7 +155,7 @@ struct RefusalTests {
     @Test("a header section longer than the first chunk, whether the message is large or small")
     func longHeader() {
         for tail in [0, 100_000] {
-            let house = IntakeHouse { $0.chunkOctets = 8_192 }
+            let house = IntakeFixture { $0.chunkOctets = 8_192 }
             let guest = house.guest()
             guest.hello()
             let field = "X-Long: " + String(repeating: "x", count: 900) + "\r\n"
@@ -168,7 +168,7 @@ struct RefusalTests {
 
     @Test("new mail while the store is full or sick, at MAIL; what it says is temporary")
     func storeRefuses() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         house.queue.intakeRefusal = .full
@@ -185,7 +185,7 @@ struct RefusalTests {
     @Test(
         "new mail that nobody would deliver: 451 at MAIL, without a word of why, and none once that is over")
     func barred() {
-        let house = IntakeHouse()
+        let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
         house.flow.bar.set("this node was evicted")
@@ -197,16 +197,16 @@ struct RefusalTests {
 
     @Test("mail without an account where accounts are needed")
     func submission() {
-        let house = IntakeHouse { $0.kind = .submission }
-        let guest = house.guest(from: IntakeHouse.foreign)
+        let house = IntakeFixture { $0.kind = .submission }
+        let guest = house.guest(from: IntakeFixture.foreign)
         guest.hello()
         #expect(guest.mail()?.refusalCode == 530)
     }
 
     @Test("more sessions than one network may have, but not those of networks that we trust")
     func census() {
-        let house = IntakeHouse { $0.sessionLimits.perNetwork = 2 }
-        let guests = (0..<4).map { _ in house.guest(from: IntakeHouse.foreign) }
+        let house = IntakeFixture { $0.sessionLimits.perNetwork = 2 }
+        let guests = (0..<4).map { _ in house.guest(from: IntakeFixture.foreign) }
         #expect(guests.map { $0.ask(.connection)?.refusalCode } == [nil, nil, 421, 421])
         let neighbours = (0..<4).map { _ in house.guest() }
         #expect(neighbours.allSatisfy { $0.ask(.connection) == .accept })
@@ -215,6 +215,6 @@ struct RefusalTests {
             guest.session.disconnected()
         }
         #expect(house.census.total == 0)
-        #expect(house.guest(from: IntakeHouse.foreign).ask(.connection) == .accept)
+        #expect(house.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
     }
 }

@@ -14,8 +14,8 @@ struct VerdictIntakeTests {
     private let gate = StubGate()
     private static let text = String(repeating: "Dear customer, your parcel waits for you! ", count: 4)
 
-    private func house(_ rule: VerdictRule, chunkOctets: Int = 256 * 1024) -> IntakeHouse {
-        IntakeHouse {
+    private func house(_ rule: CampaignRule, chunkOctets: Int = 256 * 1024) -> IntakeFixture {
+        IntakeFixture {
             $0.gate = gate
             $0.reputation = .note
             $0.verdicts = rule
@@ -111,7 +111,7 @@ struct VerdictIntakeTests {
     @Test("a condemned message is refused for good, and nothing of it is kept")
     func rejected() {
         gate.think(
-            verdict: VerdictOpinion(.act, Self.body(Self.text), isOrder: true, reason: "condemned"))
+            verdict: CampaignOpinion(.act, Self.body(Self.text), isOrder: true, reason: "condemned"))
         let house = house(.reject, chunkOctets: 1024)
         let guest = house.guest()
         guest.hello()
@@ -129,7 +129,7 @@ struct VerdictIntakeTests {
     func held() {
         let fingerprint = Self.body(Self.text)
         gate.think(
-            verdict: VerdictOpinion(.hold, fingerprint, isOrder: false, reason: "a campaign, says node 2"))
+            verdict: CampaignOpinion(.hold, fingerprint, isOrder: false, reason: "a campaign, says node 2"))
         let house = house(.reject)
         let guest = house.guest()
         guest.hello()

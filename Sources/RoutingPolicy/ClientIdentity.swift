@@ -1,7 +1,7 @@
 package import MailValues
 
 /// What a session has proved so far about who speaks.
-package struct ClientStanding: Sendable, Equatable {
+package struct ClientIdentity: Sendable, Equatable {
     package enum ListenerKind: String, Sendable, CaseIterable {
         /// Open to the world (RFC 5321).
         case mx

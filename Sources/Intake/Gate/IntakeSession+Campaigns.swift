@@ -5,11 +5,11 @@ import SMTPProtocol
 import Telemetry
 
 extension IntakeSession {
-    private var rule: VerdictRule { terms?.verdicts ?? .off }
+    private var rule: CampaignRule { terms?.verdicts ?? .off }
 
     /// Whether a message's fingerprints are looked for. That costs some microseconds for 4 KiB, and is done where nobody
     /// has said a verdict yet too: the first one must find what waits in the queue.
-    var asksForVerdicts: Bool { rule != .off && flow.gate != nil }
+    var checksCampaigns: Bool { rule != .off && flow.gate != nil }
 
     /// The message is whole, and not refused already.
     func judgeByCampaigns(_ message: IncomingMessage) -> Judgement {
@@ -37,7 +37,7 @@ extension IntakeSession {
     }
 
     private func note(
-        _ deed: NodeMetrics.VerdictDeed, _ opinion: VerdictOpinion, _ message: IncomingMessage
+        _ deed: NodeMetrics.VerdictDeed, _ opinion: CampaignOpinion, _ message: IncomingMessage
     ) {
         flow.metrics.verdictDeeds[deed].increment()
         var event = Event(.gate, at: flow.clock(), message: message.id)

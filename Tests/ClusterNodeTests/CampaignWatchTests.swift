@@ -13,7 +13,7 @@ import Testing
 @testable import ClusterNode
 
 @Suite("Verdicts on what waits in the queue")
-struct VerdictWatchTests {
+struct CampaignWatchTests {
     typealias World = KnowledgeFixture
     private static let other = Fingerprint(.attachment, digest: [UInt8](repeating: 4, count: 32))!
 
@@ -23,9 +23,9 @@ struct VerdictWatchTests {
         let store: MemoryQueue
         let metrics = NodeMetrics()
         let dispatcher: Dispatcher
-        let watch: VerdictWatch
+        let watch: CampaignWatch
 
-        init(rule: VerdictRule = .reject, store: MemoryQueue = MemoryQueue()) {
+        init(rule: CampaignRule = .reject, store: MemoryQueue = MemoryQueue()) {
             self.store = store
             let mailbox = Mailbox(localPart: "postmaster", domain: Domain("example.test"))
             dispatcher = Dispatcher(
@@ -35,7 +35,7 @@ struct VerdictWatchTests {
                     store: store, resolver: ZoneResolver(), dialer: ScriptedDialer(),
                     events: EventCollector(),
                     clock: ManualClock()), seed: 1)
-            watch = VerdictWatch(
+            watch = CampaignWatch(
                 knowledge: world.knowledge, dispatcher: dispatcher, metrics: metrics, rule: { _ in rule })
         }
 

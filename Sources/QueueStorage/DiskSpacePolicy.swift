@@ -3,7 +3,7 @@
 /// RocksDB can neither record nor free anything on a full disk: it must write to forget. So intake ends while
 /// there is room for the end of everything queued, and deliveries end while there is room to open the store
 /// again.
-struct RoomPolicy: Equatable, Sendable {
+struct DiskSpacePolicy: Equatable, Sendable {
     /// What the store holds at this moment.
     struct Usage: Equatable, Sendable {
         var waitingMessages = 0

@@ -10,7 +10,7 @@ package import Telemetry
 /// Holds what waits in the queue and bears a verdict that came after it, and frees it when nobody condemns it any more.
 ///
 /// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other owners.
-package final class VerdictWatch: Sendable {
+package final class CampaignWatch: Sendable {
     private enum Call: Sendable {
         case changed([Fingerprint])
         case loaded
@@ -27,12 +27,12 @@ package final class VerdictWatch: Sendable {
     private let dispatcher: Dispatcher
     private let metrics: NodeMetrics
     /// What the listener through which a message came does about verdicts.
-    private let rule: @Sendable (String) -> VerdictRule
+    private let rule: @Sendable (String) -> CampaignRule
     private let calls: (stream: AsyncStream<Call>, continuation: AsyncStream<Call>.Continuation)
 
     package init(
         knowledge: SharedKnowledge, dispatcher: Dispatcher, metrics: NodeMetrics,
-        rule: @escaping @Sendable (String) -> VerdictRule
+        rule: @escaping @Sendable (String) -> CampaignRule
     ) {
         self.knowledge = knowledge
         self.dispatcher = dispatcher
@@ -40,7 +40,7 @@ package final class VerdictWatch: Sendable {
         self.rule = rule
         calls = AsyncStream.makeStream()
         let door = calls.continuation
-        knowledge.watchVerdicts { door.yield(.changed($0)) }
+        knowledge.watchCampaigns { door.yield(.changed($0)) }
     }
 
     /// The queue of the last run is in the schedule now.
@@ -81,7 +81,7 @@ package final class VerdictWatch: Sendable {
         for verdict in knowledge.verdicts() where verdict.decision != .none || verdict.revoked != nil {
             await look(at: verdict.fingerprint, &again, isFirst: true)
         }
-        knowledge.review(dispatcher.takeVerdictHolds(), after: Self.reviewAfterStart)
+        knowledge.review(dispatcher.takeCampaignHolds(), after: Self.reviewAfterStart)
     }
 
     private func look(at fingerprint: Fingerprint, _ again: inout [Fingerprint: Int], isFirst: Bool) async {
@@ -102,7 +102,7 @@ package final class VerdictWatch: Sendable {
 
     /// Whether some could not be held yet.
     private func hold(
-        _ fingerprint: Fingerprint, _ opinion: VerdictOpinion
+        _ fingerprint: Fingerprint, _ opinion: CampaignOpinion
     ) async throws(OperationError) -> Bool {
         let ids = dispatcher.bearers(of: fingerprint)
         guard !ids.isEmpty else { return false }

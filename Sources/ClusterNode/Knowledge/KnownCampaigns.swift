@@ -4,9 +4,9 @@ import MailValues
 import Membership
 
 /// All that is said about campaigns: the nodes' words, what the operator condemned, and what he took back.
-struct KnownVerdicts: Sendable {
+struct KnownCampaigns: Sendable {
     struct Word: Sendable, Equatable {
-        var fact: VerdictFact
+        var fact: CampaignFact
         var counter: UInt64
         var stamp: Timestamp
         /// When this node's own word ends by itself; nil: the cluster says when.
@@ -14,7 +14,7 @@ struct KnownVerdicts: Sendable {
     }
 
     /// Own words while nobody else bounds them: as many as an origin may say in a cluster.
-    static let ownWordsMost = VerdictFact.description.bounds.keys
+    static let ownWordsMost = CampaignFact.description.bounds.keys
 
     private(set) var words: [Fingerprint: [NodeID: Word]] = [:]
     private(set) var orders: [Fingerprint: Order] = [:]
@@ -108,7 +108,7 @@ struct KnownVerdicts: Sendable {
     /// The order that holds about a fingerprint: of one to condemn it and one to take that back, the newer.
     func order(
         _ fingerprint: Fingerprint, now: Timestamp
-    ) -> (ordered: VerdictDecision.Ordered, order: Order?) {
+    ) -> (ordered: CampaignDecision.Ordered, order: Order?) {
         func holding(_ order: Order?) -> Order? {
             order.flatMap { $0.isLifted || Self.isOver($0, now) ? nil : $0 }
         }
@@ -122,9 +122,9 @@ struct KnownVerdicts: Sendable {
         }
     }
 
-    func view(_ fingerprint: Fingerprint, without revoked: Set<NodeID>) -> VerdictFact.View {
-        guard let said = words[fingerprint] else { return VerdictFact.merge([]) }
-        return VerdictFact.merge(
+    func view(_ fingerprint: Fingerprint, without revoked: Set<NodeID>) -> CampaignFact.View {
+        guard let said = words[fingerprint] else { return CampaignFact.merge([]) }
+        return CampaignFact.merge(
             said.filter { !revoked.contains($0.key) }.map { origin, word in
                 Said(
                     origin: origin, version: Version(incarnation: 0, counter: word.counter),

@@ -2,7 +2,7 @@ package import Convergence
 package import MailValues
 
 /// What one node has seen of a campaign. The fact's lifetime is how long it is on the watch for it.
-package struct VerdictFact: Fact {
+package struct CampaignFact: Fact {
     /// Messages, reverse-paths and client networks.
     package var seen: UInt64
     package var senders: UInt64
@@ -72,7 +72,7 @@ package struct VerdictFact: Fact {
         package var isCertain = false
     }
 
-    package static func merge(_ said: [Said<VerdictFact>]) -> View {
+    package static func merge(_ said: [Said<CampaignFact>]) -> View {
         var view = View()
         for one in said {
             view.origins[one.origin] = one.version

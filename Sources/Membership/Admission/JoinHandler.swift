@@ -37,7 +37,7 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
 }
 
 /// A member's side of the join port: reads what a stranger says, and answers once.
-package struct Doorkeeper: Sendable {
+package struct JoinHandler: Sendable {
     package enum Action: Sendable, Equatable {
         /// A new member: to be stored and said to all, before the answer leaves.
         case admit(Admission)

@@ -7,7 +7,7 @@ import Synchronization
 import TestSupport
 
 /// A dispatcher with everything around it made up.
-struct DeliveryHouse {
+struct DeliveryFixture {
     let store = MemoryQueue()
     let clock: ManualClock
     let events = EventCollector()

@@ -5,7 +5,7 @@ import QueueStorage
 ///
 /// To end instead would help nobody: the service manager starts the node again a few times, then gives up, and the node
 /// stays down when there is room again.
-struct RoomWait {
+struct DiskSpaceWait {
     /// From one try to the next.
     static let pause: Duration = .seconds(2)
     /// The service manager waits so long after each try: once there is room, the store has as much time to open as in any

@@ -4,13 +4,13 @@ package import MailValues
 /// What a node may do to a message that bears a fingerprint, given what it has heard.
 ///
 /// The worst that one other node can bring about is a hold, which loses nothing and which a revocation ends.
-package enum VerdictDecision: Int, Sendable, Comparable {
+package enum CampaignDecision: Int, Sendable, Comparable {
     case none
     case hold
     /// As the settings say for such mail: reject or discard.
     case act
 
-    package static func < (left: VerdictDecision, right: VerdictDecision) -> Bool {
+    package static func < (left: CampaignDecision, right: CampaignDecision) -> Bool {
         left.rawValue < right.rawValue
     }
 
@@ -24,8 +24,8 @@ package enum VerdictDecision: Int, Sendable, Comparable {
     }
 
     package static func decide(
-        _ view: VerdictFact.View, at node: NodeID, ordered: Ordered
-    ) -> VerdictDecision {
+        _ view: CampaignFact.View, at node: NodeID, ordered: Ordered
+    ) -> CampaignDecision {
         switch ordered {
         case .against: return .act
         case .revoked: return .none

@@ -21,10 +21,10 @@ extension Dispatcher {
     }
 
     /// Fingerprints by which messages were held when they came into the queue or were read at the start; told once.
-    package func takeVerdictHolds() -> Set<Fingerprint> {
+    package func takeCampaignHolds() -> Set<Fingerprint> {
         state.withLock { state in
-            defer { state.verdictHolds = [] }
-            return state.verdictHolds
+            defer { state.campaignHolds = [] }
+            return state.campaignHolds
         }
     }
 }
@@ -35,6 +35,6 @@ extension DispatchState {
         guard !envelope.fingerprints.isEmpty else { return }
         fingerprints.insert(envelope.fingerprints, of: envelope.id)
         guard let fingerprint = envelope.campaignHold?.campaign else { return }
-        verdictHolds.insert(fingerprint)
+        campaignHolds.insert(fingerprint)
     }
 }

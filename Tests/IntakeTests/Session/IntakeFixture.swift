@@ -12,7 +12,7 @@ import TestSupport
 @testable import Intake
 
 /// An intake with a queue in memory behind it, and everything that can be seen of it.
-final class IntakeHouse: Sendable {
+final class IntakeFixture: Sendable {
     let queue = MemoryQueue()
     let events = EventCollector()
     let feed = FeedCollector()
@@ -24,7 +24,7 @@ final class IntakeHouse: Sendable {
 
     /// What a test may want otherwise.
     struct Wishes {
-        var kind = ClientStanding.ListenerKind.mx
+        var kind = ClientIdentity.ListenerKind.mx
         var authors = AuthorRule.own
         var budgetOctets = 1 << 30
         var accounts = AccountTable()
@@ -39,7 +39,7 @@ final class IntakeHouse: Sendable {
         var aliases: [Alias] = []
         var gate: (any IntakeGate)?
         var reputation = GateRule.off
-        var verdicts = VerdictRule.off
+        var verdicts = CampaignRule.off
         var judge: (any MessageJudge)?
         var holdsMessages = false
         var slowing = Slowing()

@@ -2,16 +2,16 @@ import Glibc
 import Synchronization
 
 /// Watches the free room of the store's file system, and keeps the ballast.
-final class Room: Sendable {
+final class DiskSpace: Sendable {
     private struct State {
-        var usage = RoomPolicy.Usage()
+        var usage = DiskSpacePolicy.Usage()
         var holdsBallast = false
         var wasTaking = true
     }
 
     private let path: String
     private let ballastPath: String
-    private let policy: RoomPolicy
+    private let policy: DiskSpacePolicy
     private let state: Mutex<State>
     private let intake = Atomic<Bool>(true)
     private let delivery = Atomic<Bool>(true)
@@ -23,7 +23,7 @@ final class Room: Sendable {
     init(directory: String, options: StoreOptions) {
         path = directory
         ballastPath = Self.ballastPath(of: directory)
-        policy = RoomPolicy(options)
+        policy = DiskSpacePolicy(options)
         lookEveryOctets = max(options.contentBufferOctets / 4, 256 << 10)
         var status = stat()
         let holds = stat(ballastPath, &status) == 0 && Int(status.st_size) >= policy.ballastOctets
@@ -50,11 +50,14 @@ final class Room: Sendable {
     /// second line (seen with 7.8.3 as Debian builds it).
     static func makeRoomToOpen(_ directory: String) throws(StoreOpenError) {
         var free = freeOctets(of: directory)
-        if free < RoomPolicy.octetsToOpen, dropBallast(of: directory) { free = freeOctets(of: directory) }
-        guard free < RoomPolicy.octetsToOpen else { return }
+        if free < DiskSpacePolicy.octetsToOpen, dropBallast(of: directory) {
+            free = freeOctets(of: directory)
+        }
+        guard free < DiskSpacePolicy.octetsToOpen else { return }
         throw .noRoom(
             directory: directory,
-            detail: "\(free >> 10) KiB are free, and \(RoomPolicy.octetsToOpen >> 10) are needed at least")
+            detail:
+                "\(free >> 10) KiB are free, and \(DiskSpacePolicy.octetsToOpen >> 10) are needed at least")
     }
 
     /// False: there is none.
@@ -70,7 +73,7 @@ final class Room: Sendable {
     }
 
     /// Looks and decides anew; `usage` where the caller has counted again.
-    func look(_ usage: RoomPolicy.Usage? = nil) {
+    func look(_ usage: DiskSpacePolicy.Usage? = nil) {
         state.withLock { state in
             if let usage { state.usage = usage }
             var verdict = judge(&state)
@@ -91,7 +94,7 @@ final class Room: Sendable {
     /// Whether RocksDB may be opened: it writes before it says anything, and bears a full disk badly just then.
     var mayOpen: Bool {
         look()
-        return freeOctets >= RoomPolicy.octetsToOpen
+        return freeOctets >= DiskSpacePolicy.octetsToOpen
     }
 
     /// RocksDB has met the end of the disk: whatever was set aside goes now.
@@ -104,10 +107,10 @@ final class Room: Sendable {
         intake.store(false, ordering: .relaxed)
     }
 
-    private func judge(_ state: inout State) -> RoomPolicy.Verdict {
+    private func judge(_ state: inout State) -> DiskSpacePolicy.Verdict {
         var information = statvfs()
         guard statvfs(path, &information) == 0 else {
-            return RoomPolicy.Verdict(
+            return DiskSpacePolicy.Verdict(
                 mayTakeMail: false, mayDeliver: false, mayHoldBallast: state.holdsBallast)
         }
         let octets = Int(clamping: UInt64(information.f_bavail) &* UInt64(information.f_frsize))
