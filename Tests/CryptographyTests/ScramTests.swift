@@ -1,3 +1,4 @@
+import MailValues
 import Testing
 
 @testable import Cryptography

@@ -1,3 +1,5 @@
+import MailValues
+
 /// Why an exchange ends. The peer hears only that it failed.
 package enum ScramError: Error, Equatable {
     /// Not in the form of RFC 5802 §7.

@@ -1,3 +1,5 @@
+import MailValues
+
 /// The server's side of SCRAM-SHA-256 and SCRAM-SHA-256-PLUS (RFC 5802, RFC 7677), after the client's first
 /// message.
 ///

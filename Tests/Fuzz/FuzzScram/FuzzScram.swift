@@ -1,4 +1,5 @@
 import Cryptography
+import MailValues
 
 /// Messages of SCRAM in any shape, on both sides: no proof is taken that was not made with the password.
 ///

@@ -1,4 +1,5 @@
 import Cryptography
+import MailValues
 
 /// The server's side of one SCRAM exchange, as lines of SMTP.
 struct ScriptedScram {

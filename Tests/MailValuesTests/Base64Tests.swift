@@ -1,6 +1,5 @@
+import MailValues
 import Testing
-
-@testable import Cryptography
 
 @Suite struct Base64Tests {
     @Test(
