@@ -35,7 +35,10 @@ package enum IPAddress: Hashable, Sendable {
         switch self {
         case .v4(let bits): (0..<4).map { UInt8(truncatingIfNeeded: bits >> UInt32(24 - 8 * $0)) }
         case .v6(let high, let low):
-            (0..<16).map { UInt8(truncatingIfNeeded: ($0 < 8 ? high : low) >> UInt64(56 - 8 * ($0 % 8))) }
+            (0..<16).map { (index: Int) -> UInt8 in
+                let shift: Int = 56 - 8 * (index % 8)
+                return UInt8(truncatingIfNeeded: (index < 8 ? high : low) >> shift)
+            }
         }
     }
 
@@ -135,8 +138,9 @@ extension IPAddress: CustomStringConvertible {
         switch self {
         case .v4(let bits): return "\(bits >> 24).\(bits >> 16 & 255).\(bits >> 8 & 255).\(bits & 255)"
         case .v6(let high, let low):
-            let groups = (0..<8).map {
-                UInt16(truncatingIfNeeded: ($0 < 4 ? high : low) >> UInt64(48 - 16 * ($0 % 4)))
+            let groups = (0..<8).map { (index: Int) -> UInt16 in
+                let shift: Int = 48 - 16 * (index % 4)
+                return UInt16(truncatingIfNeeded: (index < 4 ? high : low) >> shift)
             }
             var best = 0..<0
             var start = 0
