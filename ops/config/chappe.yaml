@@ -49,7 +49,8 @@ listeners:
     allow-clear-authentication: false    # allow AUTH without TLS (only on `inside` listeners)
     client-certificates: false   # request a client certificate; default: true if `relay` lists any, except for mx
     proxy-protocol-from: []      # addresses of load balancers; their connections must start with a PROXY header
-    xclient-from: []             # addresses of proxies that may send XCLIENT, once per connection; its LOGIN counts as a login
+    xclient-from: []             # addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy must
+                                 # send ADDR, in its last XCLIENT command; otherwise its clients can send XCLIENT too
     dsn: false                   # let senders request delivery status notifications (RFC 3461); default: true except for mx
     # Addresses that an account may use in the From header: own (only its allowed senders), sender (any, if Sender,
     # Resent-Sender or Resent-From is its own) or any. MAIL FROM must always be one of its allowed senders.
