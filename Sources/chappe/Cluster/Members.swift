@@ -52,6 +52,7 @@ extension MemberRow {
         case .alive: break
         }
         if let load, !load.isReady, state == .alive { words.append("accepts no mail") }
+        if load?.isDiskFull == true { words.append("its disk is full") }
         if isSelf { words.append("this node") }
         return words.joined(separator: "; ")
     }
