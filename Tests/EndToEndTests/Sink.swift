@@ -25,7 +25,7 @@ final class Sink: @unchecked Sendable {
         port = Loopback.port(of: handle)
         Threads.start { [self] in
             while case let client = accept(handle, nil, nil), client >= 0 {
-                Threads.start { [self] in serve(Wire(handle: client)) }
+                Threads.start { [self] in serve(client) }
             }
         }
     }
@@ -50,14 +50,13 @@ final class Sink: @unchecked Sendable {
         }
     }
 
-    private func serve(_ wire: Wire) {
-        let isSilent = state.withLock { state in
-            state.connections += 1
-            return state.isSilent
-        }
-        if isSilent {
-            while wire.line() != nil {}
-            return
+    private func serve(_ client: Int32) {
+        let wire = Wire(handle: client)
+        state.withLock { $0.connections += 1 }
+        // A connection that was opened just before `speak` is greeted too. Input before that means that the client is gone.
+        var entry = pollfd(fd: client, events: Int16(POLLIN), revents: 0)
+        while state.withLock({ $0.isSilent }) {
+            if poll(&entry, 1, 50) > 0 { return }
         }
         wire.send("220 sink\r\n")
         while let line = wire.line() {
