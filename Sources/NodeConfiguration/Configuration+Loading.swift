@@ -33,7 +33,7 @@ extension Configuration {
         guard let octets = files.read(path, fileOctets) else {
             throw failure(
                 path,
-                "cannot be read by the user \(Privileges.userName); say where it is with --config, or look at its "
+                "cannot be read by the user \(Privileges.userName); give its path with --config, or look at its "
                     + "permissions")
         }
         let text: FileText

@@ -1,7 +1,7 @@
 package import AdminProtocol
 import HostSystem
 
-/// What a node would make of a configuration file, found out without one.
+/// Checks a configuration file without starting a node.
 package enum ConfigurationCheck {
     /// As a node that the caller starts would find it: started by root, it reads as the user whom it becomes.
     ///

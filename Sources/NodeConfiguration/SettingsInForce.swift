@@ -1,6 +1,6 @@
 import Yams
 
-/// What a node that reads a file works by, the defaults too, in the form of such a file.
+/// The effective settings, including defaults, in the form of a configuration file.
 package struct SettingsInForce: Sendable {
     package struct Setting: Sendable, Equatable {
         /// `limits.recipients`, as messages name it.

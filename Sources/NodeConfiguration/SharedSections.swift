@@ -2,8 +2,7 @@ import Cryptography
 import MailValues
 import Yams
 
-/// Says section by section whether two members are set up alike: digests of the settings and of the files that they name,
-/// without what belongs to one machine.
+/// Digests of each section's settings and files, for comparing members. Machine-specific settings are left out.
 package struct SharedSections {
     /// Their order is that of the digests on the wire: new ones are added at the end, and none is ever removed.
     package static let names = [

@@ -59,7 +59,7 @@ struct ConfigurationSafetyTests {
                 "cannot be with `tls: none`"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, proxy-protocol-from: 0.0.0.0/0}]",
-                "warning: `listeners[0].proxy-protocol-from` holds the whole world"),
+                "warning: `listeners[0].proxy-protocol-from` covers all addresses"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, proxy-protocol-from: 10.0.0.0/8, xclient-from: 10.1.2.3}]",
                 "warning: `listeners[0].xclient-from` and `proxy-protocol-from` both name 10.1.2.3/32"),

@@ -4,7 +4,7 @@ import HostSystem
 import MailValues
 import SMTPTransport
 
-/// Reads what a configuration names, for a plan: all that is wrong is noted at once, each with its place.
+/// Reads the files that a configuration names, and collects all problems with their positions.
 package struct PlanReader {
     package let configuration: Configuration
     package let problems = ProblemList()
@@ -47,7 +47,7 @@ package struct PlanReader {
         let whom = user == configuration.user ? "\(user), as whom the node runs," : "\(user)"
         note(
             .error, setting,
-            "the user \(whom) may not read \(file); chown \(configuration.user) it, and let him into its folder"
+            "the user \(whom) may not read \(file); chown \(configuration.user) it, and give that user access to its folder"
         )
         return false
     }
@@ -63,7 +63,7 @@ package struct PlanReader {
         if user?.pw_uid == 0 {
             note(
                 .warning, "user",
-                "the node keeps the rights of root, and who takes it over has the machine; once its ports are bound it "
+                "the node keeps the rights of root, so an attacker that breaks into it controls the machine; once its ports are bound it "
                     + "needs none of them: make it a user of its own (adduser --system chappe)")
         }
         if getgrnam(configuration.group) == nil, configuration.isGiven("group") || Privileges.isRoot {

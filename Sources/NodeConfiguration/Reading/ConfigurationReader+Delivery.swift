@@ -47,7 +47,7 @@ extension ConfigurationReader {
         if let notice = retry.delayNotice, notice >= retry.lifetime {
             problems.warning(
                 at: section.place(of: "delay-notice"),
-                "no delay is ever told: `delay-notice` is not shorter than `lifetime`")
+                "no delay notice is ever sent: `delay-notice` is not shorter than `lifetime`")
         }
         section.finish()
     }

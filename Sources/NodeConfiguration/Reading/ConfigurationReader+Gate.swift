@@ -7,7 +7,8 @@ extension ConfigurationReader {
             let networks = section.list("protected", .network)
             for (network, place) in networks where network.prefixLength == 0 {
                 problems.warning(
-                    at: place, "\(section.display("protected")) holds the whole world: nobody is ever refused"
+                    at: place,
+                    "\(section.display("protected")) covers all addresses: no client is ever refused"
                 )
             }
             gate.protected = networks.map(\.value)

@@ -79,7 +79,7 @@ extension ConfigurationReader {
         let peers = section.list(name, .network)
         for (network, place) in peers where network.prefixLength == 0 {
             problems.warning(
-                at: place, "\(section.display(name)) holds the whole world: any peer may claim any address")
+                at: place, "\(section.display(name)) covers all addresses: any peer may claim any address")
         }
         return NetworkSet(peers.map(\.value))
     }
@@ -94,7 +94,7 @@ extension ConfigurationReader {
         problems.warning(
             at: section.place(of: "xclient-from"),
             "\(section.display("xclient-from")) and `proxy-protocol-from` both name \(network): a peer that sends a PROXY "
-                + "header cannot say XCLIENT. Name each proxy in the one that it uses")
+                + "header cannot send XCLIENT. Name each proxy in the one that it uses")
     }
 
     /// What is unsafe is refused where no one needs it, and told where somebody might.

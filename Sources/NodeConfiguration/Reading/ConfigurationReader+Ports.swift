@@ -65,7 +65,7 @@ extension ConfigurationReader {
         let kind = address == .v4(.max) ? "the broadcast address" : "a multicast address"
         problems.error(
             at: section.place(of: name),
-            "\(section.display(name)): \(address) is \(kind), by which no connection comes")
+            "\(section.display(name)): \(address) is \(kind), which cannot accept connections")
     }
 }
 

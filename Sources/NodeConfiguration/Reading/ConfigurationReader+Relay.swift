@@ -67,7 +67,8 @@ extension ConfigurationReader {
         if !relay.certificateNames.isEmpty, tls.clientAuthoritiesFile == nil {
             problems.error(
                 at: certificates.place(of: "names"),
-                "`relay.client-certificates.names` needs `tls.client-authorities`: who may vouch for them")
+                "`relay.client-certificates.names` needs `tls.client-authorities`: the CAs that may issue these certificates"
+            )
         }
         certificates.finish()
     }

@@ -107,7 +107,7 @@ extension ConfigurationReader {
             problems.error(at: section.place(of: "credentials"), "there is no `credentials.\(name)`\(meant)")
         }
         if route.credentials != nil, let risk = Self.risk(ofPasswordBy: route) {
-            problems.warning(at: section.place(of: "credentials"), "\(risk); say `tls: verify`")
+            problems.warning(at: section.place(of: "credentials"), "\(risk); set `tls: verify`")
         }
         if route.implicitTLS, route.tls == .none {
             problems.error(
@@ -118,7 +118,7 @@ extension ConfigurationReader {
             problems.warning(
                 at: section.place(of: kind),
                 "\(section.display(kind)): on port 465 hosts expect TLS from the first octet, and \(host) may send no "
-                    + "greeting without it; say `implicit-tls: true`")
+                    + "greeting without it; set `implicit-tls: true`")
         }
         return hosts.isEmpty ? nil : route
     }
@@ -130,7 +130,7 @@ extension ConfigurationReader {
             "the password is sent without encryption: everybody on the way can read it"
         case .none: "without TLS only a host that offers SCRAM-SHA-256 can be logged in to"
         case .may, .require:
-            "no certificate is checked, so whoever stands between can pass for the host and take the password"
+            "no certificate is checked, so an attacker on the network can impersonate the host and steal the password"
         case .verify: nil
         }
     }

@@ -13,7 +13,7 @@ struct ConfigurationReader {
     func read(_ root: Node?) -> Configuration? {
         let top = Section(root, path: "", problems: problems)
         let hostname = top.required(
-            "hostname", .domain, why: "the name of this node in DNS, which its greeting says")
+            "hostname", .domain, why: "the name of this node in DNS, used in its SMTP greeting")
         let postmaster = top.required(
             "postmaster", .mailbox, why: "every mail system has a human being to write to (RFC 5321 §4.5.1)")
         // Placeholders let the rest be read too, so that all mistakes show at once; they never leave this
@@ -23,7 +23,7 @@ struct ConfigurationReader {
             postmaster: postmaster ?? Mailbox(localPart: "postmaster", domain: Domain("invalid")))
         if let hostname, !hostname.name.contains(".") {
             problems.warning(
-                at: top.place(of: "hostname"), "`hostname` has no dot: other systems will not believe it")
+                at: top.place(of: "hostname"), "`hostname` has no dot: other mail servers may refuse it")
         }
         top.read("data-directory", paths.path, into: &configuration.dataDirectory)
         top.read("user", .shortName, into: &configuration.user)

@@ -1,6 +1,6 @@
 import HostSystem
 
-/// Paths named in the configuration: made absolute, looked at, refused where they would give a secret away.
+/// Makes configured paths absolute, checks them, and refuses those that would expose a secret.
 struct PathReader {
     let directory: String
     let files: ConfigurationFiles

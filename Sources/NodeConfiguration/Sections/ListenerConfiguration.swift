@@ -3,7 +3,7 @@ package import MailValues
 package import RoutingPolicy
 package import SMTPProtocol
 
-/// One place where clients come in.
+/// The settings of one SMTP listener.
 package struct ListenerConfiguration: Sendable {
     package enum OldestTLS: String, Sendable, CaseIterable {
         case v10 = "1.0"

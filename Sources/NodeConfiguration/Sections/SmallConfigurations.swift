@@ -1,7 +1,7 @@
 package import Intake
 package import MailValues
 
-/// Certificates that we show, and authorities that we believe.
+/// The node's certificates and the authorities that it trusts.
 package struct TLSConfiguration: Sendable, Equatable {
     package struct Certificate: Sendable, Equatable {
         /// PEM, the leaf first. Names are those in the certificate.
@@ -75,7 +75,7 @@ package struct AdminConfiguration: Sendable, Equatable {
     package init() {}
 }
 
-/// How other nodes reach this one, once it is in a cluster. Who is in it the operator says by command.
+/// How other members reach this node. The operator manages membership with commands.
 package struct ClusterConfiguration: Sendable, Equatable {
     /// Our own, as the others reach it; nil: the one from which we reach them.
     package var address: IPAddress?
@@ -92,8 +92,7 @@ package struct EventConfiguration: Sendable, Equatable {
     package init() {}
 }
 
-/// What is known of clients, accounts and messages, and how far it is followed; each listener says what it does
-/// about it.
+/// Settings for judging clients, accounts and messages; each listener sets how it applies the result.
 package struct GateConfiguration: Sendable, Equatable {
     /// Networks that are never slowed down nor refused, not even by order; nil: loopback and the relay networks.
     package var protected: [Network]?
