@@ -1,7 +1,7 @@
 import Glibc
 import QueueStorage
 
-/// A start that waits for room on the disk, and says so to whoever started the node.
+/// Waits for free disk space during the start, and reports that it is waiting.
 ///
 /// To end instead would help nobody: the service manager starts the node again a few times, then gives up, and the node
 /// stays down when there is room again.

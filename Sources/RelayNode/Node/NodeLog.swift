@@ -1,7 +1,6 @@
 import Glibc
 
-/// What a node says to whoever started it: a line on standard error, which systemd keeps. Everything else is
-/// an event.
+/// The node's log lines on standard error, which systemd stores. Everything else is an event.
 package enum NodeLog {
     package static func say(_ line: String) {
         let octets = Array("chapped: \(line)\n".utf8)

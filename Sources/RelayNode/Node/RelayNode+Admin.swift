@@ -54,7 +54,7 @@ extension RelayNode: AdminBackend, HealthSource {
             if missing == 0 { return doors }
         }
         switch await doors.result {
-        case .success: throw NodeError("admin: the doors closed before they were open")
+        case .success: throw NodeError("admin: the server stopped before it was listening")
         case .failure(let error): throw .part("admin", error)
         }
     }
@@ -148,7 +148,9 @@ extension RelayNode: AdminBackend, HealthSource {
                     .degraded,
                     "the configuration was refused at \(Moment(refusal.at)), and what was read before is in force: "
                         + refusal.why,
-                    advice: "mend it, then `chappe reload`; what takes a restart: `systemctl restart chappe`")
+                    advice:
+                        "correct it, then `chappe reload`; if the change needs a restart: `systemctl restart chappe`"
+                )
             )
         }
         let statistics = store.statistics

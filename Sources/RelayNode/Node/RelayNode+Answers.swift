@@ -69,7 +69,7 @@ extension RelayNode {
     }
 }
 
-/// Waits for an answer, but not for ever.
+/// Waits for an answer, with a timeout.
 enum Patience {
     /// Nil: there was none in time. Whoever was asked goes on, and nobody hears the answer.
     static func answer<Answer: Sendable>(

@@ -57,13 +57,13 @@ extension RelayNode {
         let progress = leaving.withLock { $0 }?.progress
         if progress?.isUnderWay == true {
             return AdminProblem(
-                .refused, "this node leaves its cluster, and takes no mail",
+                .refused, "this node is leaving its cluster, and accepts no mail",
                 advice: "`chappe leave --stay` ends that")
         }
         let hasLeft = await cluster.hasLeft
         if hasLeft || progress?.phase == .left {
             return AdminProblem(
-                .refused, "this node has left its cluster, and takes no mail",
+                .refused, "this node has left its cluster, and accepts no mail",
                 advice: "`chappe join` it anew, or `chappe init` a cluster of its own")
         }
         return nil

@@ -22,7 +22,7 @@ import Telemetry
 
 /// The node: the one place where all parts meet.
 ///
-/// Parts start from the ground up (store, resolver, delivery, intake, listeners) and stop from the door down.
+/// Parts start from the ground up (store, resolver, delivery, intake, listeners) and stop in reverse order.
 package final class RelayNode: Sendable {
     /// What a reload replaces.
     struct InForce: Sendable {
@@ -346,7 +346,7 @@ package final class RelayNode: Sendable {
     }
 }
 
-/// For those who want no event file.
+/// Discards events when no event file is configured.
 private final class NoEvents: EventSink {
     func write(_ line: [UInt8]) {}
 }

@@ -1,6 +1,6 @@
 import Glibc
 
-/// A page of `ops/runbooks`, by the path under which who reads a message finds it.
+/// A page of `ops/runbooks`, with the installed path that messages refer to.
 enum Runbook: String, CaseIterable {
     case certificateExpires = "certificate-expires"
     case diskFull = "disk-full"

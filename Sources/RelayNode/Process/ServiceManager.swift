@@ -1,6 +1,6 @@
 import Glibc
 
-/// Tells systemd how we are (sd_notify(3)): a datagram to the socket it names, if there is one.
+/// Reports the node's state to systemd (sd_notify(3)), if systemd provides a socket.
 package struct ServiceManager: Sendable {
     private let socketPath: String?
     /// How often systemd wants to hear of us, halved; nil without a watchdog.
