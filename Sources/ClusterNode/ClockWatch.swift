@@ -1,7 +1,7 @@
 package import Convergence
 import MailValues
 
-/// Sees that the wall's clock was put back: what it had ended may not be over.
+/// Detects that the wall clock was set back: what had expired may be valid again.
 ///
 /// Time since the start never jumps, so what the wall gains on it is how far the clock was put ahead.
 package struct ClockWatch: Sendable {

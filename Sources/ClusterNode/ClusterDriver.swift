@@ -8,7 +8,7 @@ package import Membership
 /// Drives this node's part in the cluster: links, time and store on one side, the machine on the other.
 ///
 /// One loop takes what happens in order and carries out each of the machine's actions before it looks at the
-/// next event: what must be synced before something is said is synced before it is said.
+/// next event: what must be synced before a frame is sent is synced first.
 package actor ClusterDriver {
     package struct Settings: Sendable {
         package var cluster: ClusterID
@@ -41,7 +41,7 @@ package actor ClusterDriver {
         }
     }
 
-    /// What the driver needs of the house.
+    /// What the driver needs from the rest of the node.
     package struct Seams: Sendable {
         /// Returns once the incarnation is on disk, else why it is not.
         package var persist: @Sendable (_ incarnation: UInt64) async -> String?

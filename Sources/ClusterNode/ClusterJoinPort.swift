@@ -4,7 +4,7 @@ package import MailValues
 package import Membership
 package import QueueEngine
 
-/// A member's join port with its book behind it: who is let in is on disk before he hears so.
+/// A member's join port and member list. An admission is stored before the new node gets the reply.
 package struct ClusterJoinPort: Sendable {
     package struct Outcome: Sendable {
         /// As it is with the new member in it.

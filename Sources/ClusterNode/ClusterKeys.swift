@@ -2,7 +2,7 @@ package import Cryptography
 import GossipTransport
 package import HostSystem
 
-/// A node's secret keys in its data directory: who it is, and what its links show.
+/// A node's secret keys in its data directory: its identity key and its link keys.
 package struct ClusterKeys: Sendable {
     private let identityFile: KeyStore
     private let linkFile: KeyStore

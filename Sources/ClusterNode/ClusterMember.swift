@@ -21,7 +21,7 @@ package struct ClusterMember: Sendable, Hashable {
     }
 }
 
-/// What the driver tells the house, in order, on a task of its own.
+/// Notifications from the driver to the rest of the node, delivered in order on a separate task.
 package enum ClusterNews: Sendable, Equatable {
     /// The node has its incarnation, and speaks. `storeIsOld`: deliver nothing until ids were compared.
     case started(incarnation: UInt64, storeIsOld: Bool)
@@ -94,7 +94,7 @@ package struct ClusterRefusals: Sendable, Equatable {
     }
 }
 
-/// What the page of metrics says of the cluster's part of a node.
+/// The cluster metrics of a node.
 package struct ClusterFigures: Sendable, Equatable {
     /// Admitted members by state, this node among them.
     package var members: [MemberState: Int] = [:]

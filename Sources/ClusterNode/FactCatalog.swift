@@ -3,7 +3,7 @@ import Filtering
 import Membership
 import Reputation
 
-/// The kinds of facts that a node says and hears: one line for each, whoever owns it.
+/// The kinds of facts that a node sends and receives, one line for each.
 enum FactCatalog {
     static let table: FactTable = {
         let table = FactTable([

@@ -2,10 +2,10 @@ import GossipTransport
 import MailValues
 import Synchronization
 
-/// Frames that wait for the driver, of each member apart.
+/// Frames that wait for the driver, in one queue per member.
 ///
 /// † One member must not be able to drown the others' statements, nor to fill our memory: each has room of its own, and the one
-/// that has cost us least time is heard first. A flood of frames that are dear to read delays the others by one frame.
+/// that has cost us least time is served first. A flood of frames that are dear to read delays the others by one frame.
 final class FrameDesk: Sendable {
     /// What one member may have waiting; beyond it its frames are dropped and counted, as on a bad link.
     static let framesMost = 1024

@@ -1,8 +1,8 @@
 import MailValues
 
-/// Says of whom something was refused and why: at once, and then once in a while with how often.
+/// Reports refusals with sender and reason: the first at once, later ones periodically with a count.
 ///
-/// Who wants to fill a disk with our complaints would otherwise only have to lie often enough.
+/// Otherwise a peer could fill the disk with events by sending invalid frames.
 struct RefusalLog {
     private struct Key: Hashable {
         var bearer: NodeID

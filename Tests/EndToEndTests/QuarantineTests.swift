@@ -58,7 +58,7 @@ extension ClusterTests {
                 rename(node.folder + "/data", node.folder + "/data.gone")
                 rename(node.folder + "/data.old", node.folder + "/data")
                 try node.start()
-                try Self.expectBarred(node, "the store is older than what the members saw")
+                try Self.expectBarred(node, "restored from an older copy: it neither delivers")
                 for words in [["leave"], ["leave", "--no-wait"]] {
                     let refused = try node.chappe(words)
                     #expect(refused.code == 2, "\(refused.output)")
@@ -98,9 +98,9 @@ extension ClusterTests {
                 try original.start()
                 try cluster.sink.wait(for: 5)
                 try copy.start()
-                try Self.expectBarred(copy, "hears none of them")
+                try Self.expectBarred(copy, "but gets no replies")
                 let leave = try copy.chappe("leave")
-                #expect(leave.code == 2 && leave.output.contains("hears none of them"), "\(leave.output)")
+                #expect(leave.code == 2 && leave.output.contains("but gets no replies"), "\(leave.output)")
                 #expect(try copy.chappe("status").output.contains("and the members know it at 127.0.0.1:"))
                 for node in cluster.nodes {
                     try Waiting.until("each member names both places") {

@@ -3,7 +3,7 @@ import MailValues
 import Membership
 import Reputation
 
-/// All that is said about hosts and accounts that are to be kept out: the nodes' words and the operator's orders.
+/// The nodes' statements and the operator's orders about blocked hosts and accounts.
 struct KnownBlocks: Sendable {
     struct Word: Sendable, Equatable {
         var fact: BlockFact

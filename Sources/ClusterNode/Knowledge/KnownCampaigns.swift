@@ -3,7 +3,7 @@ import Filtering
 import MailValues
 import Membership
 
-/// All that is said about campaigns: the nodes' words, what the operator condemned, and what he took back.
+/// The nodes' statements about campaigns, and the operator's verdicts and withdrawals.
 struct KnownCampaigns: Sendable {
     struct Word: Sendable, Equatable {
         var fact: CampaignFact

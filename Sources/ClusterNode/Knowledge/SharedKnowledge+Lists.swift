@@ -22,7 +22,7 @@ package struct KnownOrder: Sendable, Equatable {
     }
 }
 
-/// A host or an account that somebody wants kept out.
+/// A host or an account that a node or the operator wants blocked.
 package struct KnownBlock: Sendable, Equatable {
     package var subject: BlockSubject
     /// Nodes that say so by their own evidence, in order.
@@ -62,7 +62,7 @@ package struct KnownCampaign: Sendable, Equatable {
     package var decision: CampaignDecision
 }
 
-/// What is thought of a network, an account or a domain, and by whom.
+/// The reputation of a network, an account or a domain, with its sources.
 package struct KnownReputation: Sendable, Equatable {
     package struct Word: Sendable, Equatable {
         package var origin: NodeID

@@ -5,14 +5,13 @@ import Membership
 package import Reputation
 import Synchronization
 
-/// Where this node's own words go; without one they stay here.
+/// Publishes this node's own facts; without one they stay local.
 package protocol FactSayer: Sendable {
     /// Says it to all others, by and by: nobody waits.
     func say<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?)
 }
 
-/// What this node knows about the world: what it counted and saw itself, what others say, and what the operator
-/// ordered. A node in no cluster knows the first of these.
+/// This node's own counts and observations, the reports of other members, and the operator's orders.
 ///
 /// All lanes ask it and the cluster's service feeds it, so it answers under one lock that is held for a few
 /// look-ups.

@@ -6,12 +6,12 @@ extension Participation {
     func checkCommand() throws(AdminProblem) {
         guard !isEvicted else {
             throw AdminProblem(
-                .refused, "this node was evicted: no member would hear the order from it",
+                .refused, "this node was evicted: no member would accept the order from it",
                 advice: "say it on a member")
         }
         guard !hasLeft else {
             throw AdminProblem(
-                .refused, "this node has left its cluster: no member would hear the order from it",
+                .refused, "this node has left its cluster: no member would accept the order from it",
                 advice: "say it on a member")
         }
         guard let condition else {
@@ -66,13 +66,13 @@ extension Participation {
     }
 
     private static let evicted = AdminProblem(
-        .refused, "this node was evicted from its cluster, and nobody takes mail from it",
+        .refused, "this node was evicted from its cluster, and no member accepts mail from it",
         advice: "`chappe join` it anew, then `chappe leave`; or stop it")
     private static let deaf = AdminProblem(
-        .refused, "\(deafness): it can give mail to nobody", advice: "`chappe status` says what to look at")
+        .refused, "\(deafness): it cannot hand over its mail", advice: "`chappe status` shows what to check")
     private static let old = AdminProblem(
         .refused,
-        "the store is older than what the members saw of this node: what it holds may have been delivered since, and would go "
+        "this node's data was restored from an older copy: what it holds may have been delivered since, and would go "
             + "out again from another node",
         advice:
             "restart it: everything is held then; look at it, delete what was delivered, then `chappe leave`")

@@ -63,7 +63,7 @@ struct Participation: Sendable {
 
     /// Every start is without replies for a moment; after this many seconds it is a fault.
     static let secondsDeafLongest = 5
-    static let deafness = "this node reaches other members and hears none of them"
+    static let deafness = "this node can connect to other members but gets no replies"
     static let restartNeeded =
         "this node has left its cluster and has to be restarted: what it has queued is held then"
 
@@ -135,7 +135,7 @@ struct Participation: Sendable {
         case .outside(.left), .member(.left): "this node has left its cluster"
         case .member(.starting): startObstacle
         case .member(.speaking): nil
-        case .member(.storeIsOld): "the store is older than what the members saw of this node"
+        case .member(.storeIsOld): "this node's data was restored from an older copy"
         case .member(.ended): "this node is not in its cluster any more"
         }
     }

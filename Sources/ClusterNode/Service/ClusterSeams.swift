@@ -6,7 +6,7 @@ package import Membership
 package import QueueEngine
 package import Telemetry
 
-/// What the cluster's part of a node needs of the house, and tells it. Called from any thread; returns at once.
+/// Callbacks from the cluster service to the rest of the node. Called from any thread; each returns at once.
 package struct ClusterSeams: Sendable {
     /// Whether this node has the right to deliver what it holds.
     package var mayDeliver: @Sendable (Bool) -> Void = { _ in }
@@ -46,7 +46,7 @@ package struct ClusterSeams: Sendable {
     package init() {}
 }
 
-/// Says facts of this node's own.
+/// Publishes this node's own facts.
 package struct ClusterSpeaker: Sendable {
     let driver: ClusterDriver
     /// In whose name.

@@ -8,7 +8,7 @@ import NodeConfiguration
 /// What is not as it should be, and the line that mends it.
 extension ClusterService {
     private static let eviction = NodeStatus.Problem(
-        .critical, "this node was evicted from its cluster: nothing is delivered, and no mail taken",
+        .critical, "this node was evicted from its cluster: it neither delivers nor accepts mail",
         advice: "its queue was given up for lost there; join anew with `chappe join`, or stop it")
 
     package func problems() async -> [NodeStatus.Problem] {
@@ -21,7 +21,7 @@ extension ClusterService {
             problems.append(
                 .init(
                     .critical,
-                    "the store is older than what the members saw of this node: nothing is delivered, and no mail taken",
+                    "this node's data was restored from an older copy: it neither delivers nor accepts mail",
                     advice:
                         "it is a restored copy, and what was delivered since would go twice. Restart the node: then it takes "
                         + "part again, and all that is queued now is held until you have looked at it"))
@@ -63,7 +63,7 @@ extension ClusterService {
         }
         if state?.isPresent == true, load?.isQuarantined == true {
             return .init(
-                .degraded, "\(name) delivers nothing: its store is older than what was seen of it",
+                .degraded, "\(name) delivers nothing: its data was restored from an older copy",
                 advice: "`chappe status` there says what to do")
         }
         if state == .alive || state == .draining,
@@ -74,14 +74,15 @@ extension ClusterService {
             return .init(
                 .degraded, "cannot reach \(name), which others see alive, since \(Moment(since))",
                 advice:
-                    "what is in the way from here to \(place)? `chappe doctor` there tells of the way back")
+                    "check the network from here to \(place); `chappe doctor` there checks the other direction"
+            )
         }
         // Its link for mail is made when there is some: until then nobody knows.
         guard member.linked.contains(node), member.withoutBulk.contains(node),
             let port = member.directory.introduction(of: node)?.contact?.bulkPort
         else { return nil }
         return .init(
-            .degraded, "\(name) is there, and no mail can be handed to it",
+            .degraded, "\(name) is up, but this node cannot hand mail over to it",
             advice: "does a firewall keep this node from its port \(port)?")
     }
 
@@ -141,7 +142,7 @@ extension ClusterService {
         if refusals.overflow > 0 {
             findings.append(
                 .init(
-                    .degraded, "\(refusals.overflow) frames were dropped: a member said more than its share",
+                    .degraded, "\(refusals.overflow) frames were dropped: a member sent more than its limit",
                     advice: "which is it? `chappe members`, and the machine's own figures"))
         }
         let statistics = member.driver.transport.statistics
@@ -149,8 +150,9 @@ extension ClusterService {
         if strangers > 0 {
             findings.append(
                 .init(
-                    .ok, "\(strangers) connections under keys that nobody admitted were turned away",
-                    advice: "a member evicted, or somebody who tries: who reaches the cluster's ports?"))
+                    .ok, "\(strangers) connections with keys that are not admitted were refused",
+                    advice:
+                        "an evicted member or an intruder: check which hosts can reach the cluster's ports"))
         }
         if statistics.joinPortStrangers > 0 {
             findings.append(
@@ -158,7 +160,7 @@ extension ClusterService {
                     .ok,
                     "\(statistics.joinPortStrangers) connections to the join port did not know this node's key",
                     advice:
-                        "a token of another member, or from before a change of link keys, or somebody who looks around"
+                        "a token of another member, or from before a change of link keys, or a port scan"
                 ))
         }
         if let joinPort = member.joinPort {
@@ -179,7 +181,7 @@ extension ClusterService {
                     advice: obstacle.map { "they wait here, and cannot be given away: \($0)" }
                         ?? "they wait here until the node is back; `chappe leave` gives them away"))
         guard let member else {
-            return findings + [.init(.critical, "no other node takes mail", advice: "`chappe join-cmd`")]
+            return findings + [.init(.critical, "no other node accepts mail", advice: "`chappe join-cmd`")]
         }
         var takers = 0
         for node in member.book.members where node != member.me {
@@ -188,7 +190,7 @@ extension ClusterService {
         findings.append(
             takers > 0
                 ? .init(.ok, "\(takers) other members are there")
-                : .init(.critical, "no other member is there to take mail", advice: "`chappe members`"))
+                : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
         return findings
     }
 }

@@ -16,7 +16,7 @@ extension ClusterService {
         try beginEntering()
         defer { isEntering = false }
         guard let token = Token(request.token) else {
-            throw AdminProblem(.badRequest, "the operator's word cannot be read")
+            throw AdminProblem(.badRequest, "the operator's token cannot be read")
         }
         guard let address = try Self.address(request.address) ?? settings.address else {
             throw AdminProblem(
@@ -32,7 +32,7 @@ extension ClusterService {
             token, name: name, link: link, contact: contact(address), identity: identity)
         var book = AdmissionBook(cluster: cluster, operatorKey: token.permit.operatorKey)
         guard book.take(admission) == .taken else {
-            throw AdminProblem(.badRequest, "the operator's word is not for this node")
+            throw AdminProblem(.badRequest, "the operator's token is not for this node")
         }
         try await enter(JoinAttempt.Welcome(book: book), address: address, by: caller, as: "founded")
     }
@@ -57,7 +57,7 @@ extension ClusterService {
         guard let address else {
             throw AdminProblem(
                 .badRequest, "there is no way to \(host) from here",
-                advice: "look at the routes, or say --address")
+                advice: "check the routes, or use --address")
         }
         let (identity, pair) = try ownKeys()
         let name = (request.name ?? settings.name).lowercased()
@@ -94,7 +94,7 @@ extension ClusterService {
         case .noAnswer:
             AdminProblem(
                 .unavailable, "\(error)",
-                advice: "say the same line again; its events and `chappe doctor` there say why")
+                advice: "run the command again; that member's events and `chappe doctor` show the cause")
         case .failed: AdminProblem(.unavailable, "\(error)")
         }
     }

@@ -28,7 +28,7 @@ extension ClusterService {
         if start?.isDeaf == true {
             return .init(
                 .critical,
-                "reaches other members and hears none of them: nothing is delivered, and no mail taken"
+                "can connect to other members but gets no replies: it neither delivers nor accepts mail"
                     + placesOfCopy,
                 advice:
                     "do they reach the address that `chappe members` shows of this node there? Is this a copied machine? Then "
@@ -38,7 +38,7 @@ extension ClusterService {
         if start?.isRefused == true {
             return .init(
                 .critical,
-                "a member refuses this node's key, and no other member answers: nothing is delivered, and no mail taken",
+                "a member refuses this node's key, and no other member answers: it neither delivers nor accepts mail",
                 advice:
                     "start the other members: they know whether this node was evicted. If there are none any more, run "
                     + "`chappe leave --keep-queue`, then `chappe join` it anew"

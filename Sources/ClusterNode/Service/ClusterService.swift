@@ -8,10 +8,10 @@ package import Membership
 import QueueEngine
 import Telemetry
 
-/// This node's place among others: none, or that of a member of one cluster.
+/// Manages this node's membership in at most one cluster.
 ///
 /// It owns what a member must know (who is in, by which keys and where, what the operator ordered), keeps it on disk, and
-/// stands between the driver and the house. Its state is merged from statements that may come in any order, so what
+/// stands between the driver and the node. Its state is merged from statements that may come in any order, so what
 /// happens while it waits for the disk does no harm.
 package actor ClusterService {
     package struct Settings: Sendable {
