@@ -47,8 +47,9 @@ struct EnvelopeReader {
     mutating func finish(_ body: (Envelope) -> Bool) -> Bool {
         guard var decoded = current, damage == nil else { return true }
         current = nil
-        if decoded.epoch < epoch.number, !decoded.envelope.waitsForOperator, let hold = epoch.hold {
-            decoded.envelope.add(hold)
+        if decoded.epoch < epoch.number, let hold = epoch.hold {
+            // First, so that the release after a restore does not send mail that was held for another reason.
+            decoded.envelope.holds = [hold] + decoded.envelope.holds.filter { $0.by != hold.by }
         }
         return body(decoded.envelope)
     }

@@ -108,18 +108,20 @@ import Testing
         }
     }
 
-    @Test("a restored message that a campaign holds also waits for the operator")
-    func restoresCampaignHold() throws {
+    @Test(
+        "a restored message keeps its earlier hold behind that of the restore",
+        arguments: ["verdict:x", "operator:0"])
+    func restoresHold(_ owner: String) throws {
         let scratch = ScratchDirectory()
         let queue = try RocksQueue.openSample(scratch)
         var message = Sample.message(1)
-        message.envelope.add(Envelope.Hold(by: "verdict:x", reason: "spam", since: Sample.start))
+        message.envelope.add(Envelope.Hold(by: owner, reason: "spam", since: Sample.start))
         #expect(queue.commitAndWait([.accept(message)]).isSuccess)
         try queue.backup(to: scratch.path + "/copy")
         queue.close()
         let copy = try RocksQueue.open(directory: scratch.path + "/copy", now: Sample.start)
         defer { copy.close() }
-        #expect(try copy.all().first?.holds.map(\.by) == ["restore", "verdict:x"])
+        #expect(try copy.all().first?.holds.map(\.by) == ["restore", owner])
     }
 
     @Test("a store of a newer format is refused by name, and so is a value of a newer version")

@@ -181,7 +181,9 @@ extension RelayNode: AdminBackend, HealthSource {
             problems.append(
                 .init(
                     .degraded, "everything that was queued is held: \(hold.reason)",
-                    advice: "look at it, then `chappe queue release --all --reason …`"))
+                    advice:
+                        "`chappe queue ls --state held` shows each message's reason; release those that have this one"
+                ))
         }
         if let expiry = firstExpiry, expiry - status.now.timestamp < PlanReader.expiryNotice {
             let isOver = expiry <= status.now.timestamp
