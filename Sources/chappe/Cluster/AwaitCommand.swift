@@ -90,10 +90,13 @@ struct AwaitCommand: NodeCommand {
         let members = status.cluster?.members ?? []
         switch goal {
         case .healthy:
-            return status.problems.filter { $0.severity > .ok }.map(\.what)
-                + members.filter { $0.state != .alive && $0.state != .left }.map {
-                    "\($0.name) is \($0.state.rawValue)"
-                }
+            let unwell = members.compactMap { member -> String? in
+                if member.state == .left { return nil }
+                guard member.state == .alive else { return "\(member.name) is \(member.state.rawValue)" }
+                // After a start, stored members count as alive until the failure detector has tried them.
+                return member.silentSince == nil ? nil : "\(member.name) is not connected"
+            }
+            return status.problems.filter { $0.severity > .ok }.map(\.what) + unwell
         case .version(let version):
             guard !members.isEmpty else {
                 return status.version == version ? [] : ["the node runs \(status.version)"]

@@ -40,7 +40,7 @@ extension MemberRow {
     var note: String {
         var words: [String] = []
         switch state {
-        case .joining: words.append("no contact since this node started")
+        case .joining: words.append(isSelf ? "starting" : "no contact since this node started")
         case .draining: words.append("draining: accepts no new mail")
         case .leaving: words.append("hands its queue over, then leaves")
         case .suspect: words.append("has not answered for some seconds")
@@ -52,6 +52,7 @@ extension MemberRow {
         case .alive: break
         }
         if let load, !load.isReady, state == .alive { words.append("accepts no mail") }
+        if state == .alive, silentSince != nil { words.append("not connected") }
         if load?.isDiskFull == true { words.append("its disk is full") }
         if isSelf { words.append("this node") }
         return words.joined(separator: "; ")

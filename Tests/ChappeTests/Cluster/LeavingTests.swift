@@ -166,6 +166,20 @@ struct LeavingTests {
         }
     }
 
+    @Test("await healthy does not count a member to which the node has no link")
+    func awaitsLink() async throws {
+        try await ClusterOfTwo.with { two in
+            let backend = FakeBackend()
+            var members = two.cluster.with(\.list).members
+            members[1].silentSince = Moment(CommandRun.now)
+            let cluster = NodeStatus.Cluster(
+                members: members, queuedMessages: 0, acceptedPerMinute: 0, orders: 0, blocks: 0, verdicts: 0)
+            backend.with { $0.cluster = cluster }
+            let run = try await CommandRun.of(["await", "healthy", "--timeout", "0"], backend)
+            #expect(run.outcome == .partial && run.output == "not yet: relay-2 is not connected\n")
+        }
+    }
+
     @Test("await version waits for every member, and for a node that is away")
     func awaitsVersion() async throws {
         try await ClusterOfTwo.with { two in
