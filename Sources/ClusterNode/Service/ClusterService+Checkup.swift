@@ -9,7 +9,9 @@ import NodeConfiguration
 extension ClusterService {
     private static let eviction = NodeStatus.Problem(
         .critical, "this node was evicted from its cluster: it neither delivers nor accepts mail",
-        advice: "its queue was given up for lost there; join anew with `chappe join`, or stop it")
+        advice:
+            "`chappe join` makes it a member again and delivers its queue. If it was receiving a handover, that mail "
+            + "would be sent twice: run `chappe leave --keep-queue` and restart first, which holds the queue")
 
     package func problems() async -> [NodeStatus.Problem] {
         guard let member else { return participation.isEvicted ? [Self.eviction] : departureProblems }
@@ -64,6 +66,11 @@ extension ClusterService {
         if state?.isPresent == true, load?.isQuarantined == true {
             return .init(
                 .degraded, "\(name) delivers nothing: its data was restored from an older copy",
+                advice: "`chappe status` there says what to do")
+        }
+        if state?.isPresent == true, load?.isDiskFull == true {
+            return .init(
+                .degraded, "\(name) accepts no mail: its disk is full",
                 advice: "`chappe status` there says what to do")
         }
         if state == .alive || state == .draining,

@@ -70,6 +70,9 @@ extension RelayNode: ClusterBackend {
 
     /// Mail that nobody would deliver is not taken, from clients and from members that leave.
     private func mayTake(_ obstacle: String?) {
+        if obstacle != intake.bar.why {
+            NodeLog.say(obstacle.map { "not accepting mail: \($0)" } ?? "the cluster state allows new mail")
+        }
         intake.bar.set(obstacle)
         leaving.withLock { $0 }?.takesOffers(obstacle == nil)
     }
