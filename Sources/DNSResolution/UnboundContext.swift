@@ -179,7 +179,11 @@ extension LookupOutcome {
         }
         if result.nxdomain != 0 { return .failure(.noSuchName(isSecure: result.secure != 0)) }
         guard result.rcode == 0 else {
-            return .failure(.temporary(detail: "DNS answered with code \(result.rcode) for \(key.name)"))
+            let cause =
+                result.rcode == 2
+                ? "SERVFAIL: no name server could be reached, or none gave a valid answer"
+                : "response code \(result.rcode)"
+            return .failure(.temporary(detail: "DNS lookup of \(key.name) failed (\(cause))"))
         }
         let data = octets(of: result)
         let records = Records(key.type, data: data)

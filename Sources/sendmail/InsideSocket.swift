@@ -57,7 +57,7 @@ enum InsideSocket {
     private static func failure(_ address: InsideAddress, _ code: Int32) -> Failure {
         Failure(
             message:
-                "the node does not answer at \(address): \(String(cString: strerror(code))). Run: systemctl status chappe"
+                "the node does not answer at \(address): \(String(cString: strerror(code))). It may be stopped or drained. Run: chappe status"
         )
     }
 

@@ -50,13 +50,13 @@ listeners:
     client-certificates: false   # request a client certificate; default: true if `relay` lists any, except for mx
     proxy-protocol-from: []      # addresses of load balancers; their connections must start with a PROXY header
     xclient-from: []             # addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy must
-                                 # send ADDR, in its last XCLIENT command; otherwise its clients can send XCLIENT too
+                                 # send the client's address (ADDR). Until then, the client could send XCLIENT itself
     dsn: false                   # let senders request delivery status notifications (RFC 3461); default: true except for mx
     # Addresses that an account may use in the From header: own (only its allowed senders), sender (any, if Sender,
     # Resent-Sender or Resent-From is its own) or any. MAIL FROM must always be one of its allowed senders.
     authors: own
-    # Messages with a bare CR or LF: repair or refuse. With repair, an `inside` listener also accepts commands that end in
-    # LF.
+    # Messages with a bare CR or LF: repair (each becomes CRLF) or refuse. With repair, an `inside` listener also accepts
+    # commands that end in LF.
     line-endings: repair
     early-talkers: refuse        # clients that send before the greeting: refuse or allow
     reverse-lookup: true         # look up the client's host name for the Received header; default: only for mx
@@ -96,7 +96,8 @@ tls:
   #    key: tls/mx.example.org.key
   # Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each renewal. Put this command
   # in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, and give that file mode 0755:
-  # install -o chappe -m 600 -t /etc/chappe/tls "$RENEWED_LINEAGE/fullchain.pem" "$RENEWED_LINEAGE/privkey.pem" &&
+  # install -o chappe -m 600 "$RENEWED_LINEAGE/fullchain.pem" /etc/chappe/tls/mx.example.org.crt &&
+  # install -o chappe -m 600 "$RENEWED_LINEAGE/privkey.pem" /etc/chappe/tls/mx.example.org.key &&
   # chappe reload
   #
   # CA certificates (PEM) for verifying client certificates. Default: none.
@@ -131,7 +132,7 @@ limits:
   content-timeout: 5m            # wait for more data within a message
   message-timeout: 1h            # time to receive a whole message
   handshake-timeout: 1m          # time for the TLS handshake
-  answer-timeout: 9m             # time for the node to reply (clients wait 10m); a message that may be stored is never refused
+  answer-timeout: 9m             # time for the node to reply, then a temporary error; a disk write that has begun is awaited
   session-timeout: 4h            # longest session; a running transaction may finish
   drain-timeout: 5s              # during shutdown: wait for the next command or for more message data
 
@@ -278,7 +279,7 @@ delivery:
   # Action for 8-bit mail if the next hop lacks 8BITMIME, by recipient domain: as-it-is (send it unchanged) or bounce.
   eight-bit:
     default: as-it-is
-  double-bounces-to: nobody      # address that receives undeliverable bounces, or nobody
+  double-bounces-to: nobody      # address that receives undeliverable bounces; the word nobody discards them
   return-message-up-to: 64KiB    # largest message that a bounce includes in full, if the sender requested that
 
 dns:

@@ -4,7 +4,8 @@ import ArgumentParser
 /// `chappe queue hold`
 struct QueueHoldCommand: QueueChangeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "hold", abstract: "Hold messages: they are not delivered until they are released.")
+        commandName: "hold", abstract: "Hold queued messages until they are released. Later mail is not held."
+    )
     static let action = QueueAction.hold
     static let usualReason: String? = nil
 
