@@ -5,8 +5,6 @@ import PackageDescription
 // Every target, lowest floor first. A target imports only targets of lower floors; `TidyTests` checks that.
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
-let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
-let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -23,6 +21,7 @@ let ground: [Target] = [
     .systemLibrary(name: "CRocksDB"),
     .systemLibrary(name: "COctets"),
     .systemLibrary(name: "CZeroMQ"),
+    .systemLibrary(name: "CLibevent"),
     // Addresses, ids, replies, times
     library(0, "MailValues"),
 ]
@@ -98,7 +97,7 @@ let inputOutput: [Target] = [
     // SMTP connections and TLS
     library(
         5, "SMTPTransport",
-        on: ["COpenSSL", "MailValues", "SMTPProtocol", "Cryptography", "SmallFiles", nioCore, nioPosix]),
+        on: ["COpenSSL", "CLibevent", "MailValues", "SMTPProtocol", "Cryptography", "Threads", "SmallFiles"]),
     // The validating resolver
     library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords"]),
     // The queue in RocksDB
@@ -157,7 +156,6 @@ let node: [Target] = [
             "Membership", "QueueEngine", "Intake", "Delivery", "HandoverProtocol", "SmallFiles",
             "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport", "EventRecording",
             "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover", "ClusterNode", nioCore,
-            nioPosix,
         ])
 ]
 
@@ -226,7 +224,7 @@ let suites: [Target] = [
     tests("ThreadsTests", on: ["Threads"]),
     tests("SmallFilesTests", on: ["SmallFiles"]),
     tests("StoreFilesTests", on: ["StoreFiles"]),
-    tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport", nioCore, nioPosix, nioEmbedded]),
+    tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport"]),
     tests("DNSResolutionTests", on: ["DNSResolution"]),
     tests("QueueStorageTests", on: ["QueueStorage", "StoreCrasher", protobuf]),
     tests("GossipTransportTests", on: ["GossipTransport"]),

@@ -1,7 +1,6 @@
 import Dispatch
 import Intake
 import MailValues
-import NIOCore
 import QueueEngine
 import QueueStorage
 import SMTPTransport
@@ -18,7 +17,7 @@ extension RelayNode {
     package func isLive() async -> Bool {
         let (answers, answer) = AsyncStream.makeStream(of: Bool.self)
         let lanes = lanes.all
-        for lane in lanes { lane.loop.execute { answer.yield(true) } }
+        for lane in lanes { lane.runLater { answer.yield(true) } }
         store.commit([], lane: DispatchLane.shared) { _ in answer.yield(true) }
         let limit = Self.patience.components.seconds
         DispatchQueue.global().asyncAfter(deadline: .now() + .seconds(Int(limit))) { answer.yield(false) }

@@ -7,7 +7,7 @@ import Synchronization
 
 extension RelayNode {
     /// Lets clients in on every socket.
-    func openListeners(_ sockets: [(ListenerConfiguration, BoundSocket)]) async throws(NodeError) {
+    func openListeners(_ sockets: [(ListenerConfiguration, BoundSocket)]) {
         for (configuration, socket) in sockets {
             let name = configuration.name
             var settings = SMTPListenerSettings(name: name, receivers: intake) { [self] _ in
@@ -17,12 +17,10 @@ extension RelayNode {
             settings.tlsUse = configuration.tls == .implicit ? .implicit : .onDemand
             settings.proxyPeers = configuration.proxyPeers
             settings.report = { NodeLog.say($0) }
-            do {
-                let listener = try await server.serve(socket, settings)
-                inForce.withLock { $0.openListeners.append((configuration, listener)) }
-                NodeLog.say(
-                    "listening: \(name) on \(SocketEndpoint(address: socket.address, port: listener.port))")
-            } catch { throw .part("listener \(name)", error) }
+            let listener = server.serve(socket, settings)
+            inForce.withLock { $0.openListeners.append((configuration, listener)) }
+            NodeLog.say(
+                "listening: \(name) on \(SocketEndpoint(address: socket.address, port: listener.port))")
         }
     }
 
@@ -34,7 +32,8 @@ extension RelayNode {
             return inForce.openListeners
         }
         for (configuration, listener) in open {
-            guard let socket = await listener.close(), !forGood else { continue }
+            let socket = await listener.close()
+            guard !forGood else { continue }
             inForce.withLock { $0.restingSockets.append((configuration, socket)) }
         }
     }
@@ -51,7 +50,7 @@ extension RelayNode {
             do { socket = try resting.resume() } catch {
                 throw .part("listener \(configuration.name)", error)
             }
-            try await openListeners([(configuration, socket)])
+            openListeners([(configuration, socket)])
         }
     }
 }

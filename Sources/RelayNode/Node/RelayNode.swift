@@ -10,7 +10,6 @@ package import HostSystem
 import Intake
 import MailValues
 import NIOCore
-import NIOPosix
 import NodeConfiguration
 import QueueEngine
 import QueueHandover
@@ -65,7 +64,6 @@ package final class RelayNode: Sendable {
     private let clusterContent: ClusterStore.Content?
     let isLoaded = Atomic<Bool>(false)
     let reported = Mutex(Reported())
-    private let group: MultiThreadedEventLoopGroup
     let lanes: EventLoopLanes
     private let stopRequests: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation)
     let service = ServiceManager()
@@ -131,13 +129,12 @@ package final class RelayNode: Sendable {
         }
         for warning in resolver.warnings { NodeLog.say("warning: \(warning)") }
 
-        group = MultiThreadedEventLoopGroup(numberOfThreads: configuration.eventLoopCount ?? System.coreCount)
-        lanes = EventLoopLanes(group)
+        lanes = EventLoopLanes(count: configuration.eventLoopCount ?? System.coreCount)
         var dialing = DialerSettings()
         dialing.connectTimeout = configuration.delivery.connectTimeout
         var seams = DeliverySeams(
             store: store, resolver: resolver,
-            dialer: SMTPDialer(group: group, clientTLS: plan.clientTLS, settings: dialing),
+            dialer: SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing),
             events: events,
             clock: SystemDeliveryClock())
         let (own, system) = (NodePlan.resolver(configuration.dns).hosts, SystemHostsFile())
@@ -169,7 +166,7 @@ package final class RelayNode: Sendable {
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
-        server = SMTPServer(group: group, lanes: lanes, clock: { WallClock.now() })
+        server = SMTPServer(lanes: lanes, clock: { WallClock.now() })
         certificates = Dictionary(
             uniqueKeysWithValues: plan.listeners.compactMap { listener in
                 listener.tls.map { (listener.configuration.name, TLSServerContextStore($0)) }
@@ -249,11 +246,7 @@ package final class RelayNode: Sendable {
     private func openAll(_ sockets: NodeSockets) async throws(NodeError) -> Task<Void, any Error> {
         do throws(NodeError) {
             let doors = try await openDoors()
-            do throws(NodeError) { try await openListeners(sockets.all) } catch {
-                doors.cancel()
-                _ = await doors.result
-                throw error
-            }
+            openListeners(sockets.all)
             return doors
         } catch {
             await closeListeners(forGood: true)
@@ -270,7 +263,7 @@ package final class RelayNode: Sendable {
         store.close()
         tell("stopped", listeners: false)
         eventFile?.close()
-        try? await group.shutdownGracefully()
+        await lanes.stop()
     }
 
     /// Asks `run` to end; may be called from anywhere, any number of times.

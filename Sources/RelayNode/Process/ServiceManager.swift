@@ -1,3 +1,4 @@
+import Dispatch
 import Glibc
 
 /// Reports the node's state to systemd (sd_notify(3)), if systemd provides a socket.
@@ -25,9 +26,8 @@ package struct ServiceManager: Sendable {
     package func alive() { send("WATCHDOG=1") }
 
     private static var monotonicMicroseconds: Int64 {
-        var now = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &now)
-        return Int64(now.tv_sec) * 1_000_000 + Int64(now.tv_nsec) / 1000
+        // CLOCK_MONOTONIC, as systemd expects.
+        Int64(DispatchTime.now().uptimeNanoseconds / 1_000)
     }
 
     private func send(_ message: String) {

@@ -1,41 +1,37 @@
 import Cryptography
-import NIOCore
-import NIOPosix
+import Dispatch
 import SMTPProtocol
+import Synchronization
 
-/// Our side of one SCRAM exchange, computed on a thread of its own: the peer says how many iterations there
-/// are.
-///
-/// Lives on the event loop of its channel.
-final class ClientAuthentication {
+/// Our side of one SCRAM exchange. It computes outside the event loop, because the server sets the iteration count.
+final class ClientAuthentication: Sendable {
     private let name: String
     private let password: String
-    private var client: ScramClient?
+    private let client = Mutex<ScramClient?>(nil)
 
     init(_ credentials: DialTarget.Credentials) {
         name = PreparedName(credentials.user)?.text ?? credentials.user
         password = OpaqueString(credentials.password)?.text ?? credentials.password
     }
 
-    /// The message that answers `challenge`; nil where the server's is none, or does not prove that it knows
-    /// the password.
-    func answer(_ challenge: [UInt8]?, on loop: any EventLoop) -> EventLoopFuture<[UInt8]?> {
-        guard let challenge else {
+    /// Passes the next message to `completion` on `lane`, or nil if the server's message or proof is invalid.
+    func answer(
+        _ challenge: [UInt8]?, on lane: EventLoopLane, completion: @escaping @Sendable ([UInt8]?) -> Void
+    ) {
+        DispatchQueue.global().async {
+            let response = self.response(to: challenge)
+            lane.run { completion(response) }
+        }
+    }
+
+    private func response(to challenge: [UInt8]?) -> [UInt8]? {
+        client.withLock { client in
+            if let challenge { return try? client?.respond(to: challenge) }
             var random = SecureRandom()
-            let begun = ScramClient(
+            client = ScramClient(
                 name: name, password: password, binding: .unsupported,
                 entropy: random.octets(count: ScramClient.nonceOctets))
-            client = begun
-            return loop.makeSucceededFuture(begun.firstMessage)
+            return client?.firstMessage
         }
-        guard let begun = client else { return loop.makeSucceededFuture(nil) }
-        return NIOThreadPool.singleton.runIfActive(eventLoop: loop) {
-            var client = begun
-            let answer = try? client.respond(to: challenge)
-            return (client, answer)
-        }.assumeIsolated().map { (client, answer) in
-            self.client = client
-            return answer
-        }.nonisolated()
     }
 }

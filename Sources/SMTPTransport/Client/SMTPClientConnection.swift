@@ -1,4 +1,3 @@
-package import NIOCore
 package import SMTPProtocol
 
 /// An open session with a next hop, on a socket.
@@ -9,26 +8,20 @@ package final class SMTPClientConnection: ClientConnection {
     package let target: DialTarget
     package let capabilities: PeerCapabilities
     package let tls: TLSFacts?
-    package let eventLoop: any EventLoop
-    private let handler: NIOLoopBound<ClientHandler>
-    private let channel: any Channel
-    private let usability: Usability
+    let handler: ClientHandler
     private let readAheadOctets: Int
 
-    init(_ session: OpenedSession, target: DialTarget, settings: DialerSettings) {
-        self.target = target
-        capabilities = session.capabilities
-        tls = session.tls
-        eventLoop = session.channel.eventLoop
-        handler = session.handler
-        channel = session.channel
-        usability = session.usability
-        readAheadOctets = settings.readAheadOctets
+    init(_ handler: ClientHandler, capabilities: PeerCapabilities, tls: TLSFacts?) {
+        self.handler = handler
+        self.capabilities = capabilities
+        self.tls = tls
+        target = handler.target
+        readAheadOctets = handler.settings.readAheadOctets
     }
 
-    deinit { channel.close(promise: nil) }
+    deinit { handler.lane.runLater { [handler] in handler.abort() } }
 
-    package var isUsable: Bool { usability.isUsable }
+    package var isUsable: Bool { handler.isUsable }
 
     package func send(
         _ transaction: OutboundTransaction, content: any ContentSource
@@ -61,8 +54,7 @@ package final class SMTPClientConnection: ClientConnection {
     }
 
     package func abort() {
-        usability.end()
-        // Behind what the loop has in hand; it must not be told as the peer's doing.
+        handler.markUnusable()
         onLoop { $0.abort() }
     }
 
@@ -91,7 +83,7 @@ package final class SMTPClientConnection: ClientConnection {
     }
 
     private func onLoop(_ body: @escaping @Sendable (ClientHandler) -> Void) {
-        guard !eventLoop.inEventLoop else { return body(handler.value) }
-        eventLoop.execute { [handler] in body(handler.value) }
+        guard !handler.lane.isCurrent else { return body(handler) }
+        handler.lane.runLater { [handler] in body(handler) }
     }
 }

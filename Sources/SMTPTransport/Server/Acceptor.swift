@@ -1,132 +1,88 @@
+internal import CLibevent
 import Glibc
 import MailValues
-import NIOCore
-import NIOPosix
-import SMTPProtocol
-import Synchronization
 
-/// Keeps one listening socket accepting until it is told to stop.
+/// Accepts connections on one listening socket until it is closed.
 ///
-/// accept(2) fails when descriptors or memory have run out: NIO would try again at once, and for ever, with all of a
-/// processor. It also fails with what befell the connection that waited: then NIO closes its channel, and nobody could
-/// connect any more.
-final class Acceptor: Sendable {
-    private struct State {
-        var channel: (any Channel)?
-        var lastFailure: NIODeadline?
-        var isOver = false
-    }
+/// If file descriptors or memory run out, the socket stays readable. The acceptor then pauses instead of spinning.
+final class Acceptor: @unchecked Sendable {
+    // @unchecked: the variables are used only on `lane`.
 
-    private let state = Mutex(State())
-    private let name: ListenerName
-    private let bootstrap: @Sendable () -> ServerBootstrap
-    /// A second hold on the socket: it can rest, and gets a new channel where one was closed.
-    private let spare: RestingSocket?
-    private let pause: TimeAmount
+    /// Connections that are accepted before the sessions get their turn.
+    private static let acceptsPerTurn = 16
+    /// A failure is reported only if there was none for this long.
+    private static let reportGap: Duration = .seconds(60)
+    /// These concern one waiting connection, not the listener: see accept(2).
+    private static let errorsOfOneConnection = [
+        EINTR, ECONNABORTED, EPROTO, ENETDOWN, ENOPROTOOPT, EHOSTDOWN, ENONET, EHOSTUNREACH, ENETUNREACH,
+    ]
+
+    let lane: EventLoopLane
+    let socket: RestingSocket
+    private(set) var isPaused = false
+    private let pause: Duration
     private let report: @Sendable (String) -> Void
+    private let accepted: @Sendable (CInt, SocketAddress) -> Void
+    private var watch: Watch?
+    private var lastFailure: ContinuousClock.Instant?
 
+    /// - Parameters:
+    ///   - report: receives the cause of a failure, and the remedy.
+    ///   - accepted: takes over each new descriptor, and gets the client's address.
     init(
-        _ settings: SMTPListenerSettings, spare: RestingSocket?,
-        bootstrap: @escaping @Sendable () -> ServerBootstrap
+        _ socket: BoundSocket, on lane: EventLoopLane, pause: Duration,
+        report: @escaping @Sendable (String) -> Void,
+        accepted: @escaping @Sendable (CInt, SocketAddress) -> Void
     ) {
-        name = settings.name
-        pause = .milliseconds(settings.acceptPause.wholeMilliseconds)
-        report = settings.report
-        self.spare = spare
-        self.bootstrap = bootstrap
-    }
-
-    /// Nil while there is none, because accept has failed.
-    var channel: (any Channel)? { state.withLock { $0.channel } }
-
-    /// Accepts on `handle`, which belongs to the channel from here on.
-    func open(_ handle: Int32) -> EventLoopFuture<any Channel> {
-        bootstrap()
-            .serverChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    // NIO has called listen(2) with a backlog of its own, 128, and looks at no option there.
-                    _ = listen(handle, BoundSocket.backlog)
-                    try channel.pipeline.syncOperations.addHandler(AcceptPause(self, self.pause))
-                }
-            }
-            .withBoundSocket(handle)
-            .map { channel in
-                self.adopt(channel)
-                return channel
-            }
-    }
-
-    /// Accepts no more; the answer keeps the port.
-    func close() async -> RestingSocket? {
-        let channel = state.withLock { state in
-            state.isOver = true
-            return state.channel
-        }
-        try? await channel?.close()
-        spare?.rest()
-        return spare
-    }
-
-    private func adopt(_ channel: any Channel) {
-        let isOver = state.withLock { state in
-            state.channel = channel
-            return state.isOver
-        }
-        channel.closeFuture.whenComplete { _ in self.closed(on: channel.eventLoop) }
-        if isOver { channel.close(promise: nil) }
-    }
-
-    private func closed(on loop: any EventLoop) {
-        let mustGoOn = state.withLock { state in
-            state.channel = nil
-            return !state.isOver && state.lastFailure != nil
-        }
-        if mustGoOn { reopenLater(on: loop) }
-    }
-
-    private func reopenLater(on loop: any EventLoop) {
-        loop.scheduleTask(in: pause) {
-            guard !self.state.withLock({ $0.isOver }), let spare = self.spare else { return }
-            guard let handle = spare.duplicate() else { return self.reopenLater(on: loop) }
-            self.open(handle).whenFailure { _ in self.reopenLater(on: loop) }
-        }
-    }
-
-    /// An accept has failed. Told once for as long as it goes on.
-    fileprivate func failed(_ error: IOError) {
-        let now = NIODeadline.now()
-        let isNews = state.withLock { state in
-            defer { state.lastFailure = now }
-            return state.lastFailure.map { now - $0 > .minutes(1) } ?? true
-        }
-        guard isNews else { return }
-        let cause = String(cString: strerror(error.errnoCode))
-        let isShort = error.errnoCode == EMFILE || error.errnoCode == ENFILE
-        let remedy = isShort ? "; raise LimitNOFILE of the service, or lower `limits: sessions`" : ""
-        report("the listener `\(name)` cannot accept connections, and goes on trying: \(cause)\(remedy)")
-    }
-}
-
-/// Takes a listening socket out of the selector for a while after accept has failed.
-private final class AcceptPause: ChannelInboundHandler {
-    typealias InboundIn = any Channel
-
-    private let acceptor: Acceptor
-    private let pause: TimeAmount
-
-    init(_ acceptor: Acceptor, _ pause: TimeAmount) {
-        self.acceptor = acceptor
+        self.socket = RestingSocket(socket)
+        self.lane = lane
         self.pause = pause
+        self.report = report
+        self.accepted = accepted
+        lane.runLater { [self] in
+            watch = Watch(on: lane) { [self] _ in isPaused ? resume() : accept() }
+            resume()
+        }
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard let error = error as? IOError else { return context.fireErrorCaught(error) }
-        acceptor.failed(error)
-        // Not `AcceptBackoffHandler`: it puts off the next read, and the one that failed still stands.
-        let channel = context.channel
-        try? channel.syncOptions?.setOption(.autoRead, value: false)
-        context.eventLoop.assumeIsolated().scheduleTask(in: pause) {
-            try? channel.syncOptions?.setOption(.autoRead, value: true)
+    /// Stops accepting. The result keeps the port.
+    func close() async -> RestingSocket {
+        await lane.result { [self] in
+            guard let watch = watch.take() else { return }
+            watch.cancel()
+            socket.rest()
         }
+        return socket
+    }
+
+    private func resume() {
+        // The socket may have stopped listening, for example after `ss --kill`.
+        if isPaused { listen(socket.handle, BoundSocket.backlog) }
+        isPaused = false
+        if watch?.wait(for: .readable, of: socket.handle) == false { failed(ENOMEM) }
+    }
+
+    private func accept() {
+        for _ in 0..<Self.acceptsPerTurn {
+            var descriptor: CInt = -1
+            let client = SocketAddress {
+                descriptor = chappe_accept(socket.handle, $0, $1)
+                return descriptor
+            }
+            guard let client else { return failed(errno) }
+            accepted(descriptor, client)
+        }
+    }
+
+    func failed(_ error: CInt) {
+        guard error != EAGAIN, !Self.errorsOfOneConnection.contains(error) else { return }
+        isPaused = true
+        watch?.wait(milliseconds: pause.wholeMilliseconds)
+        let now = ContinuousClock.now
+        defer { lastFailure = now }
+        if let lastFailure, now - lastFailure <= Self.reportGap { return }
+        let lacksDescriptors = error == EMFILE || error == ENFILE
+        let remedy = lacksDescriptors ? "; raise LimitNOFILE of the service, or lower `limits: sessions`" : ""
+        report(String(cString: strerror(error)) + remedy)
     }
 }

@@ -1,9 +1,7 @@
 import Glibc
 package import MailValues
-import NIOCore
 
-/// A socket that is bound and not yet heard: taken while we may still take low ports, served once the store
-/// is open.
+/// A listening socket that is bound while the node is still root, and served once the store is open.
 ///
 /// Clients that connect in between wait in the kernel's backlog.
 package final class BoundSocket: Sendable {
@@ -18,8 +16,8 @@ package final class BoundSocket: Sendable {
 
     /// Port 0 takes any free one; `OpenListener.port` then says which.
     package init(address: IPAddress, port: UInt16, backlog: Int32 = BoundSocket.backlog) throws(ListenError) {
-        let family = address.isV4 ? AF_INET : AF_INET6
-        handle = socket(family, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        let target = SocketAddress(address, port: port)
+        handle = target.makeSocket()
         self.address = address
         self.port = port
         guard handle >= 0 else {
@@ -36,12 +34,11 @@ package final class BoundSocket: Sendable {
         _ = "reno".withCString {
             setsockopt(handle, Int32(IPPROTO_TCP), TCP_CONGESTION, $0, socklen_t(strlen($0)))
         }
-        if family == AF_INET6 {
+        if !address.isV4 {
             // IPv4 has listeners of its own, so `[::]` must not take its port.
             setsockopt(handle, Int32(IPPROTO_IPV6), IPV6_V6ONLY, &on, socklen_t(MemoryLayout<Int32>.size))
         }
-        let target = try? SocketAddress(ipAddress: address.description, port: Int(port))
-        let isBound = target.map { $0.withSockAddr { bind(handle, $0, socklen_t($1)) == 0 } } ?? false
+        let isBound = target.pass { [handle] in bind(handle, $0, $1) } == 0
         guard isBound, Glibc.listen(handle, backlog) == 0 else {
             let error = Self.failure(address, port)
             close(handle)

@@ -1,52 +1,44 @@
 import MailValues
-import NIOCore
 import SMTPProtocol
 
-/// Reads the PROXY header that a listed peer sends first, then makes way for the session with the client's
-/// address.
-final class ProxyHeaderHandler: ChannelInboundHandler, RemovableChannelHandler {
-    typealias InboundIn = ByteBuffer
-    typealias InboundOut = ByteBuffer
-
+/// Reads the PROXY header that a listed proxy sends first, then starts the session with the client's address.
+final class ProxyHeaderHandler: ConnectionHandler {
+    private let connection: Connection
     private let facts: ConnectionFacts
-    private let timeout: Duration
-    /// Told the client that the proxy speaks for, and whether octets of its own came with the header.
-    private let open: (any Channel, ConnectionFacts, Bool) throws -> Void
-    private var received: [UInt8] = []
-    private var timer: Scheduled<Void>?
+    private let listener: ListenerContext
+    private var input: [UInt8] = []
 
-    init(
-        facts: ConnectionFacts, timeout: Duration,
-        open: @escaping (any Channel, ConnectionFacts, Bool) throws -> Void
-    ) {
+    init(_ connection: Connection, facts: ConnectionFacts, listener: ListenerContext) {
+        self.connection = connection
         self.facts = facts
-        self.timeout = timeout
-        self.open = open
+        self.listener = listener
     }
 
-    func handlerAdded(context: ChannelHandlerContext) {
-        let channel = context.channel
-        timer = context.eventLoop.scheduleTask(in: .milliseconds(timeout.wholeMilliseconds)) {
-            channel.close(promise: nil)
-        }
+    func start() {
+        connection.start(self)
+        connection.setTimer(milliseconds: listener.settings.proxyHeaderTimeout.wholeMilliseconds)
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
+    func timerFired() { connection.close() }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        received.append(contentsOf: Self.unwrapInboundIn(data).readableBytesView)
-        switch received.withUnsafeBytes({ ProxyHeader.parse($0) }) {
+    func closed(_ reason: CloseReason) {}
+
+    func received(_ octets: UnsafeRawBufferPointer) {
+        input.append(contentsOf: octets)
+        switch input.withUnsafeBytes({ ProxyHeader.parse($0) }) {
         case .incomplete:
             return
         case .invalid:
-            // RFC 5321 has no words for this; a proxy that we trust and that talks nonsense is cut off.
-            context.close(promise: nil)
+            connection.close()
         case .header(let header, let length):
-            proceed(context, header, rest: received[length...])
+            let rest = input[length...]
+            ServerHandler(connection, facts: facts(from: header), listener: listener).start(
+                hasInput: !rest.isEmpty)
+            if !rest.isEmpty { rest.withUnsafeBytes(connection.process) }
         }
     }
 
-    private func proceed(_ context: ChannelHandlerContext, _ header: ProxyHeader, rest: ArraySlice<UInt8>) {
+    private func facts(from header: ProxyHeader) -> ConnectionFacts {
         var known = facts
         known.proxy = facts.client
         if let endpoints = header.endpoints {
@@ -60,16 +52,6 @@ final class ProxyHeaderHandler: ChannelInboundHandler, RemovableChannelHandler {
             known.client = ConnectionFacts.unknownClient
             known.clientPort = 0
         }
-        do {
-            try open(context.channel, known, !rest.isEmpty)
-        } catch {
-            context.close(promise: nil)
-            return
-        }
-        if !rest.isEmpty {
-            context.fireChannelRead(Self.wrapInboundOut(context.channel.allocator.buffer(bytes: rest)))
-            context.fireChannelReadComplete()
-        }
-        context.pipeline.syncOperations.removeHandler(self, promise: nil)
+        return known
     }
 }

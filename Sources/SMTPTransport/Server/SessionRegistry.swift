@@ -1,5 +1,4 @@
 import MailValues
-import NIOCore
 import Synchronization
 
 /// All sessions that are open, so that a stop can reach each one and wait for the last.

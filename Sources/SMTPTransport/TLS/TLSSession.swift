@@ -1,6 +1,5 @@
 internal import COpenSSL
 internal import MailValues
-internal import NIOCore
 internal import SMTPProtocol
 
 /// One TLS session: `SSL` between two buffers. It belongs to one event loop.
@@ -15,36 +14,53 @@ final class TLSSession {
         case failed(TLSError)
     }
 
+    /// The most plaintext in one record (RFC 8446 §5.1).
+    static let recordOctets = 16_384
+    /// Alerts and tickets that one session may send on their own. Each refused renegotiation causes an alert.
+    static let controlOctetsLimit = 65_536
+
+    var controlOctets = 0
+    private(set) var isEstablished = false
     private let raw: OpaquePointer
     private let wire = BufferBIO()
     /// Holds what the callbacks of `SSL_CTX` point to for as long as they may be called.
     private let context: AnyObject
     private let namesCount: Bool
+    /// Whether `TLSFacts.exporter` is needed. Computing it takes about ten microseconds.
+    private let bindsLogins: Bool
+    private var earlyOutput: [UInt8] = []
+    private var hasFailed = false
 
     /// - Parameters:
-    ///   - serverContext: an `SSL_CTX` that lives as long as `keeping`.
+    ///   - context: an `SSL_CTX` that lives as long as `keeping`.
     ///   - namesCount: whether the names of a verified peer certificate go into the facts.
-    private init?(raw context: OpaquePointer, keeping: AnyObject, namesCount: Bool) {
+    private init?(raw context: OpaquePointer, keeping: AnyObject, namesCount: Bool, bindsLogins: Bool) {
         guard let raw = SSL_new(context) else { return nil }
         self.raw = raw
         self.context = keeping
         self.namesCount = namesCount
+        self.bindsLogins = bindsLogins
         guard let bio = wire.makeBIO() else { return nil }
         SSL_set_bio(raw, bio, bio)
     }
 
     deinit { SSL_free(raw) }
 
-    convenience init?(accepting context: TLSServerContext) {
-        self.init(raw: context.raw, keeping: context, namesCount: context.verifiesClients)
+    convenience init?(accepting context: TLSServerContext, bindsLogins: Bool = true) {
+        self.init(
+            raw: context.raw, keeping: context, namesCount: context.verifiesClients, bindsLogins: bindsLogins)
         SSL_set_accept_state(raw)
     }
 
-    /// `name` is what SNI says and `names` what the certificate must bear; nil asks for no verification.
-    convenience init?(connecting context: TLSClientContext, name: String, mode: DialTarget.TLSMode) {
+    /// `name` is sent as SNI, unless it is an address.
+    convenience init?(
+        connecting context: TLSClientContext, name: String, mode: DialTarget.TLSMode, bindsLogins: Bool = true
+    ) {
         var verified: [String]?
         if case .verify(let names) = mode { verified = names }
-        self.init(raw: context.raw(for: mode), keeping: context, namesCount: verified != nil)
+        self.init(
+            raw: context.raw(for: mode), keeping: context, namesCount: verified != nil,
+            bindsLogins: bindsLogins)
         SSL_set_connect_state(raw)
         // RFC 6066 §3: a literal address is no server name.
         if PeerName(name) == .host {
@@ -69,31 +85,32 @@ final class TLSSession {
         return !names.isEmpty
     }
 
+    var isServer: Bool { SSL_is_server(raw) == 1 }
+
     // MARK: From and to the wire
 
-    func feed(_ octets: inout ByteBuffer) {
-        if wire.inbound.readableBytes == 0 {
-            wire.inbound = octets
-        } else {
-            wire.inbound.writeBuffer(&octets)
-        }
+    /// Lets the steps in `body` read `octets`.
+    func withInput(_ octets: UnsafeRawBufferPointer, _ body: () -> Void) {
+        wire.inbound = octets
+        body()
+        wire.inbound = UnsafeRawBufferPointer(start: nil, count: 0)
     }
 
-    var inboundOctets: Int { wire.inbound.readableBytes }
+    var hasInput: Bool { !wire.inbound.isEmpty || SSL_has_pending(raw) == 1 }
 
-    /// What waits to be sent, if anything.
-    func takeOutbound() -> ByteBuffer? {
-        guard wire.outbound.readableBytes > 0 else { return nil }
-        defer { wire.outbound = ByteBuffer() }
-        return wire.outbound
-    }
+    /// The records that wait to be sent.
+    func takeOutbound() -> [UInt8] { exchange(&wire.outbound, with: []) }
+
+    /// What `encrypt` was given before the handshake was complete.
+    func takeEarlyOutput() -> [UInt8] { exchange(&earlyOutput, with: []) }
 
     // MARK: Steps
 
     func handshake() -> Step {
         ERR_clear_error()
         let result = SSL_do_handshake(raw)
-        if result == 1 { return .done }
+        isEstablished = result == 1
+        if isEstablished { return .done }
         let step = outcome(of: result)
         guard case .failed(let error) = step else { return step }
         let verification = SSL_get_verify_result(raw)
@@ -104,43 +121,49 @@ final class TLSSession {
         return .failed(.handshakeFailed(detail: error.detail))
     }
 
-    /// Appends all that can be decrypted now. `needsInput` is the ordinary end.
-    func decrypt(into plain: inout ByteBuffer) -> Step {
-        while true {  // ends: each turn consumes input, of which there is a bounded amount
-            var result: CInt = 0
-            ERR_clear_error()
-            plain.writeWithUnsafeMutableBytes(minimumWritableBytes: max(16, Int(SSL_pending(raw)))) { space in
-                result = SSL_read(raw, space.baseAddress, CInt(min(space.count, Int(CInt.max))))
-                return max(0, Int(result))
-            }
-            guard result > 0 else {
-                if wire.inbound.readableBytes == 0 { wire.inbound = ByteBuffer() }
-                return outcome(of: result)
-            }
+    /// Decrypts as much as possible. `needsInput` is the usual end; `done` means that the buffer is full.
+    func decrypt(into buffer: UnsafeMutableRawBufferPointer) -> (UnsafeRawBufferPointer, Step) {
+        var count = 0
+        var step = Step.done
+        ERR_clear_error()
+        while case .done = step, count < buffer.count {
+            let result = SSL_read(raw, buffer.baseAddress! + count, CInt(buffer.count - count))
+            count += max(0, Int(result))
+            if result <= 0 { step = outcome(of: result) } else if !hasInput { step = .needsInput }
         }
+        return (UnsafeRawBufferPointer(rebasing: buffer[..<count]), step)
     }
 
-    /// Encrypts in records of at most 16 KiB. False: the session is broken.
-    func encrypt(_ plain: UnsafeRawBufferPointer) -> Bool {
+    /// Returns false if the session is broken.
+    func encrypt(_ plain: [UInt8]) -> Bool {
+        guard isEstablished, !plain.isEmpty else {
+            earlyOutput += plain
+            return true
+        }
+        guard !hasFailed else { return false }
         let count = plain.count
-        guard count > 0 else { return true }
-        wire.outbound.reserveCapacity(minimumWritableBytes: count + 64 * (count / 16_384 + 1))
+        wire.outbound.reserveCapacity(wire.outbound.count + count + 64 * (count / Self.recordOctets + 1))
         ERR_clear_error()
-        return SSL_write(raw, plain.baseAddress, CInt(count)) == CInt(count)
+        hasFailed = SSL_write(raw, plain, CInt(count)) != CInt(count)
+        return !hasFailed
     }
 
-    /// Says close_notify; the peer's own is not waited for.
-    func sayGoodbye() {
-        ERR_clear_error()
-        SSL_shutdown(raw)
-        ERR_clear_error()
+    /// The last records: `last` and close_notify. After a fatal error, SSL_shutdown(3) must not be called.
+    func finish(after last: [UInt8]) -> [UInt8] {
+        if isEstablished, !hasFailed, encrypt(last) {
+            ERR_clear_error()
+            SSL_shutdown(raw)
+        }
+        return takeOutbound()
     }
 
     private func outcome(of result: CInt) -> Step {
         switch SSL_get_error(raw, result) {
         case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: return .needsInput
         case SSL_ERROR_ZERO_RETURN: return .closed
-        default: return .failed(.broken(detail: LibraryErrors.take()))
+        default:
+            hasFailed = true
+            return .failed(.broken(detail: LibraryErrors.take()))
         }
     }
 
@@ -148,9 +171,9 @@ final class TLSSession {
 
     /// Whether all that waits to be sent after the handshake is a server's session ticket, which RFC 8446 §4.6.1 lets
     /// leave at any time.
-    var owesOnlyTickets: Bool { SSL_is_server(raw) == 1 && SSL_version(raw) >= TLS1_3_VERSION }
+    var owesOnlyTickets: Bool { isServer && SSL_version(raw) >= TLS1_3_VERSION }
 
-    func facts(bindsLogins: Bool) -> TLSFacts {
+    var facts: TLSFacts {
         var facts = TLSFacts(
             version: String(cString: SSL_get_version(raw)),
             cipher: SSL_CIPHER_get_name(SSL_get_current_cipher(raw)).map { String(cString: $0) } ?? "",

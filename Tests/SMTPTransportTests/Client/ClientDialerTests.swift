@@ -1,8 +1,6 @@
 import Cryptography
+import Glibc
 import MailValues
-import NIOCore
-import NIOEmbedded
-import NIOPosix
 import SMTPProtocol
 import TestSupport
 import Testing
@@ -11,8 +9,6 @@ import Testing
 
 @Suite("The dialer")
 struct ClientDialerTests {
-    private let group = MultiThreadedEventLoopGroup.singleton
-
     private func target(
         _ port: UInt16, tls: DialTarget.TLSMode = .none, credentials: DialTarget.Credentials? = nil,
         language: DialTarget.Language = .smtp, source: IPAddress? = nil
@@ -37,7 +33,7 @@ struct ClientDialerTests {
     ) -> SMTPDialer {
         var settings = DialerSettings()
         change(&settings)
-        return SMTPDialer(group: group, clientTLS: tls, settings: settings)
+        return SMTPDialer(lanes: .shared, clientTLS: tls, settings: settings)
     }
 
     /// What a dial fails with, or nil.
@@ -56,7 +52,7 @@ struct ClientDialerTests {
         "carries many messages over one connection",
         arguments: [["PIPELINING"], ["PIPELINING", "CHUNKING"], ["SIZE"], ["CHUNKING"]])
     func manyMessages(_ offers: [String]) async throws {
-        let server = try await ScriptedServer(.init(offers: offers), group: group)
+        let server = try await ScriptedServer(.init(offers: offers))
         let connection = try await dialer().dial(target(server.port))
         for _ in 0..<5 {
             let outcome = await connection.send(
@@ -79,7 +75,7 @@ struct ClientDialerTests {
         "carries what is longer than its read-ahead and any socket buffer",
         arguments: [["PIPELINING"], ["PIPELINING", "CHUNKING"], ["CHUNKING"], []])
     func longMessage(_ offers: [String]) async throws {
-        let server = try await ScriptedServer(.init(offers: offers), group: group)
+        let server = try await ScriptedServer(.init(offers: offers))
         let connection = try await dialer().dial(target(server.port))
         let line = Array("0123456789012345678901234567890123456789012345678901234567890123456789\r\n".utf8)
         let piece = Array(repeatElement(line, count: 1_000).joined())
@@ -95,7 +91,7 @@ struct ClientDialerTests {
     func refusals() async throws {
         let behaviour = ScriptedServer.Behaviour(
             replies: [("RCPT TO:<nobody", "550 5.1.1 who"), ("DATA", "354 go"), (".", "250 2.0.0 queued")])
-        let server = try await ScriptedServer(behaviour, group: group)
+        let server = try await ScriptedServer(behaviour)
         let connection = try await dialer().dial(target(server.port))
         let refused = TransactionOutcome.RecipientOutcome.refused(
             Reply(550, EnhancedStatus(5, 1, 1), "who"), command: "RCPT")
@@ -109,7 +105,7 @@ struct ClientDialerTests {
         "says whether the message may have arrived when the peer hangs up",
         arguments: [("MAIL", false), ("DATA", false), (".", true)])
     func hangUp(_ command: String, _ afterDot: Bool) async throws {
-        let server = try await ScriptedServer(.init(replies: [(command, nil)]), group: group)
+        let server = try await ScriptedServer(.init(replies: [(command, nil)]))
         let connection = try await dialer().dial(target(server.port))
         let outcome = await connection.send(envelope(), content: ClientContent("x\r\n"))
         #expect(!outcome.connectionUsable)
@@ -129,7 +125,7 @@ struct ClientDialerTests {
     func abort() async throws {
         // Behind the content it begins a reply that never ends.
         let server = try await ScriptedServer(
-            .init(replies: [(command: ".", reply: "250-wait")]), group: group)
+            .init(replies: [(command: ".", reply: "250-wait")]))
         let connection = try await dialer().dial(target(server.port))
         async let outcome = connection.send(envelope(), content: ClientContent("x\r\n"))
         while !server.seen.commands.contains("DATA") { await Task.yield() }
@@ -143,7 +139,7 @@ struct ClientDialerTests {
         "gives up a message that cannot be read, and only after a part is sent the connection too",
         arguments: [0, 3])
     func unreadable(_ failsAfter: Int) async throws {
-        let server = try await ScriptedServer(group: group)
+        let server = try await ScriptedServer()
         let connection = try await dialer { $0.readAheadOctets = 10 }.dial(target(server.port))
         let batches = Array(repeating: [Array("0123456789\r\n".utf8)], count: 10)
         let outcome = await connection.send(
@@ -164,7 +160,7 @@ struct ClientDialerTests {
                         TLSIdentity(
                             certificate: Array(identity.certificate.utf8), key: Array(identity.key.utf8),
                             name: "host")
-                    ]))), group: group)
+                    ]))))
         let connection = try await dialer(TLSClientContext()).dial(target(server.port, tls: .may))
         #expect(connection.tls?.version == "TLSv1.3")
         let outcome = await connection.send(envelope(), content: ClientContent("x\r\n"))
@@ -185,7 +181,7 @@ struct ClientDialerTests {
         arguments: ["250 injected", "2"])
     func injected(_ words: String) async throws {
         let server = try await ScriptedServer(
-            .init(offers: ["STARTTLS"], replies: [("STARTTLS", "220 go\r\n\(words)")]), group: group)
+            .init(offers: ["STARTTLS"], replies: [("STARTTLS", "220 go\r\n\(words)")]))
         for mode in [DialTarget.TLSMode.may, .require] {
             let error = await failure(dialer(try TLSClientContext()), target(server.port, tls: mode))
             #expect(error == .broken(detail: "words in clear behind the reply to STARTTLS"))
@@ -201,7 +197,7 @@ struct ClientDialerTests {
     @Test("proves that it knows the password, and takes no server that does not")
     func scram() async throws {
         let verifier = ScramVerifier(password: Array("secret".utf8), salt: [1, 2, 3, 4], iterations: 4_096)
-        let server = try await ScriptedServer(.init(verifier: verifier), group: group)
+        let server = try await ScriptedServer(.init(verifier: verifier))
         let right = DialTarget.Credentials(user: "user", password: "secret")
         let connection = try await dialer().dial(target(server.port, credentials: right))
         #expect(
@@ -213,7 +209,7 @@ struct ClientDialerTests {
         #expect(wrong == .refused(Reply(535, EnhancedStatus(5, 7, 8), "no"), during: "AUTH"))
         try await server.stop()
         let liar = try await ScriptedServer(
-            .init(offers: ["AUTH SCRAM-SHA-256"], replies: [("AUTH", "235 2.7.0 welcome")]), group: group)
+            .init(offers: ["AUTH SCRAM-SHA-256"], replies: [("AUTH", "235 2.7.0 welcome")]))
         let unproven = await failure(dialer(), target(liar.port, credentials: right))
         #expect(unproven == .broken(detail: "unexpected reply to AUTH: 235 2.7.0 welcome (at AUTH)"))
         try await liar.stop()
@@ -222,7 +218,7 @@ struct ClientDialerTests {
     @Test("sends no password without encryption unless the target allows it", arguments: [false, true])
     func clearPassword(isAllowed: Bool) async throws {
         let server = try await ScriptedServer(
-            .init(offers: ["AUTH PLAIN"], replies: [("AUTH", "235 2.7.0 welcome")]), group: group)
+            .init(offers: ["AUTH PLAIN"], replies: [("AUTH", "235 2.7.0 welcome")]))
         var target = target(server.port, credentials: DialTarget.Credentials(user: "u", password: "p"))
         target.allowsClearCredentials = isAllowed
         #expect(await failure(dialer(), target) == (isAllowed ? nil : .clearPasswordNotAllowed))
@@ -233,7 +229,7 @@ struct ClientDialerTests {
 
     @Test("reports why there is no session")
     func failures() async throws {
-        let server = try await ScriptedServer(.init(replies: [("connect", "554 5.7.1 no")]), group: group)
+        let server = try await ScriptedServer(.init(replies: [("connect", "554 5.7.1 no")]))
         let refused = await failure(dialer(), target(server.port))
         #expect(refused == .refused(Reply(554, EnhancedStatus(5, 7, 1), "no"), during: "connection"))
         let missing = await failure(dialer(), target(server.port, tls: .require))
@@ -245,28 +241,30 @@ struct ClientDialerTests {
         #expect(closed == .notConnected(detail: "connection refused"))
         let foreign = await failure(dialer(), target(server.port, source: .v4(0xC000_0201)))
         #expect(foreign == .notConnected(detail: "the source address is not ours"))
-        let plain = try await ScriptedServer(group: group)
+        let plain = try await ScriptedServer()
         #expect(await failure(dialer(), target(plain.port, tls: .require)) == .tlsNotOffered)
         let bound = try await dialer().dial(target(plain.port, source: .v4(0x7F00_0005)))
         await bound.quit()
         try await plain.stop()
     }
 
-    @Test("leaves it to the dialer to say why nothing was connected")
-    func neverConnected() throws {
-        let channel = EmbeddedChannel()
-        let opening = channel.eventLoop.makePromise(of: OpenedSession.self)
-        let handler = ClientHandler(
-            target: target(25), settings: DialerSettings(), tlsContext: nil, opening: opening)
-        try channel.pipeline.syncOperations.addHandler(handler)
-        _ = try channel.finish()
-        opening.fail(DialError.notConnected(detail: "refused"))
-        #expect(throws: DialError.notConnected(detail: "refused")) { try opening.futureResult.wait() }
+    @Test("names its own time limit if the host does not answer the SYN")
+    func neverConnected() async throws {
+        // One connection fills a backlog of 0, and the kernel then drops each SYN.
+        let socket = RestingSocket(try BoundSocket(address: .v4(0x7F00_0001), port: 0, backlog: 0))
+        let port = try #require(SocketAddress(localOf: socket.handle)).port
+        let first = try await Talker(port: port)
+        var backlog = pollfd(fd: socket.handle, events: Int16(POLLIN), revents: 0)
+        while poll(&backlog, 1, 0) < 1 { await Task.yield() }
+        let seen = await failure(dialer { $0.connectTimeout = .milliseconds(50) }, target(port))
+        #expect(seen == .notConnected(detail: "no answer within our own time limit"))
+        await first.hangUp()
+        socket.rest()
     }
 
     @Test("waits for a silent peer no longer than it is told")
     func silence() async throws {
-        let server = try await ScriptedServer(.init(isSilent: true), group: group)
+        let server = try await ScriptedServer(.init(isSilent: true))
         let seen = await failure(dialer { $0.timeouts.greeting = .milliseconds(50) }, target(server.port))
         #expect(seen?.description.hasPrefix("no greeting within ") == true)
         #expect(seen?.description.hasSuffix("our own time limit") == true)
@@ -275,7 +273,7 @@ struct ClientDialerTests {
 
     @Test("lets go of a silent peer as soon as nobody wants the connection any more")
     func cancelled() async throws {
-        let server = try await ScriptedServer(.init(isSilent: true), group: group)
+        let server = try await ScriptedServer(.init(isSilent: true))
         let target = target(server.port)
         let dial = Task { await failure(dialer(), target) }
         while server.seen.connections == 0 { await Task.yield() }
@@ -290,12 +288,12 @@ struct ClientDialerTests {
 
     @Test("runs on the event loop of its connection when its caller does")
     func onTheLoop() async throws {
-        let server = try await ScriptedServer(group: group)
+        let server = try await ScriptedServer()
         let connection = try await dialer().dial(target(server.port))
-        let loop = try #require(connection as? SMTPClientConnection).eventLoop
-        let task = Task(executorPreference: EventLoopLane(loop)) {
+        let loop = try #require(connection as? SMTPClientConnection).handler.lane
+        let task = Task(executorPreference: loop) {
             let outcome = await connection.send(self.envelope(), content: ClientContent("x\r\n"))
-            return (outcome, loop.inEventLoop)
+            return (outcome, loop.isCurrent)
         }
         let (outcome, wasInLoop) = await task.value
         #expect(outcome.recipients == [Self.queued])

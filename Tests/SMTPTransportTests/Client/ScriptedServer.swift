@@ -1,9 +1,8 @@
 import Cryptography
 import MailValues
-import NIOCore
-import NIOPosix
-import SMTPTransport
 import Synchronization
+
+@testable import SMTPTransport
 
 /// A small SMTP server on loopback that answers by rule and remembers what it got.
 final class ScriptedServer: Sendable {
@@ -29,20 +28,19 @@ final class ScriptedServer: Sendable {
         var leftOver: [UInt8] = []
     }
 
-    private let channel: any Channel
+    private let acceptor: Acceptor
     private let box: Box
     let port: UInt16
 
-    init(_ behaviour: Behaviour = Behaviour(), group: any EventLoopGroup) async throws {
+    init(_ behaviour: Behaviour = Behaviour()) async throws {
         let got = Box()
-        channel = try await ServerBootstrap(group: group)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(ScriptedHandler(behaviour, got))
-                }
-            }
-            .bind(host: "127.0.0.1", port: 0).get()
-        port = UInt16(channel.localAddress?.port ?? 0)
+        let lane = EventLoopLanes.shared.next()
+        acceptor = Acceptor(try BoundSocket(address: .v4(0x7F00_0001), port: 0), on: lane, pause: .seconds(1))
+        { _ in
+        } accepted: { descriptor, _ in
+            ScriptedHandler(Connection(descriptor, on: lane), behaviour, got).greet()
+        }
+        port = SocketAddress(localOf: acceptor.socket.handle)?.port ?? 0
         box = got
     }
 
@@ -53,17 +51,15 @@ final class ScriptedServer: Sendable {
         while box.got.withLock({ $0.closed < $0.connections }) { await Task.yield() }
     }
 
-    func stop() async throws { try await channel.close() }
+    func stop() async throws { _ = await acceptor.close() }
 
     final class Box: Sendable {
         let got = Mutex(Got())
     }
 }
 
-private final class ScriptedHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-    typealias OutboundOut = ByteBuffer
-
+private final class ScriptedHandler: ConnectionHandler {
+    private let connection: Connection
     private let behaviour: ScriptedServer.Behaviour
     private let box: ScriptedServer.Box
     private var buffer: [UInt8] = []
@@ -75,39 +71,41 @@ private final class ScriptedHandler: ChannelInboundHandler {
     private var isEncrypted = false
     private var scram: ScriptedScram?
 
-    init(_ behaviour: ScriptedServer.Behaviour, _ box: ScriptedServer.Box) {
+    init(_ connection: Connection, _ behaviour: ScriptedServer.Behaviour, _ box: ScriptedServer.Box) {
+        self.connection = connection
         self.behaviour = behaviour
         scram = behaviour.verifier.map(ScriptedScram.init)
         self.box = box
     }
 
-    func channelActive(context: ChannelHandlerContext) {
+    func greet() {
+        connection.start(self)
         box.got.withLock { $0.connections += 1 }
-        if !behaviour.isSilent { answer(context, "connect", "220 scripted") }
+        if !behaviour.isSilent { answer("connect", "220 scripted") }
     }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        buffer.append(contentsOf: unwrapInboundIn(data).readableBytesView)
-        while step(context) {}
+    func received(_ octets: UnsafeRawBufferPointer) {
+        buffer.append(contentsOf: octets)
+        while step() {}
         buffer.removeFirst(start)
         start = 0
     }
 
-    func channelInactive(context: ChannelHandlerContext) {
+    func closed(_ reason: CloseReason) {
         box.got.withLock { got in
             got.closed += 1
             got.leftOver += buffer
         }
     }
 
-    private func step(_ context: ChannelHandlerContext) -> Bool {
+    private func step() -> Bool {
         if chunkLeft > 0 {
             let taken = min(chunkLeft, buffer.count - start)
             keep(buffer[start..<start + taken])
             start += taken
             chunkLeft -= taken
             guard chunkLeft == 0 else { return false }
-            answer(context, "BDAT", chunkReply)
+            answer("BDAT", chunkReply)
             return true
         }
         guard let end = buffer[start...].firstIndex(of: 0x0A) else { return false }
@@ -116,21 +114,21 @@ private final class ScriptedHandler: ChannelInboundHandler {
         if inData {
             if line == Array(".\r\n".utf8) {
                 inData = false
-                answer(context, ".", "250 2.0.0 queued")
+                answer(".", "250 2.0.0 queued")
             } else {
                 keep(line[...])
             }
             return true
         }
-        take(context, String(decoding: line.dropLast(2), as: UTF8.self))
+        take(String(decoding: line.dropLast(2), as: UTF8.self))
         return true
     }
 
     private func keep(_ octets: ArraySlice<UInt8>) { box.got.withLock { $0.content += octets } }
 
-    private func take(_ context: ChannelHandlerContext, _ command: String) {
+    private func take(_ command: String) {
         if scram != nil, scram?.isRunning == true || command.hasPrefix("AUTH SCRAM-SHA-256 ") {
-            answer(context, "AUTH", scram?.answer(command) ?? "")
+            answer("AUTH", scram?.answer(command) ?? "")
             return
         }
         box.got.withLock { $0.commands.append(command) }
@@ -143,33 +141,33 @@ private final class ScriptedHandler: ChannelInboundHandler {
             let lines = (["scripted"] + offers).enumerated().map {
                 "250\($0 == offers.count ? " " : "-")\($1)"
             }
-            answer(context, command, lines.joined(separator: "\r\n"))
+            answer(command, lines.joined(separator: "\r\n"))
         case "DATA":
             inData = true
-            answer(context, command, "354 go")
+            answer(command, "354 go")
         case "BDAT":
             chunkLeft = words.count > 1 ? Int(words[1]) ?? 0 : 0
             chunkReply = "250 2.0.0 queued"
-            if chunkLeft == 0 { answer(context, command, chunkReply) }
+            if chunkLeft == 0 { answer(command, chunkReply) }
         case "STARTTLS":
-            answer(context, command, "220 go")
+            answer(command, "220 go")
             guard let tls = behaviour.tls else { return }
             isEncrypted = true
-            try? context.pipeline.syncOperations.addHandler(TLSHandler(server: tls), position: .first)
+            connection.startTLS(TLSSession(accepting: tls))
         case "QUIT":
-            answer(context, command, "221 bye")
-            context.close(promise: nil)
-        default: answer(context, command, "250 ok")
+            answer(command, "221 bye")
+            connection.close()
+        default: answer(command, "250 ok")
         }
     }
 
-    private func answer(_ context: ChannelHandlerContext, _ command: String, _ usual: String) {
+    private func answer(_ command: String, _ usual: String) {
         let rule = behaviour.replies.first { command.hasPrefix($0.command) }
         guard let reply = rule.map(\.reply) ?? usual else {
-            context.close(promise: nil)
+            connection.close()
             return
         }
         if rule != nil && !reply.hasPrefix("3") { inData = false }
-        context.writeAndFlush(wrapOutboundOut(ByteBuffer(string: reply + "\r\n")), promise: nil)
+        connection.send(Array((reply + "\r\n").utf8))
     }
 }

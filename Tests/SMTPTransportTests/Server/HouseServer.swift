@@ -1,7 +1,5 @@
 import Dispatch
 import MailValues
-import NIOCore
-import NIOPosix
 import SMTPProtocol
 import SMTPTransport
 import Synchronization
@@ -13,17 +11,13 @@ final class HouseServer: Sendable {
     let house: WatchedHouse
     let port: UInt16
     private let listener: OpenListener
-    private let group: MultiThreadedEventLoopGroup
-    private let client: any EventLoopGroup
+    private let lanes = EventLoopLanes(count: 1)
 
     init(
         tls: TLSServerContext? = nil, house: WatchedHouse = WatchedHouse(),
         _ options: (inout SessionOptions) -> Void = { _ in },
         listener change: (inout SMTPListenerSettings) -> Void = { _ in }
     ) async throws {
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        self.group = group
-        client = MultiThreadedEventLoopGroup.singleton
         self.house = house
         var wishes = SessionOptions(hostname: Domain("mx.example.test"))
         // A test may wait long for its turn on a busy machine.
@@ -35,18 +29,18 @@ final class HouseServer: Sendable {
         settings.tls = tls.map(TLSServerContextStore.init)
         settings.proxyHeaderTimeout = .seconds(3_600)
         change(&settings)
-        server = SMTPServer(group: group, lanes: EventLoopLanes(group), clock: Self.now)
-        listener = try await server.serve(
+        server = SMTPServer(lanes: lanes, clock: Self.now)
+        listener = try server.serve(
             BoundSocket(address: IPAddress("127.0.0.1")!, port: 0), settings)
         port = listener.port
     }
 
     private static func now() -> Timestamp {
-        Timestamp(milliseconds: Int64(NIODeadline.now().uptimeNanoseconds / 1_000_000))
+        Timestamp(milliseconds: Int64(DispatchTime.now().uptimeNanoseconds / 1_000_000))
     }
 
     /// A client that has heard nothing yet.
-    func connect() async throws -> Talker { try await Talker(port: port, group: client) }
+    func connect() async throws -> Talker { try await Talker(port: port) }
 
     /// A client that was greeted and has said EHLO.
     func greeted() async throws -> Talker {
@@ -59,13 +53,13 @@ final class HouseServer: Sendable {
     /// Keeps the server's loop busy until the answer is called.
     func holdLoops() -> () -> Void {
         let gate = DispatchSemaphore(value: 0)
-        for loop in group.makeIterator() { loop.execute { gate.wait() } }
+        for lane in lanes.all { lane.run { gate.wait() } }
         return { gate.signal() }
     }
 
     func stop() async {
         await listener.close()
-        try? await group.shutdownGracefully()
+        await lanes.stop()
     }
 }
 
@@ -159,10 +153,12 @@ final class WatchedHouse: MailReceiverFactory {
             state.isFull = true
             return true
         }
-        guard becomesFull, let loop = (asker.lane as? EventLoopLane)?.loop else { return true }
-        loop.scheduleTask(in: .milliseconds(20)) { [self] in
-            state.withLock { $0.isFull = false }
-            asker.resumeReading()
+        guard becomesFull else { return true }
+        DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(20)) {
+            asker.lane.run { [self] in
+                state.withLock { $0.isFull = false }
+                asker.resumeReading()
+            }
         }
         return false
     }

@@ -1,6 +1,4 @@
 import MailValues
-import NIOCore
-import NIOPosix
 import SMTPProtocol
 import SMTPTransport
 import TestSupport
@@ -10,43 +8,41 @@ import Testing
 struct RestingSocketTests {
     @Test("refuses clients while it rests, keeps its port, and greets them again")
     func restAndResume() async throws {
-        let group = MultiThreadedEventLoopGroup.singleton
-        let server = SMTPServer(group: group, lanes: EventLoopLanes(group)) { Timestamp(milliseconds: 0) }
+        let server = SMTPServer(lanes: .shared) { Timestamp(milliseconds: 0) }
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
         let settings = SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session }
         let loopback = IPAddress("127.0.0.1")!
         // A port that the system chose is lost at rest, so one that is free is named.
-        let probe = try await server.serve(BoundSocket(address: loopback, port: 0), settings)
+        let probe = try server.serve(BoundSocket(address: loopback, port: 0), settings)
         let port = probe.port
         await probe.close()
-        let listener = try await server.serve(BoundSocket(address: loopback, port: port), settings)
-        let resting = try #require(await listener.close())
-        await #expect(throws: (any Error).self) { _ = try await Talker(port: port, group: group) }
+        let listener = try server.serve(BoundSocket(address: loopback, port: port), settings)
+        let resting = await listener.close()
+        await #expect(throws: (any Error).self) { _ = try await Talker(port: port) }
         #expect(throws: ListenError.self) { _ = try BoundSocket(address: loopback, port: port) }
-        let again = try await server.serve(resting.resume(), settings)
+        let again = try server.serve(resting.resume(), settings)
         #expect(again.port == port)
-        let client = try await Talker(port: port, group: group)
+        let client = try await Talker(port: port)
         #expect(try await client.reply()?.hasPrefix("220") == true)
         await again.close()
     }
 
     @Test("a port that is bound and not served yet refuses clients while it rests; none waits")
     func restBeforeServing() async throws {
-        let group = MultiThreadedEventLoopGroup.singleton
-        let server = SMTPServer(group: group, lanes: EventLoopLanes(group)) { Timestamp(milliseconds: 0) }
+        let server = SMTPServer(lanes: .shared) { Timestamp(milliseconds: 0) }
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
         let settings = SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session }
         let loopback = IPAddress("127.0.0.1")!
-        let probe = try await server.serve(BoundSocket(address: loopback, port: 0), settings)
+        let probe = try server.serve(BoundSocket(address: loopback, port: 0), settings)
         let port = probe.port
         await probe.close()
         let socket = try BoundSocket(address: loopback, port: port)
         socket.rest()
-        await #expect(throws: (any Error).self) { _ = try await Talker(port: port, group: group) }
+        await #expect(throws: (any Error).self) { _ = try await Talker(port: port) }
         #expect(throws: ListenError.self) { _ = try BoundSocket(address: loopback, port: port) }
         try socket.resume()
-        let listener = try await server.serve(socket, settings)
-        let client = try await Talker(port: port, group: group)
+        let listener = server.serve(socket, settings)
+        let client = try await Talker(port: port)
         #expect(try await client.reply()?.hasPrefix("220") == true)
         await listener.close()
     }

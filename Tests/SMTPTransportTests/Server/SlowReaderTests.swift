@@ -1,6 +1,4 @@
 import MailValues
-import NIOCore
-import NIOEmbedded
 import SMTPProtocol
 import Testing
 
@@ -8,36 +6,36 @@ import Testing
 
 @Suite("A client that does not read its replies")
 struct SlowReaderTests {
-    /// Counts the reads that reach the socket.
-    private final class ReadCounter: ChannelOutboundHandler {
-        typealias OutboundIn = ByteBuffer
-        private(set) var count = 0
+    private let end = ManualConnection(keepsBoundaries: false)
+    private let house = WatchedHouse()
 
-        func read(context: ChannelHandlerContext) {
-            count += 1
-            context.read()
-        }
-    }
-
-    @Test("is not heard until they have left")
-    func waits() throws {
-        let channel = EmbeddedChannel()
-        let reads = ReadCounter()
+    init() {
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
         let address = IPAddress("192.0.2.25")!
-        let handler = ServerHandler(
-            facts: ConnectionFacts(session: 1, client: address, clientPort: 1, local: address, localPort: 25),
-            listener: SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session },
-            lane: EventLoopLane(channel.eventLoop), registry: SessionRegistry(), tls: nil, octetsWait: false,
-            clock: { Timestamp(seconds: 0) })
-        try channel.pipeline.syncOperations.addHandler(reads)
-        try channel.pipeline.syncOperations.addHandler(handler)
-        channel.isWritable = false
-        channel.pipeline.read()
-        #expect(reads.count == 0)
-        channel.isWritable = true
-        channel.pipeline.fireChannelWritabilityChanged()
-        #expect(reads.count == 1)
-        _ = try channel.finish()
+        let listener = ListenerContext(
+            settings: SMTPListenerSettings(name: "mx", receivers: house) { _ in session },
+            registry: SessionRegistry(), clock: { Timestamp(seconds: 0) })
+        let facts = ConnectionFacts(session: 1, client: address, clientPort: 1, local: address, localPort: 25)
+        ServerHandler(end.connection, facts: facts, listener: listener).start()
+    }
+
+    @Test("gets no message accepted after a reply could not be sent")
+    func gone() {
+        end.connection.isPaused = true
+        end.feed(Array("EHLO a\r\nMAIL FROM:<>\r\nRCPT TO:<b@example.test>\r\nBDAT 2 LAST\r\n\r\n".utf8))
+        end.peerHangsUp()
+        end.send("250 ok\r\n")
+        end.turn()
+        #expect(house.seen.messages == 0 && house.seen.disconnected == 1)
+    }
+
+    @Test("is not read until it has read them")
+    func waits() {
+        while end.connection.isWritable { end.connection.send([UInt8](repeating: 0, count: 8_192)) }
+        end.feed(Array("NOOP\r\n".utf8))
+        end.feed(Array("QUIT\r\n".utf8))
+        #expect(end.connection.hasUnreadInput)
+        while end.nextWrite() != nil { end.turn() }
+        #expect(!end.connection.isOpen)
     }
 }

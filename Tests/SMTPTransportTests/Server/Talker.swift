@@ -1,36 +1,52 @@
 import MailValues
-import NIOCore
-import NIOPosix
 import SMTPProtocol
-import SMTPTransport
 import Synchronization
 
-/// A client that sends what a test says and hears replies.
-final class Talker: Sendable {
-    private let channel: any Channel
-    private let ear: Ear
+@testable import SMTPTransport
 
-    init(port: UInt16, group: any EventLoopGroup) async throws {
-        let ear = Ear()
-        self.ear = ear
-        channel = try await ClientBootstrap(group: group)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(EarHandler(ear))
-                }
+/// A client that sends what a test gives it, and reads replies.
+final class Talker: ConnectionHandler, @unchecked Sendable {
+    // @unchecked: the variables are used only on `lane`.
+    private let lane = EventLoopLanes.shared.next()
+    private let ear = Ear()
+    private var connection: Connection?
+    private var connecting: CheckedContinuation<Void, any Error>?
+    private var handshake: CheckedContinuation<TLSFacts, any Error>?
+
+    init(port: UInt16) async throws {
+        try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
+            lane.run { [self] in
+                connecting = continuation
+                do throws(CloseReason) {
+                    connection = try Connection(
+                        to: SocketAddress(.v4(0x7F00_0001), port: port), from: nil, on: lane)
+                    connection?.start(self)
+                } catch { closed(error) }
             }
-            .connect(host: "127.0.0.1", port: Int(port)).get()
+        }
     }
 
-    /// Sends these octets; one write on the socket.
+    func connected() { connecting.take()?.resume() }
+    func received(_ octets: UnsafeRawBufferPointer) { ear.hear(octets) }
+    func tlsEstablished(_ facts: TLSFacts) { handshake.take()?.resume(returning: facts) }
+
+    func closed(_ reason: CloseReason) {
+        connection = nil
+        connecting.take()?.resume(throwing: reason)
+        handshake.take()?.resume(throwing: reason)
+        ear.end()
+    }
+
+    /// Sends with one write on the socket.
     func send(_ text: String) async throws { try await send(Array(text.utf8)) }
 
     func send(_ octets: [UInt8]) async throws {
-        try await channel.writeAndFlush(ByteBuffer(bytes: octets)).get()
+        let wasOpen = await lane.result { self.connection?.send(octets) != nil }
+        if wasOpen != true { throw CloseReason.closedByPeer }
     }
 
-    /// Sends without waiting for room in the socket, and without minding whether it arrives.
-    func pour(_ octets: [UInt8]) { channel.writeAndFlush(ByteBuffer(bytes: octets), promise: nil) }
+    /// Sends without waiting.
+    func pour(_ octets: [UInt8]) { lane.run { self.connection?.send(octets) } }
 
     /// The next reply, of one line or more; nil: the connection has ended.
     func reply() async throws -> String? {
@@ -55,24 +71,18 @@ final class Talker: Sendable {
     }
 
     func startTLS() async throws -> TLSFacts {
-        let handshake = channel.eventLoop.makePromise(of: TLSFacts.self)
         let context = try TLSClientContext.fixture()
-        try await channel.eventLoop.submit { [channel] in
-            do {
-                try channel.pipeline.syncOperations.addHandler(
-                    TLSHandler(
-                        client: context, serverName: "mx.example.test",
-                        mode: .verify(names: ["mx.example.test"]), handshake: handshake), position: .first)
-            } catch {
-                // The server hung up meanwhile; nobody else would keep the promise.
-                handshake.fail(error)
-                throw error
+        let name = "mx.example.test"
+        return try await withCheckedThrowingContinuation { continuation in
+            lane.run { [self] in
+                guard let connection else { return continuation.resume(throwing: CloseReason.closedByPeer) }
+                handshake = continuation
+                connection.startTLS(TLSSession(connecting: context, name: name, mode: .verify(names: [name])))
             }
-        }.get()
-        return try await handshake.futureResult.get()
+        }
     }
 
-    func hangUp() async { try? await channel.close() }
+    func hangUp() async { _ = await lane.result { self.connection?.close() } }
 }
 
 /// What was heard and is not asked for yet.
@@ -116,16 +126,4 @@ private final class Ear: Sendable {
             }
         }
     }
-}
-
-private final class EarHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-    private let ear: Ear
-    init(_ ear: Ear) { self.ear = ear }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        ear.hear(unwrapInboundIn(data).readableBytesView)
-    }
-    func channelInactive(context: ChannelHandlerContext) { ear.end() }
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }

@@ -1,5 +1,4 @@
 import MailValues
-import NIOCore
 import SMTPProtocol
 import TestSupport
 import Testing
@@ -34,11 +33,10 @@ import Testing
         let pair = try TLSPair(
             server: .fixture([TLSFixtures.host, TLSFixtures.wildcard]), client: .fixture(), name: sample.sni,
             mode: .verify(names: sample.names))
-        try pair.carry()
+        pair.carry()
         #expect((pair.clientFacts != nil) == sample.isTaken)
-        #expect((pair.serverSeen.completions == 1) == sample.isTaken)
-        #expect(pair.clientOutcome != nil)
-        pair.finish()
+        #expect((pair.server.seen.handshakes.count == 1) == sample.isTaken)
+        #expect(pair.clientFacts != nil || pair.client.seen.isClosed)
     }
 
     @Test("a certificate of an unknown authority is refused by name, and only where it matters")
@@ -46,21 +44,19 @@ import Testing
         let pair = try TLSPair(
             server: .fixture([TLSFixtures.stranger]), client: .fixture(),
             mode: .verify(names: ["client.example.test"]))
-        try pair.carry()
-        guard case .certificateRefused(let detail)? = pair.clientSeen.errors.first else {
-            Issue.record("not refused: \(pair.clientSeen.errors)")
+        pair.carry()
+        guard case .certificateRefused(let detail)? = pair.client.seen.errors.first else {
+            Issue.record("not refused: \(pair.client.seen.errors)")
             return
         }
         #expect(detail.contains("self-signed") || detail.contains("self signed"))
         for mode in [DialTarget.TLSMode.may, .require] {
             let lenient = try TLSPair(
                 server: .fixture([TLSFixtures.stranger]), client: .fixture(), mode: mode)
-            try lenient.carry()
+            lenient.carry()
             #expect(lenient.clientFacts != nil)
             #expect(lenient.clientFacts?.verifiedPeerNames == [])
-            lenient.finish()
         }
-        pair.finish()
     }
 
     @Test("a server shows the certificate of the name asked for, else the first")
@@ -68,8 +64,7 @@ import Testing
         let server = try TLSServerContext.fixture([TLSFixtures.host, TLSFixtures.wildcard])
         func shown(_ name: String) throws -> String? {
             let pair = try TLSPair(server: server, client: .fixture(), name: name)
-            try pair.carry()
-            defer { pair.finish() }
+            pair.carry()
             return pair.clientFacts?.peerFingerprint
         }
         let host = try #require(try shown("mx.example.test"))
@@ -95,8 +90,7 @@ import Testing
         func shown(_ identities: [TLSFixtures.Identity]) throws -> String? {
             let pair = try TLSPair(
                 server: .fixture(identities), client: .fixture(), name: "client.example.test")
-            try pair.carry()
-            defer { pair.finish() }
+            pair.carry()
             return pair.clientFacts?.peerFingerprint
         }
         // The client's and the stranger's certificate share a name.
@@ -111,16 +105,14 @@ import Testing
     func reloads() throws {
         let store = TLSServerContextStore(try .fixture([TLSFixtures.host]))
         let old = try TLSPair(server: store.current, client: .fixture())
-        try old.carry()
+        old.carry()
         store.replace(with: try .fixture([TLSFixtures.wildcard]))
         let new = try TLSPair(server: store.current, client: .fixture())
-        try new.carry()
+        new.carry()
         #expect(old.clientFacts?.peerFingerprint != new.clientFacts?.peerFingerprint)
-        old.client.writeAndFlush(ByteBuffer(string: "NOOP\r\n"), promise: nil)
-        try old.carry()
-        #expect(old.serverSeen.octets == Array("NOOP\r\n".utf8))
-        old.finish()
-        new.finish()
+        old.client.send("NOOP\r\n")
+        old.carry()
+        #expect(old.server.seen.octets == Array("NOOP\r\n".utf8))
     }
 
     @Test("a client certificate gives its fingerprint always, its names only under the named authority")
@@ -129,8 +121,7 @@ import Testing
             let clients = TLSServerSettings.ClientCertificates.asked(
                 authorities: authorities.map { Array($0.utf8) })
             let pair = try TLSPair(server: .fixture(clients: clients), client: .fixture(identity: identity))
-            try pair.carry()
-            defer { pair.finish() }
+            pair.carry()
             return pair.serverFacts
         }
         let known = try #require(try facts(TLSFixtures.client, authorities: TLSFixtures.authority))

@@ -1,0 +1,68 @@
+import Glibc
+package import MailValues
+import SMTPProtocol
+
+/// Serves listening sockets, and tracks their sessions.
+package final class SMTPServer: Sendable {
+    private let lanes: EventLoopLanes
+    private let clock: @Sendable () -> Timestamp
+    private let registry = SessionRegistry()
+    private let sessionNumbers = SessionNumbers()
+
+    package init(lanes: EventLoopLanes, clock: @escaping @Sendable () -> Timestamp) {
+        self.lanes = lanes
+        self.clock = clock
+    }
+
+    package var sessionCount: Int { registry.count }
+
+    /// Starts to accept connections. They are spread over the event loops in turn.
+    package func serve(_ socket: BoundSocket, _ settings: SMTPListenerSettings) -> OpenListener {
+        let listener = ListenerContext(settings: settings, registry: registry, clock: clock)
+        let acceptor = Acceptor(socket, on: lanes.next(), pause: settings.acceptPause) { cause in
+            settings.report(
+                "the listener `\(settings.name)` cannot accept connections, and keeps trying: \(cause)")
+        } accepted: { [self] descriptor, client in
+            let lane = lanes.next()
+            if lane.isCurrent { return open(descriptor, from: client, listener, on: lane) }
+            if !lane.runLater({ self.open(descriptor, from: client, listener, on: lane) }) {
+                close(descriptor)
+            }
+        }
+        let port = SocketAddress(localOf: acceptor.socket.handle)?.port ?? socket.port
+        return OpenListener(name: settings.name, port: port, acceptor: acceptor)
+    }
+
+    private func open(
+        _ descriptor: CInt, from client: SocketAddress, _ listener: ListenerContext, on lane: EventLoopLane
+    ) {
+        let connection = Connection(descriptor, on: lane)
+        guard let local = SocketAddress(localOf: descriptor) else { return connection.close() }
+        let facts = ConnectionFacts(
+            session: sessionNumbers.next(), client: client.address, clientPort: client.port,
+            local: local.address, localPort: local.port)
+        if listener.settings.proxyPeers.contains(client.address) {
+            ProxyHeaderHandler(connection, facts: facts, listener: listener).start()
+        } else {
+            ServerHandler(connection, facts: facts, listener: listener).start()
+        }
+    }
+
+    /// After a drain, sessions may begin again.
+    package func resume() { registry.resume() }
+
+    /// Tells all sessions to end at their next command, waits, and cuts what is left after `grace`.
+    package func drain(grace: Duration) async {
+        registry.drain()
+        await withTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { await self.registry.ended() }
+            tasks.addTask {
+                try? await Task.sleep(for: grace)
+                if !Task.isCancelled { self.registry.cut() }
+            }
+            await tasks.next()
+            tasks.cancelAll()
+        }
+        await registry.ended()
+    }
+}

@@ -1,0 +1,27 @@
+import Glibc
+import MailValues
+
+extension Connection {
+    /// Begins to connect. After `start`, the handler gets `connected` or `closed`.
+    convenience init(
+        to destination: SocketAddress, from source: IPAddress?, on lane: EventLoopLane
+    ) throws(CloseReason) {
+        let descriptor = destination.makeSocket()
+        guard descriptor >= 0 else { throw .systemError(errno) }
+        var on: CInt = 1
+        let size = socklen_t(MemoryLayout<CInt>.size)
+        setsockopt(descriptor, CInt(IPPROTO_TCP), TCP_NODELAY, &on, size)
+        var error: CInt = 0
+        if let source {
+            // The kernel chooses the port at connect(2), so one source address has 28,000 ports for each host.
+            setsockopt(descriptor, CInt(IPPROTO_IP), IP_BIND_ADDRESS_NO_PORT, &on, size)
+            error = SocketAddress(source, port: 0).pass { bind(descriptor, $0, $1) }
+        }
+        if error == 0 { error = destination.pass { connect(descriptor, $0, $1) } }
+        guard error == 0 || error == EINPROGRESS else {
+            Glibc.close(descriptor)
+            throw .systemError(error)
+        }
+        self.init(descriptor, on: lane, isConnecting: true)
+    }
+}
