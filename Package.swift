@@ -283,7 +283,17 @@ nonisolated var strict: [SwiftSetting] {
 }
 
 func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: lower, exclude: notSwift(in: "Sources", name), swiftSettings: strict)
+    .target(
+        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name),
+        swiftSettings: strict + optimisation(of: name))
+}
+
+/// Simulations and damage tests spend most of their time in these targets, so debug builds optimise them too.
+/// Assertions stay on.
+func optimisation(of name: String) -> [SwiftSetting] {
+    let busy = ["MailValues", "Convergence", "Membership", "ClusterSimulation", "StoreFiles"]
+    guard busy.contains(name) else { return [] }
+    return [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 }
 
 func program(_ name: String, on lower: [Target.Dependency]) -> Target {

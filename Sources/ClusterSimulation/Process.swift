@@ -3,7 +3,9 @@ import MailValues
 import Membership
 
 /// One process of a node in the simulation, with what it has on disk.
-struct Process {
+///
+/// It is a class, because each read of a struct would copy the whole machine.
+final class Process {
     /// What a sync has made durable.
     struct Disk {
         var incarnation: UInt64 = 0
@@ -36,6 +38,8 @@ struct Process {
     var gone: Set<UInt32> = []
     /// Why it is not there, if it is not: stopped itself, or was stopped.
     var ending: String?
+
+    init(place: Int) { self.place = place }
 
     var isRunning: Bool { machine != nil }
 

@@ -9,15 +9,8 @@ package struct NodeID: Hashable, Comparable, Sendable {
     package init?(octets: some Collection<UInt8>) {
         guard octets.count == Self.sizeOctets else { return nil }
         var words: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
-        for (index, octet) in octets.enumerated() {
-            switch index / 8 {
-            case 0: words.0 = words.0 << 8 | UInt64(octet)
-            case 1: words.1 = words.1 << 8 | UInt64(octet)
-            case 2: words.2 = words.2 << 8 | UInt64(octet)
-            default: words.3 = words.3 << 8 | UInt64(octet)
-            }
-        }
-        self.words = words
+        withUnsafeMutableBytes(of: &words) { $0.copyBytes(from: octets) }
+        self.words = (words.0.bigEndian, words.1.bigEndian, words.2.bigEndian, words.3.bigEndian)
     }
 
     package var octets: [UInt8] {

@@ -115,14 +115,17 @@ enum Threads {
 enum Waiting {
     /// Long enough for a machine that does other things too.
     private static let limitSeconds = 60
-    private static let stepMilliseconds: Int32 = 10
+    /// Many conditions start a process, so the pauses grow to this.
+    private static let pauseMillisecondsLongest: Int32 = 250
 
     /// Looks again and again until it is so.
     static func until(_ what: @autoclosure () -> String, _ condition: () throws -> Bool) throws {
         let begun = time(nil)
+        var pause: Int32 = 5
         repeat {
             if try condition() { return }
-            poll(nil, 0, stepMilliseconds)
+            poll(nil, 0, pause)
+            pause = min(2 * pause, pauseMillisecondsLongest)
         } while time(nil) - begun < limitSeconds
         throw Failure("waited in vain: \(what())")
     }

@@ -52,9 +52,9 @@ final class LeavingWorld {
         for node in nodes.values { node.start() }
     }
 
-    static func node(_ number: Int) -> NodeID {
-        NodeID(octets: [UInt8](repeating: UInt8(number + 1), count: 32))!
-    }
+    private static let ids = (UInt8(1)...255).map { NodeID(octets: [UInt8](repeating: $0, count: 32))! }
+
+    static func node(_ number: Int) -> NodeID { ids[number] }
 
     subscript(number: Int) -> SimulatedNode { nodes[Self.node(number)]! }
 

@@ -93,13 +93,20 @@ final class DamagedStore {
             let number = Int(envelope.id.low)
             do {
                 let piece = try queue.contentPiece(envelope.id, number: 0)
-                #expect(piece == Array(repeating: UInt8(truncatingIfNeeded: number), count: contentOctets))
+                if !isContent(piece, of: number) { Issue.record("message \(number) has the wrong content") }
                 numbers.insert(number)
             } catch {
                 #expect(queue.statistics.damageCount > 0, "\(error)")
             }
         }
         return numbers
+    }
+
+    /// With memcmp, because `==` of arrays takes a call for each octet in a debug build.
+    private func isContent(_ piece: [UInt8]?, of number: Int) -> Bool {
+        guard let piece, piece.count == contentOctets else { return false }
+        let written = Array(repeating: UInt8(truncatingIfNeeded: number), count: contentOctets)
+        return memcmp(piece, written, contentOctets) == 0
     }
 
     /// Repairs the copy, and returns what is there afterwards; checks that it is held, reads, and that

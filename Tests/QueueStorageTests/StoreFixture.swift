@@ -87,12 +87,13 @@ enum Sample {
 
     static func content(_ number: Int, octets: Int = 4096) -> [UInt8] {
         var random = UInt64(truncatingIfNeeded: number) &* 0x9E37_79B9_7F4A_7C15 | 1
-        return (0..<octets).map { _ in
+        let words = (0...octets / 8).map { _ in
             random ^= random << 13
             random ^= random >> 7
             random ^= random << 17
-            return UInt8(truncatingIfNeeded: random >> 24)
+            return random
         }
+        return words.withUnsafeBytes { Array(UnsafeRawBufferPointer(rebasing: $0[..<octets])) }
     }
 
     static func message(_ number: Int, recipients: Int = 1, octets: Int = 4096) -> NewMessage {

@@ -35,7 +35,7 @@ final class BlobValues {
                 throw FileContent.Failure(
                     description: "the record at octet \(start) is damaged", isMissing: false)
             }
-            return [UInt8](body.dropFirst(head.keyOctets))
+            return [UInt8](UnsafeRawBufferPointer(rebasing: body[head.keyOctets...]))
         } catch {
             throw Damage(description: "\(name): \(error.description)")
         }

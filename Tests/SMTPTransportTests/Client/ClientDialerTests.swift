@@ -82,7 +82,7 @@ struct ClientDialerTests {
         let batches = Array(repeating: [piece, piece], count: 10)
         let outcome = await connection.send(envelope(size: 20 * piece.count), content: ClientContent(batches))
         #expect(outcome == TransactionOutcome(recipients: [Self.queued], connectionUsable: true))
-        #expect(server.seen.content == Array(batches.joined().joined()))
+        #expect(server.seen.content == batches.joined().flatMap { $0 })
         await connection.quit()
         try await server.stop()
     }
