@@ -2,6 +2,7 @@ import Glibc
 import MailValues
 import Synchronization
 import Testing
+import Threads
 
 @testable import GossipTransport
 
@@ -110,7 +111,8 @@ struct SilentLineTests {
         let member = try #require(NodeID(octets: [UInt8](repeating: 2, count: 32)))
         await node.transport.admit(pair.key, for: member)
         let line = try Line(to: node.address.controlPort)
-        async let carrying: Void = Task.detached { line.run() }.value
+        // As a task it would wait behind other tests, and block one of their threads.
+        let carrier = WorkerThread(name: "line") { line.run() }
         do {
             // It asks nothing itself, so the library sets no limit for it.
             let link = try RawLink(to: node, as: pair, port: line.port)
@@ -121,7 +123,7 @@ struct SilentLineTests {
             #expect(line.closed > 0)
         }
         line.end()
-        await carrying
+        carrier.join()
         node.transport.shutdown()
     }
 }

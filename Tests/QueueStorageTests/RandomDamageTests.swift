@@ -11,7 +11,7 @@ import Testing
     @Test(
         "whatever is done to whichever file, it is refused by name, said loudly, or without consequence; and repaired"
     )
-    func survivesAnything() throws {
+    func survivesAnything() async throws {
         let store = try DamagedStore(count: 4000, octets: 1500, removeEvery: 5)
         let seed = getenv("CHAPPE_DAMAGE_SEED").flatMap { UInt64(String(cString: $0)) } ?? 1
         var random = SeededChance(state: seed)
@@ -22,6 +22,7 @@ import Testing
         #expect(files.contains { $0.hasSuffix(".sst") } && files.contains { $0.hasSuffix(".blob") })
         var refused = 0
         for round in 0..<Self.rounds {
+            await Task.yield()  // tests with a time limit share this thread
             let file = files[Int(random.next() % UInt64(files.count))]
             let what = try damage(store, file, &random)
             let comment = Comment(rawValue: "seed \(seed), round \(round): \(file) \(what)")
