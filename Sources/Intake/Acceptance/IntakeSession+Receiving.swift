@@ -87,7 +87,9 @@ extension IntakeSession {
     private func chunkEnded(of message: IncomingMessage, _ asker: any AnswerTaker) {
         message.chunks?.inFlight -= 1
         switch message.phase {
-        case .dropped: dropChunks(of: message)
+        case .dropped:
+            dropChunks(of: message)
+            asker.resumeReading()
         case .flushing(let end, _) where message.chunksInFlight == 0:
             if let answer = judge(message, end) { end.asker.answer(end.ticket, answer) }
         case .buffering, .streaming, .discarding, .flushing, .judging, .committing: asker.resumeReading()

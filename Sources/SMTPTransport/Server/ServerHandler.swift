@@ -95,6 +95,11 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
     }
 
     func resumeReading() {
+        // During `content`, its result would overwrite this and nothing would resume the session.
+        guard !isPerforming else {
+            connection.lane.runLater { self.resumeReading() }
+            return
+        }
         receiverIsFull = false
         pauseIfBusy()
     }

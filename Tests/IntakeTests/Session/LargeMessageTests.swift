@@ -65,8 +65,10 @@ struct LargeMessageTests {
         #expect(house.queue.contents.pieces[envelope.id]?.count == 1)
     }
 
-    @Test("holds the client back while two chunks wait for the store, and lets it go on afterwards")
-    func backPressure() {
+    @Test(
+        "holds the client back while two chunks wait for the store, and lets it go on afterwards",
+        arguments: [false, true])
+    func backPressure(resets: Bool) {
         let house = IntakeFixture { $0.chunkOctets = 4_096 }
         let guest = house.guest()
         guest.hello()
@@ -79,6 +81,7 @@ struct LargeMessageTests {
             if !guest.session.content(piece, asker: guest) { break }
         }
         #expect(taken == 8)
+        if resets { guest.session.abortTransaction() }
         #expect(guest.resumed == 0)
         guest.work()
         #expect(guest.resumed > 0)

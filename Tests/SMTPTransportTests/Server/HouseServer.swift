@@ -88,8 +88,10 @@ final class WatchedHouse: MailReceiverFactory {
             [(condition: @Sendable (Seen) -> Bool, continuation: CheckedContinuation<Void, Never>)] = []
     }
     private let state = Mutex(State())
+    private let resumesAtOnce: Bool
 
-    init(isHolding: Bool = false, fullTimes: Int = 0) {
+    init(isHolding: Bool = false, fullTimes: Int = 0, resumesAtOnce: Bool = false) {
+        self.resumesAtOnce = resumesAtOnce
         state.withLock {
             $0.isHolding = isHolding
             $0.fullTimes = fullTimes
@@ -154,6 +156,11 @@ final class WatchedHouse: MailReceiverFactory {
             return true
         }
         guard becomesFull else { return true }
+        if resumesAtOnce {
+            state.withLock { $0.isFull = false }
+            asker.resumeReading()
+            return false
+        }
         DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(20)) {
             asker.lane.run { [self] in
                 state.withLock { $0.isFull = false }

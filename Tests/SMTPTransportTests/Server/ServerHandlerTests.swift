@@ -63,9 +63,9 @@ struct ServerHandlerTests {
         await server.stop()
     }
 
-    @Test("stops reading while the house is full, and loses nothing of it")
-    func backPressure() async throws {
-        let house = WatchedHouse(fullTimes: 5)
+    @Test("stops reading while the house is full, and loses nothing of it", arguments: [false, true])
+    func backPressure(resumesAtOnce: Bool) async throws {
+        let house = WatchedHouse(fullTimes: 5, resumesAtOnce: resumesAtOnce)
         let server = try await HouseServer(house: house)
         let client = try await server.greeted()
         try await client.send(Self.transaction)
