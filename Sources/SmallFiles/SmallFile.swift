@@ -41,7 +41,7 @@ package struct SmallFile: Sendable {
 
     // MARK: Writing
 
-    /// Creates or replaces the file. If two processes do so at once, the last one wins.
+    /// Creates or replaces the file. If two threads or processes do so at once, the last one wins.
     package func replace(
         with octets: [UInt8], mode: UInt32 = 0o600, owner: Owner? = nil
     ) throws(SmallFileError) {
@@ -56,6 +56,7 @@ package struct SmallFile: Sendable {
         try temporary.write(octets, mode: 0o600, owner: nil)
         // Unlike rename(2), link(2) never replaces a file.
         guard link(temporary.path, path) == 0 else { throw .last }
+        unlink(temporary.path)
         try syncFolder()
     }
 
@@ -71,7 +72,7 @@ package struct SmallFile: Sendable {
         try syncFolder()
     }
 
-    private var temporary: SmallFile { SmallFile("\(path).new.\(getpid())") }
+    private var temporary: SmallFile { SmallFile("\(path).new.\(getpid()).\(pthread_self())") }
 
     private func write(_ octets: [UInt8], mode: UInt32, owner: Owner?) throws(SmallFileError) {
         unlink(path)
