@@ -11,7 +11,7 @@ extension Configuration {
         }
         let problems = ProblemList()
         let paths = PathReader(directory: directory(of: path), files: files, problems: problems)
-        guard let configuration = ConfigurationReader(problems: problems, paths: paths).read(root) else {
+        guard let configuration = ConfigurationReader(paths: paths).read(root) else {
             return nil
         }
         return try? Privileges.identity(user: configuration.user, group: nil)

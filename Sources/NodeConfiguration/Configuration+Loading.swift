@@ -68,7 +68,7 @@ extension Configuration {
             throw ConfigurationError(path: path, problems: [problem])
         }
         let paths = PathReader(directory: directory, files: files, problems: problems)
-        var configuration = ConfigurationReader(problems: problems, paths: paths).read(root)
+        var configuration = ConfigurationReader(paths: paths).read(root)
         guard !problems.hasErrors, configuration != nil else {
             throw ConfigurationError(path: path, problems: problems.inOrder)
         }

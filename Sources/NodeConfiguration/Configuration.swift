@@ -1,20 +1,15 @@
 package import MailValues
 package import RoutingPolicy
 
-/// Everything that a postmaster can set, read and checked; `ops/config/chappe.yaml` shows all of it.
+/// All settings of a node, read and checked. `Configuration.settings` declares and documents them.
 ///
-/// Where a module has settings of its own, they are used here as they are, so that each default is written
-/// once.
+/// If a module has its own type for settings, this type contains it, so that each default is written once.
 package struct Configuration: Sendable {
-    /// Our own name: greeting, trace headers, reports.
     package var hostname: Domain
-    /// Whom people write to about mail (RFC 5321 §4.5.1); has no default.
     package var postmaster: Mailbox
     package var dataDirectory = "/var/lib/chappe"
-    /// Who we become once the sockets are bound.
     package var user = "chappe"
     package var group = "chappe"
-    /// Threads that run sessions and deliveries; nil: one for each processor.
     package var eventLoopCount: Int?
 
     package var listeners: [ListenerConfiguration] = []
@@ -26,13 +21,14 @@ package struct Configuration: Sendable {
     package var relay: RelaySettings
     /// Users and passwords for next hops, by the name that routes give.
     package var credentials: [String: CredentialConfiguration] = [:]
+    /// The aliases of this file are included in `relay.aliases`.
+    var aliasesFile: String? = Configuration.systemAliasesFile
     package var delivery = DeliveryConfiguration()
     package var dns = DNSConfiguration()
     package var queue = QueueConfiguration()
     package var admin = AdminConfiguration()
     package var cluster = ClusterConfiguration()
     package var events = EventConfiguration()
-    /// How long transactions and deliveries in hand may take after SIGTERM.
     package var shutdownGrace: Duration = .seconds(30)
 
     /// Equal on nodes that are set up alike.

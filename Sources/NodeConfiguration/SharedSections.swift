@@ -14,18 +14,10 @@ package struct SharedSections {
     /// machine's size; `doctor` names them.
     package static let decisive = 0..<4
 
-    /// Addresses, names and places of one machine.
-    private static let own: Set<String> = [
-        "hostname", "data-directory", "event-loops", "admin", "cluster", "listeners.address",
-        "tls.certificates",
-        "events.file", "delivery.hello-name", "delivery.source-v4", "delivery.source-v6",
-        "delivery.own-names",
-        "delivery.own-addresses", "relay.own-addresses", "dns.trust-anchor",
-    ]
-    /// Of these files the content counts, and not the place.
-    private static let files: Set<String> = [
-        accounts, "tls.client-authorities", "tls.server-authorities",
-    ]
+    /// Settings that belong to one machine.
+    static let own = Set(ExampleFile.entries.names { $0.comparison == .skipped })
+    /// Settings that name a file whose content is compared instead of its path.
+    static let files = Set(ExampleFile.entries.names { $0.comparison == .fileContent })
     private static let accounts = "authentication.accounts"
     private static let fileOctets = 64 << 20
 
@@ -87,8 +79,7 @@ package struct SharedSections {
     /// † Of an account the name and the senders count. What follows from its password has a salt, which differs on each machine where
     /// somebody ran `chappe account add`; and no part of it is to leave the machine.
     private func add(file name: String, isAccounts: Bool, to digest: inout SHA256) {
-        let path = name.first == "/" ? name : "\(paths.directory)/\(name)"
-        guard let octets = paths.files.read(path, Self.fileOctets) else {
+        guard let octets = paths.files.read(paths.absolute(name), Self.fileOctets) else {
             return Self.add("f", "", to: &digest)
         }
         let lines = FileText.unwrapped(octets).split { $0 == 0x0A || $0 == 0x0D }.filter { $0.first != 0x23 }

@@ -6,8 +6,9 @@ import NodeConfiguration
 /// `chappe config …`
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "config", abstract: "Check a configuration file, or print its effective settings.",
-        subcommands: [ConfigCheckCommand.self, ConfigShowCommand.self])
+        commandName: "config",
+        abstract: "Check a configuration file, print its effective settings, or print an example.",
+        subcommands: [ConfigCheckCommand.self, ConfigShowCommand.self, ConfigExampleCommand.self])
 }
 
 /// `chappe config check [FILE]`: needs no running node.

@@ -1,5 +1,6 @@
 import AdminProtocol
 import Foundation
+import NodeConfiguration
 import Testing
 
 @testable import chappe
@@ -11,6 +12,12 @@ struct ConfigCommandTests {
         let run = try CommandRun.here(["config", "check", "/nowhere/chappe.yaml"])
         #expect(run.outcome == .refused)
         #expect(run.output.hasPrefix("/nowhere/chappe.yaml: error: "))
+    }
+
+    @Test("the example is printed unchanged")
+    func example() throws {
+        let run = try CommandRun.here(["config", "example"])
+        #expect(run.outcome == .ok && run.output == ExampleFile.text)
     }
 
     @Test("what is in force is shown in the form of a file, or as JSON")

@@ -11,8 +11,8 @@ import Testing
 struct ConfigurationExampleTests {
     /// `ops/config/chappe.yaml`, found from here.
     private static let path: String = {
-        let parts = #filePath.split(separator: "/")
-        return "/" + (parts.dropLast(3) + ["ops", "config", "chappe.yaml"]).joined(separator: "/")
+        let parts = #filePath.split(separator: "/", omittingEmptySubsequences: false)
+        return (parts.dropLast(3) + ["ops", "config", "chappe.yaml"]).joined(separator: "/")
     }()
 
     private static let files = ConfigurationFixture.files(
@@ -27,10 +27,49 @@ struct ConfigurationExampleTests {
         try ConfigurationFixture.parse(text(), files: files)
     }
 
+    @Test("the committed file is the generated one")
+    func isCurrent() throws {
+        let isSame = try Self.text() == ExampleFile.text
+        #expect(isSame, "run: chappe config example > ops/config/chappe.yaml")
+    }
+
+    @Test("every setting has help text, and no line is too long")
+    func isDocumented() {
+        // These are keys of tables, which the help of the table explains.
+        let keys = ["default", "partner", "partner.example"]
+        #expect(ExampleFile.entries.names { $0.help.isEmpty && !keys.contains($0.name) } == [])
+        #expect(ExampleFile.text.split(separator: "\n").filter { $0.count > ExampleFile.lineWidth } == [])
+    }
+
+    @Test("every value that is not marked as an example or as required is the default")
+    func marksExamples() throws {
+        let marked = ExampleFile.entries.names { entry in
+            if case .preset = entry.status { true } else { entry.isRequired }
+        }
+        let page = try SettingsInForce.parse(
+            Self.text(), path: "", directory: "/etc/chappe", files: Self.files, changedOnly: true)
+        let changed = page.settings.map { $0.name.replacing("[0]", with: "").replacing("[1]", with: "") }
+        #expect(changed.contains("authentication.accounts") && changed.contains("relay.networks"))
+        #expect(changed.filter { name in !marked.contains { "\(name).".hasPrefix("\($0).") } } == [])
+    }
+
+    @Test("if the account file is missing, the error names the command that creates it")
+    func missingAccounts() throws {
+        let files = ConfigurationFixture.files(missing: ["/etc/chappe/accounts"])
+        let errors = try ConfigurationFixture.problems(Self.text(), files: files).filter {
+            $0.contains("error: ")
+        }
+        #expect(errors.count == 1)
+        #expect(errors.first?.contains("`chappe account add NAME --file /etc/chappe/accounts`") == true)
+    }
+
     @Test("it can be used as it is; the only warning is that there is no certificate yet")
     func loads() throws {
         let example = try Self.example()
-        #expect(example.warnings.map(\.message) == ["the listener `mx` offers no TLS: mail comes in clear"])
+        #expect(
+            example.warnings.map(\.message) == [
+                "the listener `mx` offers no TLS, so it receives mail unencrypted; add a certificate to `tls.certificates`"
+            ])
         #expect(example.listeners.map(\.name) == ["mx", "inside"])
         #expect(example.relay.relayDomains.map(\.pattern) == ["example.org"])
     }

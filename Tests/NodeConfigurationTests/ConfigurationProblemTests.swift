@@ -78,7 +78,8 @@ struct ConfigurationProblemTests {
             ),
             Case(
                 "delivery: {retry: {first: 2h, longest: 1h}}\n",
-                "8:27: error: `delivery.retry.first` is longer than `delivery.retry.longest`"),
+                "8:27: error: `delivery.retry.first` is longer than `delivery.retry.longest`; shorten it, or raise `longest`"
+            ),
         ])
     func tells(_ sample: Case) {
         #expect(ConfigurationFixture.problems(sample.text) == sample.problems)

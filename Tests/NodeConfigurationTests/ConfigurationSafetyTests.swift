@@ -33,7 +33,7 @@ struct ConfigurationSafetyTests {
                 "warning: the listener `mx` offers no TLS"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, min-tls: 1.0}]",
-                "error: `listeners[0].min-tls`: TLS 1.0 only on"),
+                "error: `listeners[0].min-tls`: TLS 1.0 is allowed only on"),
             Case(
                 "listeners: [{kind: inside, address: 127.0.0.1:25, min-tls: 1.0}]",
                 "with `relay.networks` listed"),
@@ -42,7 +42,7 @@ struct ConfigurationSafetyTests {
                 "warning: the listener `inside` allows TLS 1.0"),
             Case(
                 "relay: {networks: [10.0.0.0/8]}\nlisteners: [{kind: inside, address: 127.0.0.1:25, allow-clear-authentication: true}]",
-                "warning: the listener `inside` allows passwords in clear"),
+                "warning: the listener `inside` allows AUTH without TLS"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, allow-clear-authentication: yes}]", "error: "),
             Case(
@@ -56,10 +56,10 @@ struct ConfigurationSafetyTests {
                 "counts only with `credentials` and `tls: none`"),
             Case(
                 "listeners: [{kind: inside, address: 127.0.0.1:25, tls: none, require-tls: true}]",
-                "cannot be with `tls: none`"),
+                "cannot be used with `tls: none`"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, proxy-protocol-from: 0.0.0.0/0}]",
-                "warning: `listeners[0].proxy-protocol-from` covers all addresses"),
+                "warning: `listeners[0].proxy-protocol-from`: 0.0.0.0/0 covers all addresses"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, proxy-protocol-from: 10.0.0.0/8, xclient-from: 10.1.2.3}]",
                 "warning: `listeners[0].xclient-from` and `proxy-protocol-from` both name 10.1.2.3/32"),
@@ -112,10 +112,10 @@ struct ConfigurationSafetyTests {
                 "error: `admin.metrics`: 224.0.0.1 is a multicast address"),
             Case(
                 "relay: {networks: [0.0.0.0/0]}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
-                "warning: anybody in 0.0.0.0/0"),
+                "warning: `relay.networks`: any client in 0.0.0.0/0"),
             Case(
                 "relay: {networks: [\"::/0\"]}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
-                "warning: anybody in ::/0"),
+                "warning: `relay.networks`: any client in ::/0"),
             Case(
                 "relay: {domains: {a.example: {recipients: any}}}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
                 "warning: `relay.domains.a.example.recipients`: `any` also accepts mail"),

@@ -27,6 +27,21 @@ struct SharedSectionsTests {
 
     private static let listener = "listeners: [{kind: inside, address: \"127.0.0.1:2525\"}]\n"
 
+    @Test("released settings keep their way of being compared, so that digests match during an upgrade")
+    func releasedSettings() {
+        #expect(
+            SharedSections.own.isSuperset(of: [
+                "hostname", "data-directory", "event-loops", "admin", "cluster", "listeners.address",
+                "tls.certificates", "events.file", "delivery.hello-name", "delivery.source-v4",
+                "delivery.source-v6", "delivery.own-names", "delivery.own-addresses", "relay.own-addresses",
+                "dns.trust-anchor",
+            ]))
+        #expect(
+            SharedSections.files.isSuperset(of: [
+                "authentication.accounts", "tls.client-authorities", "tls.server-authorities",
+            ]))
+    }
+
     @Test(
         "a route's port and the content of files count; what one machine has to itself does not",
         arguments: [

@@ -8,14 +8,9 @@ extension ConfigurationReader {
     private static let aliasFileOctets = 4 << 20
     /// Problems of one file that are named; who has more has read enough.
     private static let problemsShown = 20
-    /// Most systems have one, and few operators of a node wrote it.
-    private static let systemFile = "/etc/aliases"
 
-    /// Who reads mail for names at this host. What cannot be used is a warning: the rest counts.
-    ///
-    /// After `relay` and `routes`, which say who has a mailbox here.
-    func readAliases(_ top: Section, into configuration: inout Configuration) {
-        let section = top.section("aliases")
+    /// Reads `aliases` and the alias file. An unusable alias causes a warning, and the others still apply.
+    func readAliases(_ section: Section, top: Section, into configuration: inout Configuration) {
         var own: [(alias: Alias, place: Place)] = []
         for (name, key, _) in section.freeEntries() {
             guard let alias = readAlias(name, key, section) else { continue }
@@ -25,7 +20,7 @@ extension ConfigurationReader {
             own.append((alias, key))
         }
         section.finish()
-        let (path, entries) = readAliasFile(top)
+        let (path, entries) = readAliasFile(configuration.aliasesFile, top)
         let names = Set(own.map(\.alias.name))
         let listed = entries.filter { !names.contains($0.alias.name) }
         configuration.relay.aliases = own.map(\.alias) + listed.map(\.alias)
@@ -70,12 +65,12 @@ extension ConfigurationReader {
         return targets.isEmpty ? nil : alias
     }
 
-    private func readAliasFile(_ top: Section) -> (path: String, entries: [AliasFile.Entry]) {
-        let setting = top.value("aliases-file", paths.path.or("none"))
-        guard let path = setting ?? Self.systemFile else { return ("", []) }
+    private func readAliasFile(_ path: String?, _ top: Section) -> (path: String, entries: [AliasFile.Entry])
+    {
+        guard let path else { return ("", []) }
         let place = top.place(of: "aliases-file")
         guard let facts = paths.files.inspect(path) else {
-            if path != Self.systemFile {
+            if path != Configuration.systemAliasesFile {
                 problems.error(at: place, "`aliases-file`: there is no file \(path)")
             }
             return (path, [])
@@ -84,7 +79,7 @@ extension ConfigurationReader {
             let message =
                 "`aliases-file`: \(path) cannot be read by the user \(Privileges.userName), is no file, or is longer than "
                 + sizeText(Self.aliasFileOctets)
-            if path == Self.systemFile {
+            if path == Configuration.systemAliasesFile {
                 problems.warning(at: place, message)
             } else {
                 problems.error(at: place, message)

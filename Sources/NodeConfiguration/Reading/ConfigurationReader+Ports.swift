@@ -40,12 +40,12 @@ extension ConfigurationReader {
                 ports: cluster.port...cluster.port + Self.clusterPorts - 1, isCertain: isGiven)
         ]
         if let metrics = configuration.admin.metrics {
-            judgePort(metrics, of: "`admin.metrics`", at: problems.places["admin.metrics"] ?? .file, &owners)
+            checkPort(metrics, of: "`admin.metrics`", at: problems.places["admin.metrics"] ?? .file, &owners)
         }
         return owners
     }
 
-    func judgePort(
+    func checkPort(
         _ endpoint: SocketEndpoint, of name: String, at place: Place, _ owners: inout [PortOwner]
     ) {
         if let other = owners.first(where: { $0.wants(endpoint) }) {
@@ -60,7 +60,7 @@ extension ConfigurationReader {
             PortOwner(name: name, address: endpoint.address, ports: endpoint.port...endpoint.port))
     }
 
-    func judgeAddress(_ address: IPAddress, _ name: String, _ section: Section) {
+    func checkAddress(_ address: IPAddress, _ name: String, _ section: Section) {
         guard address.specialPurpose == .multicast || address == .v4(.max) else { return }
         let kind = address == .v4(.max) ? "the broadcast address" : "a multicast address"
         problems.error(
@@ -71,5 +71,5 @@ extension ConfigurationReader {
 
 extension IPAddress {
     /// All addresses of the host.
-    fileprivate var isUnspecified: Bool { self == .v4(0) || self == .v6(high: 0, low: 0) }
+    var isUnspecified: Bool { self == .v4(0) || self == .v6(high: 0, low: 0) }
 }

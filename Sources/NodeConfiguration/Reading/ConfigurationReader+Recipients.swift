@@ -27,10 +27,10 @@ extension ConfigurationReader {
         if case .mapping = node {
             let source = section.section("recipients")
             defer { source.finish() }
-            let path = paths.file(source, "file")
-            if !source.has("file") {
-                problems.error(at: source.place, "\(source.display("file")) is missing")
+            guard source.require("file", remedy: "give the path of a file with one recipient per line") else {
+                return nil
             }
+            let path = source.value("file", .file())
             return path.flatMap { readRecipientFile($0, domain, above: above, source) }
         }
         // A word that stands for something else would become the only mailbox, and all others would hear 550.

@@ -3,29 +3,8 @@ import RoutingPolicy
 import Yams
 
 extension ConfigurationReader {
-    func readCredentials(_ section: Section, into credentials: inout [String: CredentialConfiguration]) {
-        for (name, key, value) in section.freeEntries() {
-            guard SettingKind.shortName.parse(name) != nil else {
-                problems.error(
-                    at: key, "`\(name.printable(limit: 80))`: expected \(SettingKind.shortName.expectation)")
-                continue
-            }
-            let entry = Section(value, path: "credentials.\(name)", problems: problems)
-            let user = entry.required("user", .text, why: "the name to log in with")
-            let file = paths.secretFile(entry, "password-file")
-            if !entry.has("password-file") {
-                problems.error(
-                    at: entry.place,
-                    "\(entry.display("password-file")) is missing: a file that holds the password alone")
-            }
-            entry.finish()
-            // Kept even if broken, so that routes that name it are not called wrong too.
-            credentials[name] = CredentialConfiguration(user: user ?? "", passwordFile: file ?? "")
-        }
-    }
-
     func readRoutes(_ section: Section, into configuration: inout Configuration) {
-        section.note(usual: "mx", ofFree: "default")
+        section.noteDefaultKey("mx")
         for (name, key, value) in section.freeEntries() {
             if name == "default" {
                 if let route = route(value, name: "routes.default", configuration) {
@@ -33,13 +12,7 @@ extension ConfigurationReader {
                 }
                 continue
             }
-            guard let pattern = SettingKind.domainPattern.parse(name) else {
-                problems.error(
-                    at: key,
-                    "`\(name.printable(limit: 80))`: expected `default` or \(SettingKind.domainPattern.expectation)"
-                )
-                continue
-            }
+            guard let pattern = section.key(name, at: key, .domainPattern, orDefault: true) else { continue }
             let domain = Domain(pattern.drop { $0 == "." })
             if !pattern.hasPrefix("."), configuration.relay.routes.configuredRoute(for: domain) != nil,
                 configuration.relay.relayDomains.contains(where: { $0.pattern == pattern })
@@ -67,7 +40,7 @@ extension ConfigurationReader {
             )
             return nil
         }
-        let section = Section(node, path: name, problems: problems)
+        let section = Section(node, path: name, paths: paths)
         defer { section.finish() }
         let kinds = ["smarthost", "lmtp", "refuse"].filter { section.has($0) }
         guard kinds.count == 1, let kind = kinds.first else {
@@ -88,11 +61,7 @@ extension ConfigurationReader {
     ) -> SmarthostRoute? {
         let hosts = section.values(kind, .hostPort(defaultPort: kind == "lmtp" ? 24 : 25))
         var route = SmarthostRoute(hosts: hosts)
-        section.read("shuffle", .flag, into: &route.isShuffled)
-        section.read("tls", .choice, into: &route.tls)
-        section.read("implicit-tls", .flag, into: &route.implicitTLS)
-        section.read("credentials", .shortName, into: &route.credentials)
-        section.read("allow-clear-credentials", .flag, into: &route.allowsClearCredentials)
+        SmarthostRoute.settings.read(section, into: &route)
         if route.allowsClearCredentials, route.tls != .none || route.credentials == nil {
             problems.error(
                 at: section.place(of: "allow-clear-credentials"),

@@ -4,21 +4,21 @@ import Yams
 
 /// One mapping of the file, read key by key.
 ///
-/// `Codable` would spare some of this, but its errors name a type and a coding path, and an unknown key is no
-/// error to it at all. A postmaster needs the line, the column and the word that was probably meant; and all
-/// mistakes at once, not one for each try. So we walk the nodes of Yams, which carry their places, and note
-/// which keys were asked for: what nobody asked for is unknown, and what was asked for is the list to find
-/// the nearest in.
+/// The section records which keys are requested. Every other key is unknown, and the most similar requested
+/// key is suggested. `Codable` would ignore unknown keys, stop at the first error and lose its position.
 final class Section {
-    let problems: ProblemList
+    let paths: PathReader
+    var problems: ProblemList { paths.problems }
     /// `delivery.retry`, for messages; empty at the top.
     let path: String
     let place: Place
     private var entries: [String: (key: Node, value: Node)] = [:]
     private var known: [String] = []
+    private var required: Set<String> = []
+    private var valid: Set<String> = []
 
-    init(_ node: Node?, path: String, problems: ProblemList) {
-        self.problems = problems
+    init(_ node: Node?, path: String, paths: PathReader) {
+        self.paths = paths
         self.path = path
         place = node?.place ?? .file
         guard let node, !node.isMissing else { return }
@@ -61,56 +61,45 @@ final class Section {
         }
     }
 
-    /// The value, or nil if it is absent or wrong; what is wrong is noted.
+    /// Returns nil if the setting is absent or invalid. An invalid value is reported.
     func value<Value>(_ name: String, _ kind: SettingKind<Value>) -> Value? {
-        guard let node = node(name) else { return nil }
-        let value = value(of: node, kind, name: name)
-        if let text = value.flatMap(kind.text) { problems.note(value: text, of: join(name)) }
+        guard let node = node(name), let value = value(of: node, kind, name: name) else { return nil }
+        valid.insert(name)
+        if let text = kind.text(value) { problems.note(value: text, of: join(name)) }
         return value
     }
 
-    func read<Value>(_ name: String, _ kind: SettingKind<Value>, into target: inout Value) {
-        let usual = kind.text(target)
-        if let value = value(name, kind) { target = value }
-        note(kind.text(target), usual: usual, of: name)
+    /// Whether a valid single value has been read for the setting.
+    func isValid(_ name: String) -> Bool { valid.contains(name) }
+
+    /// Reports an error and returns false if the setting is absent.
+    func require(_ name: String, remedy: String) -> Bool {
+        required.insert(name)
+        if !has(name) { error(name, "is missing: \(remedy)") }
+        return has(name)
     }
 
-    /// - Parameter usual: what is in force where the target stays nil.
-    func read<Value>(
-        _ name: String, _ kind: SettingKind<Value>, into target: inout Value?, usual: Value? = nil
-    ) {
-        let text = (target ?? usual).flatMap(kind.text)
-        if let value = value(name, kind) { target = value }
-        note((target ?? usual).flatMap(kind.text), usual: text, of: name)
+    /// Records a default for `config show`. A required setting has none: its field holds a placeholder.
+    func note(default text: String?, of name: String) {
+        if let text, !required.contains(name) { problems.note(usual: [text], of: join(name)) }
     }
 
-    private func note(_ text: String?, usual: String?, of name: String) {
-        if let usual { problems.note(usual: [usual], of: join(name)) }
-        if let text { problems.note(value: text, of: join(name)) }
-    }
-
-    /// Notes a list that is in force where the file has none.
-    func note(usual list: [String], of name: String) {
+    func note(defaultList list: [String], of name: String) {
         problems.note(usual: list, isList: true, of: join(name))
     }
 
-    /// The same for one of the names that are not fixed, such as `default` among domains.
-    func note(usual text: String, ofFree name: String) {
-        problems.note(usual: [text], of: join(name))
-        problems.note(name: name, in: path)
+    /// Reports an error at a setting. The message is the setting's full name, followed by `text`.
+    func error(_ name: String, _ text: String) {
+        problems.error(at: place(of: name), "\(display(name)) \(text)")
     }
 
-    func required<Value>(_ name: String, _ kind: SettingKind<Value>, why: String) -> Value? {
-        guard has(name) else {
-            problems.error(at: place, "\(display(name)) is missing: \(why)")
-            return nil
-        }
-        return value(name, kind)
+    func warning(_ name: String, _ text: String) {
+        problems.warning(at: place(of: name), "\(display(name)) \(text)")
     }
 
     /// A list, or one value alone, with the place of each.
     func list<Value>(_ name: String, _ kind: SettingKind<Value>) -> [(value: Value, place: Place)] {
-        note(usual: [], of: name)
+        note(defaultList: [], of: name)
         guard let node = node(name) else { return [] }
         if case .sequence(let sequence) = node {
             return sequence.compactMap { item in
@@ -148,7 +137,7 @@ final class Section {
     }
 
     /// The section below a name, empty if it is absent.
-    func section(_ name: String) -> Section { Section(node(name), path: join(name), problems: problems) }
+    func section(_ name: String) -> Section { Section(node(name), path: join(name), paths: paths) }
 
     /// The sections of a list.
     func sections(_ name: String) -> [Section] {
@@ -160,7 +149,7 @@ final class Section {
         return sequence.enumerated().map {
             let path = "\(join(name))[\($0.offset)]"
             problems.note(place: $0.element.place, of: path)
-            return Section($0.element, path: path, problems: problems)
+            return Section($0.element, path: path, paths: paths)
         }
     }
 
@@ -199,7 +188,7 @@ final class Section {
             problems.warning(
                 at: node.place, "\(display(name)) is taken as it is written, but \(letter.advice)")
         }
-        return value
+        return kind.check(value, ValueContext(setting: display(name), place: node.place, paths: paths))
     }
 
     /// `[::]:25` without quotes is a list to YAML.

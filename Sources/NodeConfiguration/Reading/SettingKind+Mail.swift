@@ -92,6 +92,11 @@ extension SettingKind where Value == Network {
             return IPAddress(text[..<slash]) == network.address ? network : nil
         }
     }
+
+    /// A network, with a warning if it is `0.0.0.0/0` or `::/0`.
+    static func network(ifAll consequence: String) -> SettingKind {
+        network.warning { $0.prefixLength == 0 ? "\($0) covers all addresses, so \(consequence)" : nil }
+    }
 }
 
 extension SettingKind where Value == SocketEndpoint {

@@ -1,12 +1,15 @@
 import MailValues
 
-/// How the text of one setting becomes a value.
+/// The type, unit and range of a setting: how its text is parsed, checked and written.
 struct SettingKind<Value> {
-    /// What was expected, as it stands behind "expected": `a duration such as 30s`.
-    let expectation: String
-    let parse: (String) -> Value?
-    /// How a value is written in the file, for `config show`; nil: there is nothing to write.
+    /// What follows "expects" in an error message: `a duration such as 30s`.
+    private(set) var expectation: String
+    /// Has no side effects, because it is also used to try corrections.
+    private(set) var parse: (String) -> Value?
+    /// Writes a value as in the file. Returns nil if there is nothing to write.
     private(set) var text: (Value) -> String? = { "\($0)" }
+    /// Runs on each parsed value. It may replace the value, or report an error and return nil.
+    private(set) var check: (Value, ValueContext) -> Value? = { value, _ in value }
 
     init(_ expectation: String, _ parse: @escaping (String) -> Value?) {
         self.expectation = expectation
@@ -19,20 +22,40 @@ struct SettingKind<Value> {
         return kind
     }
 
-    /// The same, where only some values will do; `expectation` says which.
+    /// Allows only some of the values. `expectation` describes them.
     func limited(_ expectation: String, to isAllowed: @escaping (Value) -> Bool) -> SettingKind {
-        SettingKind(expectation) { text in parse(text).flatMap { isAllowed($0) ? $0 : nil } }.written(text)
+        var kind = self
+        kind.expectation = expectation
+        kind.parse = { text in parse(text).flatMap { isAllowed($0) ? $0 : nil } }
+        return kind
     }
 
-    func map<Other>(_ transform: @escaping (Value) -> Other?) -> SettingKind<Other> {
-        SettingKind<Other>(expectation) { parse($0).flatMap(transform) }
+    /// Adds a check after the existing ones.
+    func checked(_ next: @escaping (Value, ValueContext) -> Value?) -> SettingKind {
+        var kind = self
+        kind.check = { value, context in check(value, context).flatMap { next($0, context) } }
+        return kind
     }
 
-    /// The value, or a word that stands for none.
+    /// Accepts a value with a warning if `message` returns one.
+    func warning(_ message: @escaping (Value) -> String?) -> SettingKind {
+        checked { value, context in
+            if let message = message(value) { context.warning(message) }
+            return value
+        }
+    }
+
+    /// Also accepts a word that means nil.
     func or(_ word: String) -> SettingKind<Value?> {
-        SettingKind<Value?>("\(expectation), or `\(word)`") { text in
+        var kind = SettingKind<Value?>("\(expectation), or `\(word)`") { text in
             text.lowercased() == word ? .some(nil) : parse(text).map(Optional.some)
-        }.written { value in value.flatMap(text) ?? word }
+        }
+        kind.text = { $0.flatMap(text) ?? word }
+        kind.check = { value, context in
+            guard let value else { return .some(nil) }
+            return check(value, context).map(Optional.some)
+        }
+        return kind
     }
 }
 
@@ -63,18 +86,37 @@ extension SettingKind where Value == Int {
         }
     }
 
-    /// Octets. The unit is never left out, because people differ on what a bare number means.
-    static func size(_ range: ClosedRange<Int>) -> SettingKind {
-        let expectation =
-            "a size from \(sizeText(range.lowerBound)) to \(sizeText(range.upperBound)), such as 64KiB or 50MiB"
-        return SettingKind(expectation) { text in
+    /// A size in octets; the bounds are written as in the file. A bare number is ambiguous, so it is refused.
+    static func size(from lowest: String, to highest: String) -> SettingKind {
+        bounded("a size", lowest, highest, examples: "64KiB or 50MiB") { text in
             let digits = text.prefix { $0.isASCII && $0.isNumber }
             let unit = text.dropFirst(digits.count).drop { $0 == " " }
             guard let number = Int(digits), let factor = sizeUnits.first(where: { $0.name == unit })?.octets
             else { return nil }
             let (octets, isTooLarge) = number.multipliedReportingOverflow(by: factor)
-            return !isTooLarge && range.contains(octets) ? octets : nil
+            return isTooLarge ? nil : octets
         }.written(sizeText)
+    }
+}
+
+extension SettingKind where Value == UInt16 {
+    static func port(highest: UInt16 = .max) -> SettingKind {
+        let number = SettingKind<Int>.count(1...Int(highest))
+        return SettingKind(number.expectation) { number.parse($0).map { UInt16($0) } }
+    }
+}
+
+extension SettingKind where Value: Comparable {
+    fileprivate static func bounded(
+        _ noun: String, _ lowest: String, _ highest: String, examples: String,
+        parse: @escaping (String) -> Value?
+    ) -> SettingKind {
+        guard let low = parse(lowest), let high = parse(highest) else {
+            preconditionFailure("\(lowest) or \(highest) is not \(noun)")
+        }
+        return SettingKind("\(noun) from \(lowest) to \(highest), such as \(examples)") { text in
+            parse(text).flatMap { (low...high).contains($0) ? $0 : nil }
+        }
     }
 }
 
@@ -89,20 +131,18 @@ func sizeText(_ octets: Int) -> String {
 }
 
 extension SettingKind where Value == Double {
-    static func share(_ range: ClosedRange<Double>) -> SettingKind {
-        SettingKind("a share from \(range.lowerBound) to \(range.upperBound)") { text in
+    static func fraction(_ range: ClosedRange<Double>) -> SettingKind {
+        SettingKind("a fraction from \(range.lowerBound) to \(range.upperBound)") { text in
             Double(text).flatMap { range.contains($0) ? $0 : nil }
         }
     }
 }
 
 extension SettingKind where Value == Duration {
-    static func duration(_ range: ClosedRange<Duration>) -> SettingKind {
-        let expectation =
-            "a duration from \(durationText(range.lowerBound)) to \(durationText(range.upperBound)), such as 1h30m"
-        return SettingKind(expectation) { text in
-            Duration(written: text).flatMap { range.contains($0) ? $0 : nil }
-        }.written(durationText)
+    /// The bounds are written as in the file.
+    static func duration(from lowest: String, to highest: String) -> SettingKind {
+        bounded("a duration", lowest, highest, examples: "1h30m") { Duration(written: $0) }.written(
+            durationText)
     }
 }
 

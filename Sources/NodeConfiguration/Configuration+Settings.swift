@@ -1,0 +1,98 @@
+import MailValues
+import RoutingPolicy
+
+extension Configuration {
+    /// All defaults, with placeholders for the required names. They let the reader go on after an error in a
+    /// name, so that it reports all errors at once.
+    static var placeholder: Configuration {
+        let domain = Domain("invalid")
+        return Configuration(hostname: domain, postmaster: Mailbox(localPart: "postmaster", domain: domain))
+    }
+
+    /// The top level of the file. A setting may depend on those above it.
+    static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            nodeSettings
+            Setting("tls", section: \.tls, TLSConfiguration.settings, "Certificates for TLS.")
+            Setting(
+                "authentication", section: \.authentication, AuthenticationConfiguration.settings,
+                "Client logins (SMTP AUTH).")
+            Setting("limits", section: \.intake, IntakeConfiguration.settings, "Limits for incoming mail.")
+            Setting(
+                "gate", section: \.gate, GateConfiguration.settings,
+                """
+                Protection against abusive clients. The node counts unknown recipients, refused relay attempts, \
+                failed logins and spam for each client. A client with many of these and little good mail has a \
+                bad reputation; see `chappe reputation show`. The counts halve each day, and the members of a \
+                cluster share them.
+                The `reputation` setting of each listener selects the action. This section applies to all listeners.
+                """)
+            CredentialConfiguration.section
+            Setting(
+                "relay", group: relaySettings,
+                "Relay permissions. The node refuses mail that neither this section nor a login allows.")
+            routesSection
+            aliasSettings
+            Setting("delivery", group: DeliveryConfiguration.settings, "Outgoing mail.")
+            Setting("dns", section: \.dns, DNSConfiguration.settings, "DNS lookups.", .needsRestart)
+            Setting(
+                "queue", section: \.queue, QueueConfiguration.settings, "Storage of the mail queue.",
+                .needsRestart)
+            Setting(
+                "admin", section: \.admin, AdminConfiguration.settings,
+                "Access for the `chappe` command and for monitoring.", .needsRestart, .perNode)
+            Setting(
+                "cluster", section: \.cluster, ClusterConfiguration.settings,
+                "Address and ports for cluster traffic. The node opens them only after `chappe init` or `chappe join`.",
+                .needsRestart, .perNode)
+            Setting("events", section: \.events, EventConfiguration.settings, "Event log.", .needsRestart)
+            Setting("shutdown", group: shutdownSettings, "Stopping the node.")
+            // Last, because the defaults and checks of a listener depend on the other sections.
+            ListenerConfiguration.section
+        }
+    }
+
+    private static var nodeSettings: SettingTable<Self> {
+        let hostname = SettingKind.domain.warning { name in
+            name.name.contains(".")
+                ? nil : "the name has no dot, so other mail servers may refuse it; use the full DNS name"
+        }
+        return SettingTable<Self> {
+            Setting(
+                "hostname", \.hostname, hostname,
+                "DNS name of this node, used in the SMTP greeting, in Received headers and in bounces.",
+                .required("set it to the DNS name of this node"), .preset("mx.example.org"), .perNode)
+            // RFC 5321 §4.5.1
+            Setting(
+                "postmaster", \.postmaster, .mailbox,
+                "Address that receives mail for postmaster at this node and at each relay domain.",
+                .required("set it to the address of the person who runs this node"),
+                .preset("postmaster@example.org"))
+            Setting<Self>(step: { $1.relay = RelaySettings(hostname: $1.hostname, postmaster: $1.postmaster) }
+            )
+            Setting(
+                "data-directory", \.dataDirectory, .path,
+                "Directory for the queue and the node's keys. It belongs to `user`, and other users cannot read it.",
+                .needsRestart, .perNode)
+            Setting(
+                "user", \.user, .shortName,
+                """
+                User that the node switches to after binding its ports. If the user cannot read this file and all \
+                files that it refers to, the node does not start, because a reload would fail.
+                """, .needsRestart)
+            Setting("group", \.group, .shortName, "Group that the node switches to.", .needsRestart)
+            Setting(
+                "event-loops", optional: \.eventLoopCount, .count(1...1024),
+                "Number of threads for sessions and deliveries. Default: one for each CPU.", .example("4"),
+                .needsRestart, .perNode)
+        }
+    }
+
+    private static var shutdownSettings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting(
+                "grace", \.shutdownGrace, .duration(from: "0s", to: "1h"),
+                "time after SIGTERM until running transactions and deliveries are aborted")
+        }
+    }
+}

@@ -1,0 +1,25 @@
+import RoutingPolicy
+import Yams
+
+extension ConfigurationReader {
+    /// Reads `relay.domains`.
+    func readDomains(_ domains: Section, into configuration: inout Configuration) {
+        for (name, key, value) in domains.freeEntries() {
+            guard let pattern = domains.key(name, at: key, .domainPattern) else { continue }
+            if configuration.relay.relayDomains.contains(where: { $0.pattern == pattern }) {
+                problems.error(at: key, "`\(pattern)` appears twice in `relay.domains`; merge the entries")
+            }
+            let section = Section(value, path: "\(domains.path).\(name)", paths: paths)
+            let domain = String(pattern.drop { $0 == "." })
+            let isCovered = pattern.first != "." || domains.place(of: domain) != domains.place
+            let recipients = readRecipients(section, pattern, above: isCovered ? nil : domain)
+            if let route = section.node("route") {
+                readRoute(route, name: "\(section.path).route", pattern: pattern, into: &configuration)
+            }
+            section.finish()
+            if let recipients {
+                configuration.relay.relayDomains.append(RelayDomain(pattern, recipients: recipients))
+            }
+        }
+    }
+}

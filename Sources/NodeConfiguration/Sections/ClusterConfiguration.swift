@@ -1,0 +1,29 @@
+package import MailValues
+
+/// How other members reach this node. The operator manages membership with commands.
+package struct ClusterConfiguration: Sendable, Equatable {
+    package var address: IPAddress?
+    package var port: UInt16 = 7946
+    package init() {}
+
+    static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting(
+                "address", optional: \.address, .address,
+                "This node's address. Default: the one given with --address, or the one that routes to the cluster.",
+                .example("10.0.0.11"))
+            Setting(
+                "port", \.port, .port(highest: 65_531),
+                "First of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`.")
+            Setting<Self>(step: { $1.checkAddress($0) })
+        }
+    }
+
+    private func checkAddress(_ section: Section) {
+        guard let address else { return }
+        if address.isUnspecified {
+            section.error("address", "must be one address by which the other nodes reach this one")
+        }
+        section.reader.checkAddress(address, "address", section)
+    }
+}

@@ -1,0 +1,83 @@
+import MailValues
+import RoutingPolicy
+
+extension Configuration {
+    /// The section `relay`.
+    static var relaySettings: SettingTable<Self> {
+        // No single organisation has a larger network, so it is probably a typing error.
+        let network = SettingKind.network.warning { network in
+            guard network.prefixLength < (network.address.isV4 ? 8 : 19) else { return nil }
+            return
+                "any client in \(network) may send to any recipient, which makes this node an open relay; list only your own networks"
+        }
+        return SettingTable<Self> {
+            Setting(
+                "networks", list: \.relay.networks, network,
+                """
+                Client networks that may send to any recipient. If loopback is not listed, `inside` listeners refuse \
+                mail from cron and other local programs.
+                """, .preset(#"[127.0.0.1, "::1"]"#))
+            SharedNetwork.section
+            Setting(
+                "client-certificates", group: certificateSettings,
+                "Client certificates that may send to any recipient.")
+            domainsSection
+            Setting(
+                "abuse", optional: \.relay.abuse, .mailbox,
+                "Address that receives mail for abuse at each relay domain. Default: `postmaster`.",
+                .example("abuse@example.org"))
+            Setting(
+                "own-addresses", list: \.relay.ownAddresses, .address,
+                """
+                IP addresses that a recipient may have in place of `hostname`. If 192.0.2.1 is listed, the node \
+                accepts mail for postmaster@[192.0.2.1]. This does not allow any client to relay.
+                """, .perNode)
+        }
+    }
+
+    private static var certificateSettings: SettingTable<Self> {
+        let name = SettingKind<String>.text.checked { name, _ in name.lowercased() }
+        return SettingTable<Self> {
+            Setting(
+                "fingerprints", list: \.relay.certificateFingerprints, .fingerprint, "SHA-256 fingerprints")
+            Setting(
+                "names", list: \.relay.certificateNames, name,
+                "names in certificates that a CA in `tls.client-authorities` has signed")
+            Setting<Self>(step: { section, configuration in
+                if !configuration.relay.certificateNames.isEmpty,
+                    configuration.tls.clientAuthoritiesFile == nil
+                {
+                    section.error(
+                        "names",
+                        "needs `tls.client-authorities`; set that to the CAs that issue these certificates")
+                }
+            })
+        }
+    }
+
+    private static var domainsSection: Setting<Self> {
+        let example = """
+            example.org:
+              recipients: [anna, bob]
+              route:
+                smarthost: 10.0.0.25:25
+            #lists.example.org:
+            #  recipients: {file: recipients/lists.example.org}
+            #  route:
+            #    lmtp: 127.0.0.1:24
+            """
+        return Setting(
+            custom: "domains",
+            """
+            Domains for which the node accepts mail from any client. `.example.org` means all subdomains.
+            - recipients: a list (`user` or `user@domain`), `file:` with one recipient per line, or `any`. The file \
+            may also be an Active Directory export or a table with a column of addresses. `any` also accepts mail \
+            for recipients that do not exist; the bounces go to forged senders.
+            - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
+            Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.
+            """, .preset(), showing: [.yaml(example)]
+        ) { relay, name, configuration in
+            relay.reader.readDomains(relay.section(name), into: &configuration)
+        }
+    }
+}

@@ -1,0 +1,64 @@
+/// The node's certificates and the authorities that it trusts.
+package struct TLSConfiguration: Sendable, Equatable {
+    package struct Certificate: Sendable, Equatable {
+        package var certificateFile: String
+        package var keyFile: String
+        package init(certificateFile: String, keyFile: String) {
+            self.certificateFile = certificateFile
+            self.keyFile = keyFile
+        }
+
+        static var settings: SettingTable<Self> {
+            SettingTable<Self> {
+                Setting(
+                    "certificate", \.certificateFile, .file(), "PEM; followed by its intermediates",
+                    .required("give the path of a PEM file"), .example("tls/mx.example.org.crt"))
+                Setting(
+                    "key", \.keyFile, .file(isSecret: true), "PEM; mode 0600 or stricter",
+                    .required("give the path of a PEM file"), .example("tls/mx.example.org.key"))
+            }
+        }
+    }
+
+    package var certificates: [Certificate] = []
+    package var clientAuthoritiesFile: String?
+    package var serverAuthoritiesFile: String?
+    package init() {}
+
+    static var settings: SettingTable<Self> {
+        let empty = Certificate(certificateFile: "", keyFile: "")
+        return SettingTable<Self> {
+            Setting<Self>(
+                custom: "certificates",
+                """
+                Server certificates. The node uses the one that matches the name that the client requests (SNI), or \
+                else the first one. Each reload reads the files again.
+                """, .example(), .perNode, showing: [.item(Certificate.settings.entries(defaults: empty))]
+            ) { section, name, tls in
+                // An invalid item is kept, so that listeners do not also report a missing certificate.
+                for item in section.sections(name) {
+                    var certificate = empty
+                    Certificate.settings.read(item, into: &certificate)
+                    tls.certificates.append(certificate)
+                }
+            }
+            Setting(
+                comment: """
+                    Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each \
+                    renewal. Put this command in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, \
+                    and give that file mode 0755:
+                    install -o chappe -m 600 "$RENEWED_LINEAGE/fullchain.pem" /etc/chappe/tls/mx.example.org.crt &&
+                    install -o chappe -m 600 "$RENEWED_LINEAGE/privkey.pem" /etc/chappe/tls/mx.example.org.key &&
+                    chappe reload
+                    """)
+            Setting(
+                "client-authorities", optional: \.clientAuthoritiesFile, .file(),
+                "CA certificates (PEM) for verifying client certificates. Default: none.",
+                .example("tls/clients.pem"), .comparedByContent)
+            Setting(
+                "server-authorities", optional: \.serverAuthoritiesFile, .file(),
+                "CA certificates (PEM) for verifying next hops with `tls: verify`. Default: the system's CA store.",
+                .example("tls/servers.pem"), .needsRestart, .comparedByContent)
+        }
+    }
+}
