@@ -2,7 +2,8 @@ import MailValues
 import RoutingPolicy
 
 extension Configuration {
-    /// Files of recipients that have none, where `old` had some: an export that failed, more often than a wish.
+    /// Errors for recipient files that are empty now but were not in `old`. The usual cause is a failed
+    /// export.
     package func emptiedLists(since old: Configuration) -> [ConfigurationProblem] {
         relay.relayDomains.compactMap { domain in
             guard case .listed(let new) = domain.recipients, new.count == 0,
@@ -13,12 +14,12 @@ extension Configuration {
             let place = place(of: setting)
             return ConfigurationProblem(
                 .error, line: place.line, column: place.column,
-                "`\(setting)`: the file has no recipient any more, and had \(known.count); if the node should refuse "
+                "`\(setting)`: the file had \(known.count) recipients and now has none; restore it, or, to refuse "
                     + "all mail for \(domain.pattern), write `recipients: []`")
         }
     }
 
-    /// The setting that names the file; nil: the recipients stand in the configuration.
+    /// The setting that names the file. Nil if the configuration lists the recipients itself.
     private func recipientFile(of pattern: String) -> String? {
         let (start, end) = ("relay.domains.", ".recipients.file")
         return places.keys.first { setting in

@@ -2,8 +2,9 @@ package import HostSystem
 import Yams
 
 extension Configuration {
-    /// The user that a node with this file runs as, even if the file has errors: a file that it names may be about to be
-    /// made. Nil: it cannot be read, or the system has no such user.
+    /// The user that a node with this file runs as. Nil if the file is unreadable or the user does not exist.
+    ///
+    /// Errors in the file are ignored, because the caller may be about to create a file that it names.
     package static func identity(path: String) -> Privileges.Identity? {
         let files = ConfigurationFiles.system
         guard let text = try? text(path: path, files: files), let root = try? Yams.compose(yaml: text) else {

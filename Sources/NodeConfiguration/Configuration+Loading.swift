@@ -4,7 +4,7 @@ import MailValues
 import Yams
 
 extension Configuration {
-    /// Octets of a configuration file.
+    /// The largest configuration file.
     static let fileOctets = 8 << 20
 
     /// Reads and checks a file, and the files it names.
@@ -14,12 +14,12 @@ extension Configuration {
         try parse(text(path: path, files: files), path: path, directory: directory(of: path), files: files)
     }
 
-    /// What relative paths are relative to.
+    /// The directory at which relative paths start.
     package static func directory(of path: String) -> String {
         path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     }
 
-    /// The same, as a path that means this folder wherever it is read.
+    /// The same as an absolute path.
     static func absoluteDirectory(of path: String) -> String {
         let directory = directory(of: path)
         guard path.first != "/", let working = getcwd(nil, 0) else { return directory }
@@ -28,13 +28,12 @@ extension Configuration {
         return directory == "." ? start : "\(start)/\(directory)"
     }
 
-    /// The text of a file, however an editor has saved it.
+    /// The text of a file, decoded from any supported encoding.
     package static func text(path: String, files: ConfigurationFiles) throws(ConfigurationError) -> String {
         guard let octets = files.read(path, fileOctets) else {
             throw failure(
                 path,
-                "cannot be read by the user \(Privileges.userName); give its path with --config, or look at its "
-                    + "permissions")
+                "cannot be read by the user \(Privileges.userName); check the path and the permissions")
         }
         let text: FileText
         do throws(FileText.Problem) { text = try FileText(octets) } catch {
@@ -47,7 +46,7 @@ extension Configuration {
         return text.text
     }
 
-    /// `directory`: what relative paths are relative to.
+    /// Relative paths start at `directory`.
     package static func parse(
         _ text: String, path: String = "chappe.yaml", directory: String = ".",
         files: ConfigurationFiles = .system
@@ -76,7 +75,7 @@ extension Configuration {
         configuration?.sharedDigest = SharedDigest.of(root)
         configuration?.sharedSections = SharedSections(paths: paths).digests(of: root)
         configuration?.places = problems.places
-        guard let configuration else { preconditionFailure("the guard above saw it") }
+        guard let configuration else { preconditionFailure("checked above") }
         return configuration
     }
 
@@ -86,7 +85,7 @@ extension Configuration {
 }
 
 extension YamlError {
-    /// What libyaml found wrong, with its place and in words for people.
+    /// The error of libyaml, with its position and a readable message.
     fileprivate func problem(in yaml: String) -> ConfigurationProblem {
         func problem(_ mark: Mark?, _ message: String) -> ConfigurationProblem {
             ConfigurationProblem(.error, line: mark?.line ?? 0, column: mark?.column ?? 0, message)
@@ -111,7 +110,8 @@ extension YamlError {
             let place = names.first.flatMap { RepeatedKey.place(of: $0, after: first, in: yaml) } ?? first
             return ConfigurationProblem(
                 .error, line: place.line, column: place.column,
-                "\(list) stands twice in the same section, first at \(first.line):\(first.column)")
+                "\(list) appears twice in the same section, first at \(first.line):\(first.column); remove one"
+            )
         case .reader(let text, _, _, _): return problem(nil, "not YAML: \(text)")
         default: return problem(nil, "not YAML: \(self)")
         }

@@ -17,7 +17,7 @@ package struct Configuration: Sendable {
     package var authentication = AuthenticationConfiguration()
     package var intake = IntakeConfiguration()
     package var gate = GateConfiguration()
-    /// `accounts` is empty: the account file is read by whoever keeps it up to date.
+    /// `accounts` is empty here; `NodePlan` reads the account file.
     package var relay: RelaySettings
     /// Users and passwords for next hops, by the name that routes give.
     package var credentials: [String: CredentialConfiguration] = [:]
@@ -31,14 +31,14 @@ package struct Configuration: Sendable {
     package var events = EventConfiguration()
     package var shutdownGrace: Duration = .seconds(30)
 
-    /// Equal on nodes that are set up alike.
+    /// Equal on nodes that have the same settings.
     package internal(set) var sharedDigest: UInt64 = 0
     /// The same by section, in the order of `SharedSections.names`.
     package internal(set) var sharedSections: [UInt32] = []
-    /// What `config check` says although the configuration can be used.
+    /// Problems that do not prevent the use of the configuration.
     package internal(set) var warnings: [ConfigurationProblem] = []
 
-    /// Where each setting of the file stands.
+    /// The position of each setting in the file.
     var places: [String: Place] = [:]
 
     package init(hostname: Domain, postmaster: Mailbox) {
@@ -49,7 +49,7 @@ package struct Configuration: Sendable {
 }
 
 extension Configuration {
-    /// Where a setting stands, or what it would stand in.
+    /// The position of a setting or, if it is absent, of the nearest enclosing section.
     package func place(of setting: String) -> Place {
         var name = setting[...]
         while true {  // ends: the name grows shorter
@@ -59,7 +59,7 @@ extension Configuration {
         }
     }
 
-    /// Whether the file says it, and it is no default.
+    /// Whether the file contains the setting.
     package func isGiven(_ setting: String) -> Bool { places[setting] != nil }
 }
 

@@ -3,9 +3,9 @@ import HostSystem
 
 /// Checks a configuration file without starting a node.
 package enum ConfigurationCheck {
-    /// As a node that the caller starts would find it: started by root, it reads as the user whom it becomes.
+    /// Reports the problems that a start would find. If root calls it, it reads the files as the node's user.
     ///
-    /// For a command that does nothing else: for its time the whole process has the rights of that user.
+    /// The whole process has that user's permissions during the call, so nothing else may run meanwhile.
     package static func report(on path: String) -> ConfigurationReport {
         guard Privileges.isRoot, let configuration = try? Configuration.load(path: path),
             let identity = try? Privileges.identity(user: configuration.user, group: configuration.group)

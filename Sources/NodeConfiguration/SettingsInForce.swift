@@ -6,7 +6,7 @@ package struct SettingsInForce: Sendable {
         /// `limits.recipients`, as messages name it.
         package var name: String
         package var values: [String]
-        /// Whether the file makes no difference.
+        /// Whether the value equals the default.
         package var isDefault: Bool
     }
 
@@ -14,7 +14,7 @@ package struct SettingsInForce: Sendable {
     /// YAML.
     package private(set) var text = ""
 
-    /// Files that the configuration names are looked at and never shown, so that no secret gets out.
+    /// Files that the configuration names are checked but never printed, because they may contain secrets.
     ///
     /// Paths are shown as absolute ones, so that the result can be stored in any folder.
     ///
@@ -43,7 +43,7 @@ package struct SettingsInForce: Sendable {
         return page
     }
 
-    /// Nil: nothing in it is to be shown.
+    /// Returns nil if the section has nothing to show.
     private mutating func section(
         _ path: String, _ node: Node?, _ problems: ProblemList, _ changedOnly: Bool
     ) -> Node? {
@@ -87,7 +87,7 @@ package struct SettingsInForce: Sendable {
         return isList ? Node(texts.map { Node($0) }, .implicit, .flow) : Node(texts[0])
     }
 
-    /// What stands in the file, if it is no section.
+    /// The values as written in the file. Nil for a section.
     private static func texts(of node: Node) -> [String]? {
         switch node {
         case .scalar(let scalar): node.isMissing ? nil : [scalar.string]

@@ -1,17 +1,18 @@
 import Cryptography
 import Yams
 
-/// Says whether two nodes are set up alike, as version 0.1.0 computes it: for members that run that. It leaves out `port`,
-/// `address` and `file` wherever they stand; `SharedSections` does not.
+/// The digest of the settings that version 0.1.0 computes, for comparison with members that run it.
+///
+/// Unlike `SharedSections`, it leaves out `port`, `address` and `file` in every section.
 enum SharedDigest {
-    /// Settings that name a machine, or a place on it.
+    /// Keys that belong to one machine. The list must stay as it is in version 0.1.0.
     private static let own: Set<String> = [
         "hostname", "address", "data-directory", "socket", "metrics", "port", "file", "event-loops",
         "hello-name",
         "source-v4", "source-v6", "own-names", "own-addresses",
     ]
 
-    /// The first eight octets. Comments, order and the form of writing count for nothing.
+    /// The first eight octets of the digest. Comments, key order and YAML style do not affect it.
     static func of(_ root: Node?) -> UInt64 {
         var digest = SHA256()
         if let root { add(root, to: &digest) }

@@ -62,7 +62,7 @@ package struct SharedSections {
             for each in sequence { add(each, at: path, to: &digest) }
         case .mapping(let mapping):
             let settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
-                // Of a password not even a part of a digest leaves the machine.
+                // Nothing that is derived from a password may leave the machine.
                 .filter { !Self.own.contains("\(path).\($0.name)") && $0.name != "password-file" }
                 .sorted { $0.name < $1.name }
             Self.add("m", "\(settings.count)", to: &digest)
@@ -74,10 +74,10 @@ package struct SharedSections {
         }
     }
 
-    /// Its lines in any order, without comments and empty ones.
+    /// Adds the sorted lines of a file, without comments and empty lines.
     ///
-    /// † Of an account the name and the senders count. What follows from its password has a salt, which differs on each machine where
-    /// somebody ran `chappe account add`; and no part of it is to leave the machine.
+    /// For an account, only the name and the senders are added. The password verifier has a random salt, and
+    /// must not leave the machine.
     private func add(file name: String, isAccounts: Bool, to digest: inout SHA256) {
         guard let octets = paths.files.read(paths.absolute(name), Self.fileOctets) else {
             return Self.add("f", "", to: &digest)

@@ -83,7 +83,7 @@ struct PrivilegeTests {
             chmod(file, 0o600)
             try Self.expectRefused(
                 node,
-                "12:28: error: `authentication.accounts`: the user nobody, as whom the node runs, may not read \(file)"
+                "12:28: error: `authentication.accounts`: the user nobody, which the node runs as, may not read \(file)"
             )
             let nobody = try #require(getpwnam("nobody")?.pointee)
             chown(file, nobody.pw_uid, nobody.pw_gid)

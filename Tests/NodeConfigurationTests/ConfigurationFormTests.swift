@@ -78,8 +78,8 @@ struct ConfigurationFormTests {
             Case("admin: {metrics: “127.0.0.1:9125”}", "did you mean `127.0.0.1:9125`?"),
             Case("admin: {metrics: “127.0.0.1:9125”}", "a typographic quotation mark (U+201C): type `\"`"),
             Case("delivery: {\u{A0}port: 25}", "a special space (U+00A0): type a plain space"),
-            Case("delivery:\n  port:\u{A0}25", "one `name: value` a line; it holds a special space"),
-            Case("admin: {group: chappe}\nuser:\u{A0}a: b", "it holds a special space (U+00A0)"),
+            Case("delivery:\n  port:\u{A0}25", "one `name: value` per line; it contains a special space"),
+            Case("admin: {group: chappe}\nuser:\u{A0}a: b", "it contains a special space (U+00A0)"),
             Case("delivery: {port: ２５}", "did you mean `25`?"),
             Case("delivery:\n\tport: 25", "9:1: error: not YAML: a tab in front of a setting"),
         ])

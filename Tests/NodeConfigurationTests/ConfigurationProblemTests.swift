@@ -48,8 +48,8 @@ struct ConfigurationProblemTests {
                 "9:15: error: `limits.recipients` expects a number from 100 to 100000, not `5`"),
             Case(
                 "limits:\n  recipients:\n",
-                "9:14: error: `limits.recipients` expects a number from 100 to 100000, and has nothing"),
-            Case("admin: yes\n", "8:8: error: `admin` expects settings below it, one `name: value` a line"),
+                "9:14: error: `limits.recipients` expects a number from 100 to 100000, but found no value"),
+            Case("admin: yes\n", "8:8: error: `admin` expects settings below it, one `name: value` per line"),
             Case(
                 "user: a b\n",
                 "8:7: error: `user` expects a name of letters, digits, `-`, `_` and `.`, not `a b`"),
@@ -58,20 +58,21 @@ struct ConfigurationProblemTests {
                 "9:26: error: `relay.networks` expects a network such as 10.0.0.0/8 or 2001:db8::/32, not `10.1.2.3/8`; did you mean `10.0.0.0/8`?"
             ),
             Case(
-                "user: a\nuser: b\n", "9:1: error: `user` stands twice in the same section, first at 8:1"),
+                "user: a\nuser: b\n",
+                "9:1: error: `user` appears twice in the same section, first at 8:1; remove one"),
             Case(
                 "admin: {socket: a, metrics: none}\nlimits:\n  recipients: 100\n\n# again\n  \"recipients\": 200\n",
-                "13:3: error: `recipients` stands twice in the same section, first at 10:3"),
+                "13:3: error: `recipients` appears twice in the same section, first at 10:3; remove one"),
             Case(
                 "admin: {group: a, socket: \"b, group: c\", group: d}\n",
-                "8:42: error: `group` stands twice in the same section, first at 8:9"),
+                "8:42: error: `group` appears twice in the same section, first at 8:9; remove one"),
             Case(
                 "delivery:\n  retry: {\n    first: 5m,\n    first: 6m}\n",
-                "11:5: error: `first` stands twice in the same section, first at 10:5"),
+                "11:5: error: `first` appears twice in the same section, first at 10:5; remove one"),
             Case(
                 "routes:\n  default:\n    smarthost: a.example:25\n  other.example:\n    smarthost: b.example:25\n"
                     + "  default: {}\n",
-                "13:3: error: `default` stands twice in the same section, first at 9:3"),
+                "13:3: error: `default` appears twice in the same section, first at 9:3; remove one"),
             Case(
                 "delivery: {tls: {example.org: always}}\n",
                 "8:31: error: `delivery.tls.example.org` expects `none`, `may`, `require` or `verify`, not `always`"
@@ -112,8 +113,8 @@ struct ConfigurationProblemTests {
     func hintsAtQuotes(_ value: String) {
         let problems = ConfigurationFixture.problems(
             ConfigurationFixture.text("admin: {metrics: \(value)}\n"))
-        #expect(problems.count == 1 && problems[0].contains("and has a list or section"))
-        #expect(problems[0].contains("must stand in quotes") == value.hasPrefix("["))
+        #expect(problems.count == 1 && problems[0].contains("but found a list or section"))
+        #expect(problems[0].contains("with a bracket in quotes") == value.hasPrefix("["))
     }
 
     @Test("brackets without quotes are told as what YAML makes of them")

@@ -53,7 +53,7 @@ struct ConfigurationSafetyTests {
                 "warning: the listener `submission` has no TLS, so nobody can log in"),
             Case(
                 "credentials: {c: {user: u, password-file: p}}\nroutes: {default: {smarthost: a.example:25, credentials: c, tls: verify, allow-clear-credentials: true}}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
-                "counts only with `credentials` and `tls: none`"),
+                "applies only with `credentials` and `tls: none`"),
             Case(
                 "listeners: [{kind: inside, address: 127.0.0.1:25, tls: none, require-tls: true}]",
                 "cannot be used with `tls: none`"),
@@ -68,15 +68,17 @@ struct ConfigurationSafetyTests {
                 "two listeners are called `mx`"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25}, {kind: inside, address: 127.0.0.1:25}]",
-                "error: the listener `inside` wants 127.0.0.1:25, which the listener `mx` has: 127.0.0.1:25"),
+                "error: the listener `inside` cannot use 127.0.0.1:25, because the listener `mx` uses 127.0.0.1:25"
+            ),
             Case(
                 "listeners: [{kind: mx, address: 0.0.0.0:25}, {kind: inside, address: 127.0.0.1:25}]",
-                "error: the listener `inside` wants 127.0.0.1:25, which the listener `mx` has: 0.0.0.0:25"),
+                "error: the listener `inside` cannot use 127.0.0.1:25, because the listener `mx` uses 0.0.0.0:25"
+            ),
             Case(
                 "listeners: [{kind: mx, address: [127.0.0.1:25, \"[::]:25\"]}]", nil),
             Case(
                 "cluster: {address: 127.0.0.1, port: 7000}\nlisteners: [{kind: mx, address: 0.0.0.0:7004}]",
-                "error: the listener `mx` wants 0.0.0.0:7004, which `cluster.port` with the four above it has"
+                "error: the listener `mx` cannot use 0.0.0.0:7004, because the cluster (five ports from `cluster.port`) uses"
             ),
             Case(
                 "cluster: {address: 127.0.0.1, port: 7000}\nlisteners: [{kind: mx, address: 127.0.0.1:7005}]",
@@ -86,15 +88,17 @@ struct ConfigurationSafetyTests {
                 nil),
             Case(
                 "listeners: [{kind: mx, address: 0.0.0.0:7948}]",
-                "warning: the listener `mx` wants 0.0.0.0:7948, which `cluster.port`"),
+                "warning: the listener `mx` cannot use 0.0.0.0:7948, because the cluster (five ports from `cluster.port`) uses"
+            ),
             Case("listeners: [{kind: mx, address: 127.0.0.1:7948}]", nil),
             Case(
                 "admin: {metrics: 127.0.0.1:9125}\ncluster: {address: 127.0.0.1, port: 9123}\n"
                     + "listeners: [{kind: mx, address: 127.0.0.1:25}]",
-                "4:18: error: `admin.metrics` wants 127.0.0.1:9125, which `cluster.port`"),
+                "4:18: error: `admin.metrics` cannot use 127.0.0.1:9125, because the cluster (five ports from `cluster.port`) uses"
+            ),
             Case(
                 "admin: {metrics: 127.0.0.1:9125}\nlisteners: [{kind: mx, address: 127.0.0.1:9125}]",
-                "error: the listener `mx` wants 127.0.0.1:9125, which `admin.metrics` has"),
+                "error: the listener `mx` cannot use 127.0.0.1:9125, because `admin.metrics` uses"),
             Case(
                 "listeners: [{kind: mx, address: 224.0.0.1:25}]",
                 "error: `listeners[0].address`: 224.0.0.1 is a multicast address"),

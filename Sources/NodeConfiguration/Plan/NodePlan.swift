@@ -12,9 +12,9 @@ import RoutingPolicy
 package import SMTPProtocol
 package import SMTPTransport
 
-/// Everything that a configuration means for the parts, worked out before any part is touched.
+/// The settings of each part of the node, derived from a configuration before any part is changed.
 ///
-/// A reload makes a new plan first; only a whole one is put in force, so it applies wholly or not at all.
+/// A reload builds a complete plan first, so it applies either all changes or none.
 package struct NodePlan: Sendable {
     package struct Listener: Sendable {
         package var configuration: ListenerConfiguration
@@ -29,10 +29,10 @@ package struct NodePlan: Sendable {
     package var accounts: AccountTable
     package var clientTLS: TLSClientContext
 
-    /// What is doubtful in the files that the configuration names.
+    /// Warnings about the files that the configuration names.
     package let warnings: [ConfigurationProblem]
 
-    /// - Parameter path: where the configuration stands; each problem of the error has its place there.
+    /// - Parameter path: the configuration file, for error messages.
     package init(_ configuration: Configuration, path: String) throws(ConfigurationError) {
         let reader = PlanReader(configuration: configuration)
         reader.judgeUser()
@@ -54,7 +54,7 @@ package struct NodePlan: Sendable {
         warnings = reader.problems.inOrder
     }
 
-    /// Reads the file and all that it names, as we may; no plan: `problems` says why.
+    /// Reads the file and all files that it names. If the plan is nil, `problems` contains the errors.
     package static func examine(path: String) -> (plan: NodePlan?, problems: [ConfigurationProblem]) {
         let configuration: Configuration
         do { configuration = try Configuration.load(path: path) } catch { return (nil, error.problems) }
@@ -66,7 +66,7 @@ package struct NodePlan: Sendable {
         }
     }
 
-    /// As they stand in the file.
+    /// Sorts by position in the file.
     private static func inOrder(_ problems: [ConfigurationProblem]) -> [ConfigurationProblem] {
         problems.sorted { ($0.line, $0.column) < ($1.line, $1.column) }
     }
@@ -79,8 +79,8 @@ package struct NodePlan: Sendable {
             ?? []
     }
 
-    /// AUTH EXTERNAL for certificates that may relay anyhow: the account bears the certificate's name, and
-    /// may send as anybody, as that certificate may without AUTH.
+    /// Accounts for AUTH EXTERNAL, one for each certificate that may relay. Such an account may use any
+    /// sender, because the certificate allows that even without AUTH.
     private static func certificateAccounts(_ configuration: Configuration) -> CertificateAccounts {
         var accounts = CertificateAccounts()
         for fingerprint in configuration.relay.certificateFingerprints {
@@ -100,7 +100,7 @@ package struct NodePlan: Sendable {
         if let file = configuration.tls.clientAuthoritiesFile {
             authorities = reader.take("tls.client-authorities", file: file) { try Self.authorities(file) }
         }
-        // What is wrong so far would be wrong at each of them once more.
+        // Each listener would report the same errors again.
         guard !reader.problems.hasErrors else { return [] }
         return configuration.listeners.enumerated().compactMap { number, each in
             reader.take("listeners[\(number)]") {
@@ -119,7 +119,7 @@ package struct NodePlan: Sendable {
         options.requiresTLS = listener.requiresTLS
         options.allowsClearAuthentication = listener.allowsClearAuthentication
         options.lineEnds = listener.lineEnds
-        // Scripts and devices of one's own; strangers who end lines in their own way smuggle.
+        // Only own scripts and devices get this tolerance. From other clients it would allow SMTP smuggling.
         options.acceptsAnyHello = listener.kind == .inside
         options.takesLineFeeds = listener.kind == .inside && listener.lineEnds == .repair
         options.earlyTalkers = listener.earlyTalkers
@@ -148,7 +148,7 @@ package struct NodePlan: Sendable {
         return try TLSServerContext(settings: settings)
     }
 
-    /// Certificates that may vouch for others, tried.
+    /// Reads CA certificates, and checks that the TLS library accepts them.
     private static func authorities(_ file: String) throws -> [UInt8] {
         let octets = try TextFile.read(file)
         _ = try TLSClientContext(settings: TLSClientSettings(authorities: .only(octets)))
@@ -250,7 +250,7 @@ package struct NodePlan: Sendable {
         }
     }
 
-    // MARK: What is fixed at start
+    // MARK: Settings that apply only at start
 
     package static func resolver(_ configuration: DNSConfiguration) -> ResolverSettings {
         func server(_ endpoint: SocketEndpoint) -> ResolverSettings.Server {

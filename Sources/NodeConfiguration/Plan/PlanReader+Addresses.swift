@@ -3,10 +3,10 @@ package import MailValues
 import RoutingPolicy
 
 extension PlanReader {
-    /// Where the listeners can be reached.
+    /// The IP addresses at which the listeners can be reached.
     ///
-    /// A node that does not know this, and is a backup MX of a domain, would deliver the domain's mail to itself until the
-    /// limit of hops ends it. So it is an error, unless the operator has named the addresses.
+    /// Without them, a backup MX would deliver mail to itself until the hop limit is reached. So a failure is
+    /// an error, unless the operator has listed the addresses.
     package func listenerAddresses(
         reachable: ([IPAddress]) -> Set<IPAddress>? = { InterfaceAddresses.reachable(at: $0) }
     ) -> Set<IPAddress> {
@@ -15,7 +15,7 @@ extension PlanReader {
         if configuration.delivery.ownAddresses.isEmpty, configuration.relay.ownAddresses.isEmpty {
             note(
                 .error, "listeners",
-                "the system does not tell chappe this machine's addresses (getifaddrs failed), so the node could deliver "
+                "chappe cannot list this machine's addresses (getifaddrs failed), so the node could deliver "
                     + "mail to itself; add AF_NETLINK to RestrictAddressFamilies in the systemd unit, or list the addresses "
                     + "in `delivery.own-addresses`")
         }

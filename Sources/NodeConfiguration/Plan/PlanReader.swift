@@ -9,12 +9,9 @@ package struct PlanReader {
     package let configuration: Configuration
     package let problems = ProblemList()
 
-    /// - Parameters:
-    ///   - setting: the one that names what is read.
-    ///   - file: what must be readable for it.
-    ///   - read: what it throws is noted at the setting, and the outcome is nil.
-
     package init(configuration: Configuration) { self.configuration = configuration }
+
+    /// Calls `read`. If `file` is unreadable or `read` throws, reports an error at `setting` and returns nil.
     package func take<Value>(_ setting: String, file: String? = nil, _ read: () throws -> Value) -> Value? {
         if let file, !judgeRights(to: file, setting) { return nil }
         do { return try read() } catch {
@@ -31,31 +28,31 @@ package struct PlanReader {
         }
     }
 
-    /// What root could read at the start, a reload could not: it is refused from the first day.
+    /// A file that only root can read would make every reload fail, so the start refuses it too.
     private func judgeRights(to file: String, _ setting: String) -> Bool {
         let descriptor = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor < 0 else {
             close(descriptor)
             return true
         }
-        guard errno == EACCES else { return true }  // whoever reads it has words for all else
+        guard errno == EACCES else { return true }  // the caller reports other errors when it reads
         if let folder = ConfigurationFiles.system.closedFolder(file) {
             note(.error, setting, PathReader.closed(folder, file))
             return false
         }
         let user = Privileges.userName
-        let whom = user == configuration.user ? "\(user), as whom the node runs," : "\(user)"
+        let whom = user == configuration.user ? "\(user), which the node runs as," : "\(user)"
         note(
             .error, setting,
-            "the user \(whom) may not read \(file); chown \(configuration.user) it, and give that user access to its folder"
+            "the user \(whom) may not read \(file); run `chown \(configuration.user) \(file)`, and give that user access to the directory"
         )
         return false
     }
 
-    // MARK: Names of the system
+    // MARK: Users and groups
 
     package func judgeUser() {
-        // Who is not root stays who he is, and need not have made a user for it.
+        // Only root switches to another user, so otherwise the default user need not exist.
         let user = getpwnam(configuration.user)?.pointee
         if user == nil, configuration.isGiven("user") || Privileges.isRoot {
             note(.error, "user", "\(Privileges.DropError.noSuchUser(configuration.user))")
@@ -63,8 +60,8 @@ package struct PlanReader {
         if user?.pw_uid == 0 {
             note(
                 .warning, "user",
-                "the node keeps the rights of root, so an attacker that breaks into it controls the machine; once its ports are bound it "
-                    + "needs none of them: make it a user of its own (adduser --system chappe)")
+                "the node keeps the rights of root, so an attacker that breaks into it controls the machine; "
+                    + "set `user` to a dedicated user (adduser --system chappe)")
         }
         if getgrnam(configuration.group) == nil, configuration.isGiven("group") || Privileges.isRoot {
             note(.error, "group", "\(Privileges.DropError.noSuchGroup(configuration.group))")
@@ -85,17 +82,17 @@ package struct PlanReader {
             let user = Privileges.userName
             note(
                 .error, "admin.group",
-                "the user \(user) is not in the group \(group) and cannot give it the socket; "
-                    + "usermod -aG \(group) \(user), or name another group")
+                "the user \(user) is not in the group \(group) and cannot assign the socket to it; "
+                    + "run `usermod -aG \(group) \(user)`, or name another group")
         }
     }
 
     // MARK: Certificates
 
-    /// Who has less time than this left is told.
+    /// A certificate that expires within this time causes a warning.
     package static let expiryNotice: Duration = .seconds(14 * 86_400)
 
-    /// Each certificate with its key, tried together; those that cannot be used are noted.
+    /// Loads each certificate with its key, and reports those that cannot be used.
     func identities(now: Timestamp) -> [TLSIdentity] {
         let identities = configuration.tls.certificates.enumerated().compactMap {
             number, certificate -> TLSIdentity? in
@@ -106,7 +103,7 @@ package struct PlanReader {
             do throws(TLSConfigurationError) {
                 let identity = try TLSIdentity(
                     certificateFile: certificate.certificateFile, keyFile: certificate.keyFile)
-                // As the most lenient listener would take it; each listener judges it by its own rules too.
+                // Check with the most tolerant settings. Each listener later checks with its own.
                 let tried = try TLSServerContext(settings: .init(identities: [identity], oldestVersion: .v10))
                 if let doubt = identity.doubtAboutChain { note(.warning, setting + ".certificate", doubt) }
                 judgeExpiry(of: tried, certificate.certificateFile, setting + ".certificate", now: now)
@@ -121,7 +118,7 @@ package struct PlanReader {
         return identities
     }
 
-    /// One of several is enough: the others may be for names of customers.
+    /// One certificate for `hostname` is enough. The others may be for customers' names.
     private func judgeNames(of identities: [TLSIdentity]) {
         let doubts = identities.map { $0.doubtAboutName(configuration.hostname) }
         guard !doubts.contains(nil), case .some(.some(let doubt)) = doubts.first else { return }
@@ -133,12 +130,12 @@ package struct PlanReader {
         guard let end = context.certificates.map(\.notAfter).min(), end - now < Self.expiryNotice else {
             return
         }
-        note(.warning, setting, "\(file) \(end <= now ? "ended" : "ends") at \(Moment(end)); renew it")
+        note(.warning, setting, "\(file) \(end <= now ? "expired" : "expires") at \(Moment(end)); renew it")
     }
 }
 
 extension TLSConfigurationError {
-    /// Whether the key is what is wrong.
+    /// Whether the error is about the key instead of the certificate.
     fileprivate func concernsKey(_ keyFile: String) -> Bool {
         switch self {
         case .badKey, .keyDoesNotMatch, .keyNotPrivate: true

@@ -2,7 +2,7 @@ import Glibc
 import HostSystem
 import SmallFiles
 
-/// What the configuration asks of the file system; a test answers from a table.
+/// The file system operations that the reader needs. Tests replace them.
 package struct ConfigurationFiles: Sendable {
     package struct Facts: Sendable, Equatable {
         package var isDirectory: Bool
@@ -14,10 +14,9 @@ package struct ConfigurationFiles: Sendable {
         }
     }
 
-    /// nil: there is nothing of that name.
+    /// Returns nil if the path does not exist.
     package var inspect: @Sendable (String) -> Facts?
-    /// nil: it cannot be read. The argument after the path is the most octets to take; a longer file is nil
-    /// too.
+    /// Gets a path and a limit in octets. Returns nil if the file is unreadable or larger than the limit.
     package var read: @Sendable (String, Int) -> [UInt8]?
 
     /// The folder on the way to a path that this process may not enter, if there is one.
@@ -61,7 +60,7 @@ package struct ConfigurationFiles: Sendable {
         return text.hasPrefix("/") ? text : Configuration.directory(of: path) + "/" + text
     }
 
-    /// The text of a file that holds one secret, without the line end behind it.
+    /// The content of a file with one secret, without the final line ending.
     package func secret(_ path: String) -> String? {
         read(path, 4096).flatMap { try? SecretText.read($0) }
     }

@@ -1,9 +1,9 @@
-/// Something wrong or doubtful in the configuration, and where it stands.
+/// An error or a warning about the configuration, with its position.
 package struct ConfigurationProblem: Error, Sendable, Hashable, CustomStringConvertible {
     package enum Severity: String, Sendable { case error, warning }
 
     package var severity: Severity
-    /// From 1; 0 where the problem is the file itself.
+    /// Counted from 1. It is 0 if the problem concerns the whole file.
     package var line: Int
     package var column: Int
     package var message: String
@@ -15,13 +15,13 @@ package struct ConfigurationProblem: Error, Sendable, Hashable, CustomStringConv
         self.message = message
     }
 
-    /// `12:5: error: …`, as compilers write it and editors jump to it.
+    /// `12:5: error: …`, the format of compilers, so that editors can jump to the line.
     package var description: String {
         line == 0 ? "\(severity): \(message)" : "\(line):\(column): \(severity): \(message)"
     }
 }
 
-/// Why a configuration cannot be used: all errors at once, in the order of the file, warnings among them.
+/// All errors and warnings of an unusable configuration, in the order of the file.
 package struct ConfigurationError: Error, Sendable, Equatable, CustomStringConvertible {
     package let path: String
     package let problems: [ConfigurationProblem]

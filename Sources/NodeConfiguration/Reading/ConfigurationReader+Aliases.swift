@@ -4,9 +4,9 @@ import RoutingPolicy
 import Yams
 
 extension ConfigurationReader {
-    /// Octets of a file of aliases.
+    /// The largest alias file.
     private static let aliasFileOctets = 4 << 20
-    /// Problems of one file that are named; who has more has read enough.
+    /// The most problems that are listed for one file.
     private static let problemsShown = 20
 
     /// Reads `aliases` and the alias file. An unusable alias causes a warning, and the others still apply.
@@ -15,7 +15,9 @@ extension ConfigurationReader {
         for (name, key, _) in section.freeEntries() {
             guard let alias = readAlias(name, key, section) else { continue }
             if own.contains(where: { $0.alias.name == alias.name }) {
-                problems.error(at: key, "`\(alias.name.printable(limit: 80))` stands twice in `aliases`")
+                problems.error(
+                    at: key,
+                    "`\(alias.name.printable(limit: 80))` appears twice in `aliases`; merge the entries")
             }
             own.append((alias, key))
         }
@@ -35,10 +37,10 @@ extension ConfigurationReader {
         {
             problems.warning(
                 at: top.place(of: "postmaster"),
-                "`postmaster` is a name at this node itself, where nobody has a mailbox; name an address elsewhere, or add an alias for it"
+                "`postmaster` is an address at this node, where nobody has a mailbox; use another address, or add an alias for it"
             )
         }
-        // The system's file names postmaster and abuse on every machine; only here somebody would wait for an effect.
+        // Nearly every system's file has entries for postmaster and abuse, so these cause no warning.
         let found = listed.filter { !AliasTable.isRole($0.alias.name) }.flatMap { entry in
             table.problems(of: entry.alias).map { AliasFile.Problem(line: entry.line, message: $0) }
         }
@@ -58,7 +60,7 @@ extension ConfigurationReader {
         guard let alias = Alias(name, targets: targets) else {
             problems.error(
                 at: key,
-                "`aliases`: `\(name.printable(limit: 80))` is no name at this host, such as root; or `*` for all others"
+                "`aliases`: `\(name.printable(limit: 80))` is not a local name; write a name such as root, or `*` for all others"
             )
             return nil
         }
@@ -71,14 +73,15 @@ extension ConfigurationReader {
         let place = top.place(of: "aliases-file")
         guard let facts = paths.files.inspect(path) else {
             if path != Configuration.systemAliasesFile {
-                problems.error(at: place, "`aliases-file`: there is no file \(path)")
+                problems.error(
+                    at: place, "`aliases-file`: there is no file \(path); correct the path, or write `none`")
             }
             return (path, [])
         }
         guard !facts.isDirectory, let octets = paths.files.read(path, Self.aliasFileOctets) else {
             let message =
-                "`aliases-file`: \(path) cannot be read by the user \(Privileges.userName), is no file, or is longer than "
-                + sizeText(Self.aliasFileOctets)
+                "`aliases-file`: \(path) cannot be read by the user \(Privileges.userName), is a directory, or is larger than "
+                + "\(sizeText(Self.aliasFileOctets)); check the file, or write `none`"
             if path == Configuration.systemAliasesFile {
                 problems.warning(at: place, message)
             } else {

@@ -1,16 +1,16 @@
 import DNSRecords
 import MailValues
 
-/// What wants to listen at a port.
+/// A part of the node that listens on ports.
 struct PortOwner {
     var name: String
-    /// Nil: at an address that is not known yet.
+    /// Nil if the address is not known yet.
     var address: IPAddress?
     var ports: ClosedRange<UInt16>
-    /// False: it listens only once the node is in a cluster, of which the file says nothing.
+    /// False for the default cluster ports: the node may never join a cluster.
     var isCertain = true
 
-    fileprivate func wants(_ endpoint: SocketEndpoint) -> Bool {
+    fileprivate func conflicts(with endpoint: SocketEndpoint) -> Bool {
         guard ports.contains(endpoint.port) else { return false }
         guard let address else { return endpoint.address.isUnspecified }
         return address == endpoint.address
@@ -25,18 +25,18 @@ struct PortOwner {
     }
 }
 
-/// Of two parts that want one port the second would find it taken: the cluster's, on the day when the node joins one.
+/// Finds port conflicts. A conflict with a cluster port would otherwise appear only when the node joins.
 extension ConfigurationReader {
-    /// Ports of a node's links, the door among them.
+    /// The number of cluster ports, including the join port.
     private static let clusterPorts: UInt16 = 5
 
-    /// What listens beside the listeners, which are read last.
+    /// The ports that the node uses besides those of the SMTP listeners.
     func otherPorts(_ configuration: Configuration) -> [PortOwner] {
         let cluster = configuration.cluster
         let isGiven = problems.places["cluster.port"] != nil || problems.places["cluster.address"] != nil
         var owners = [
             PortOwner(
-                name: "`cluster.port` with the four above it", address: cluster.address,
+                name: "the cluster (five ports from `cluster.port`)", address: cluster.address,
                 ports: cluster.port...cluster.port + Self.clusterPorts - 1, isCertain: isGiven)
         ]
         if let metrics = configuration.admin.metrics {
@@ -48,12 +48,12 @@ extension ConfigurationReader {
     func checkPort(
         _ endpoint: SocketEndpoint, of name: String, at place: Place, _ owners: inout [PortOwner]
     ) {
-        if let other = owners.first(where: { $0.wants(endpoint) }) {
-            let words = "\(name) wants \(endpoint), which \(other.name) has: \(other.place)"
+        if let other = owners.first(where: { $0.conflicts(with: endpoint) }) {
+            let message = "\(name) cannot use \(endpoint), because \(other.name) uses \(other.place)"
             if other.isCertain {
-                problems.error(at: place, words)
+                problems.error(at: place, message + "; change one of the ports")
             } else {
-                problems.warning(at: place, words + ", once this node is in a cluster")
+                problems.warning(at: place, message + " after this node joins one; change one of the ports")
             }
         }
         owners.append(
@@ -65,11 +65,12 @@ extension ConfigurationReader {
         let kind = address == .v4(.max) ? "the broadcast address" : "a multicast address"
         problems.error(
             at: section.place(of: name),
-            "\(section.display(name)): \(address) is \(kind), which cannot accept connections")
+            "\(section.display(name)): \(address) is \(kind), which cannot accept connections; use an address of this host"
+        )
     }
 }
 
 extension IPAddress {
-    /// All addresses of the host.
+    /// Whether this is the wildcard for all addresses of the host.
     var isUnspecified: Bool { self == .v4(0) || self == .v6(high: 0, low: 0) }
 }

@@ -4,7 +4,7 @@ import RoutingPolicy
 import Yams
 
 extension ConfigurationReader {
-    /// Octets of a file of recipients.
+    /// The largest recipient file.
     private static let recipientFileOctets = 256 << 20
 
     /// `above`: the domain above a pattern like `.example.org`, if the node accepts no mail for it.
@@ -12,14 +12,14 @@ extension ConfigurationReader {
         guard let node = section.node("recipients") else {
             problems.error(
                 at: section.place,
-                "\(section.display("recipients")) is missing: a list, `file: …`, or `any` (which makes bounces)"
+                "\(section.display("recipients")) is missing: write a list, `file: …`, or `any` (which causes bounces to forged senders)"
             )
             return nil
         }
         if case .scalar(let word) = node, word.string == "any" {
             problems.warning(
                 at: node.place,
-                "\(section.display("recipients")): `any` also accepts mail for recipients that do not exist; the bounces go to forged senders"
+                "\(section.display("recipients")): `any` also accepts mail for recipients that do not exist; the bounces go to forged senders; list the recipients instead"
             )
             return .any
         }
@@ -33,7 +33,7 @@ extension ConfigurationReader {
             let path = source.value("file", .file())
             return path.flatMap { readRecipientFile($0, domain, above: above, source) }
         }
-        // A word that stands for something else would become the only mailbox, and all others would hear 550.
+        // A word such as `all` would become the only mailbox, and every real recipient would get 550.
         if case .scalar(let word) = node, let remedy = RecipientForm.remedy(for: word.string) {
             problems.error(
                 at: node.place,
@@ -46,7 +46,7 @@ extension ConfigurationReader {
             guard let meant = RecipientForm.remedy(inList: name) else { continue }
             problems.warning(
                 at: place,
-                "\(section.display("recipients")): `\(name.printable(limit: 80))` is a mailbox of that name here; "
+                "\(section.display("recipients")): `\(name.printable(limit: 80))` is read as the name of a mailbox; "
                     + meant)
         }
         if let above, let address = Self.texts(of: node).first(where: { $0.contains("@") }) {
@@ -64,7 +64,7 @@ extension ConfigurationReader {
     }
 
     private static func refused(_ address: String, above domain: String) -> String {
-        "mail for `\(address.printable(limit: 80))` is refused, because `.\(domain)` covers only the names below "
+        "mail for `\(address.printable(limit: 80))` is refused, because `.\(domain)` covers only the subdomains of "
             + "\(domain); add `\(domain)` to `relay.domains`"
     }
 
@@ -75,8 +75,8 @@ extension ConfigurationReader {
         guard let octets = paths.files.read(path, Self.recipientFileOctets) else {
             problems.error(
                 at: place,
-                "\(path) cannot be read by the user \(Privileges.userName), or is longer than "
-                    + sizeText(Self.recipientFileOctets))
+                "\(path) cannot be read by the user \(Privileges.userName), or is larger than "
+                    + "\(sizeText(Self.recipientFileOctets)); check its permissions and size")
             return nil
         }
         do {
@@ -87,7 +87,7 @@ extension ConfigurationReader {
             if list.localParts.isEmpty {
                 problems.warning(
                     at: place,
-                    "\(path) has no recipient: mail for \(domain) is refused, except for postmaster and abuse"
+                    "\(path) has no recipient: mail for \(domain) is refused, except for postmaster and abuse; add one recipient per line"
                 )
             }
             if let above, let (address, line) = RecipientList.firstAddress(in: octets) {
@@ -101,13 +101,13 @@ extension ConfigurationReader {
     }
 }
 
-/// What people write for `recipients` that is no mailbox.
+/// Recognizes values of `recipients` that were probably not meant as a mailbox.
 enum RecipientForm {
-    /// The right form of what was meant; nil: the word is a recipient.
+    /// How to write what was meant. Nil if the word is an ordinary recipient.
     static func remedy(for word: String) -> String? {
         let plain = LookalikeLetter.replaced(in: word).filter { !"\"' ".contains($0) }
         if let remedy = fileRemedy(for: plain) {
-            // `sales/support` and `news.list` may be mailboxes; `/etc/list` and `hash:list` are none.
+            // `sales/support` and `news.list` may be mailboxes; `/etc/list` and `hash:list` are not.
             let isPath = plain.hasPrefix("/") || plain.contains(":")
             return isPath ? remedy : "\(remedy), and for a mailbox of that name `[\(plain)]`"
         }
@@ -131,7 +131,7 @@ enum RecipientForm {
         }
     }
 
-    /// Nil: the word names no file.
+    /// Returns nil if the word does not look like a path.
     static func fileRemedy(for word: String) -> String? {
         file(word).map { "for a file write `recipients: {file: \($0.printable(limit: 200))}`" }
     }

@@ -17,7 +17,9 @@ extension ConfigurationReader {
             if !pattern.hasPrefix("."), configuration.relay.routes.configuredRoute(for: domain) != nil,
                 configuration.relay.relayDomains.contains(where: { $0.pattern == pattern })
             {
-                problems.warning(at: key, "`\(name)` has a route in `relay.domains` too; this one is used")
+                problems.warning(
+                    at: key,
+                    "`\(name)` also has a route in `relay.domains`, which this one overrides; remove one")
             }
             readRoute(value, name: "routes.\(name)", pattern: pattern, into: &configuration)
         }
@@ -26,7 +28,8 @@ extension ConfigurationReader {
     func readRoute(_ node: Node, name: String, pattern: String, into configuration: inout Configuration) {
         guard let route = route(node, name: name, configuration) else { return }
         if !configuration.relay.routes.setRoute(route, for: pattern) {
-            problems.error(at: node.place, "`\(pattern)` is no domain name")
+            problems.error(
+                at: node.place, "`\(pattern)` is not a valid domain name; write one such as example.org")
         }
     }
 
@@ -46,7 +49,8 @@ extension ConfigurationReader {
         guard kinds.count == 1, let kind = kinds.first else {
             problems.error(
                 at: section.place,
-                "`\(name)` expects one of `smarthost:`, `lmtp:` and `refuse:`, and has \(kinds.count)")
+                "`\(name)` expects exactly one of `smarthost:`, `lmtp:` and `refuse:`, but found \(kinds.count)"
+            )
             return nil
         }
         if kind == "refuse" {
@@ -65,23 +69,25 @@ extension ConfigurationReader {
         if route.allowsClearCredentials, route.tls != .none || route.credentials == nil {
             problems.error(
                 at: section.place(of: "allow-clear-credentials"),
-                "\(section.display("allow-clear-credentials")) counts only with `credentials` and `tls: none`"
+                "\(section.display("allow-clear-credentials")) applies only with `credentials` and `tls: none`; remove it"
             )
         }
         if let name = route.credentials, configuration.credentials[name] == nil {
             let meant =
                 NearestName.of(name, in: configuration.credentials.keys.sorted()).map {
                     "; did you mean `\($0)`?"
-                } ?? ""
+                } ?? "; add it to the section `credentials`"
             problems.error(at: section.place(of: "credentials"), "there is no `credentials.\(name)`\(meant)")
         }
         if route.credentials != nil, let risk = Self.risk(ofPasswordBy: route) {
-            problems.warning(at: section.place(of: "credentials"), "\(risk); set `tls: verify`")
+            problems.warning(
+                at: section.place(of: "credentials"),
+                "\(section.display("credentials")): \(risk); set `tls: verify`")
         }
         if route.implicitTLS, route.tls == .none {
             problems.error(
                 at: section.place(of: "implicit-tls"),
-                "\(section.display("implicit-tls")) cannot be with `tls: none`")
+                "\(section.display("implicit-tls")) cannot be used with `tls: none`; remove one of them")
         }
         if kind == "smarthost", !route.implicitTLS, let host = hosts.first(where: { $0.port == 465 }) {
             problems.warning(
@@ -92,12 +98,12 @@ extension ConfigurationReader {
         return hosts.isEmpty ? nil : route
     }
 
-    /// What may become of a password; it is sent without encryption only where the route allows that by name.
+    /// The risk of logging in over this route, if there is one.
     private static func risk(ofPasswordBy route: SmarthostRoute) -> String? {
         switch route.tls {
         case .none where route.allowsClearCredentials:
-            "the password is sent without encryption: everybody on the way can read it"
-        case .none: "without TLS only a host that offers SCRAM-SHA-256 can be logged in to"
+            "the password is sent without encryption, so anyone on the network can read it"
+        case .none: "without TLS the node can log in only if the host offers SCRAM-SHA-256"
         case .may, .require:
             "no certificate is checked, so an attacker on the network can impersonate the host and steal the password"
         case .verify: nil

@@ -1,6 +1,6 @@
 import MailValues
 
-/// The value that was probably meant: usual slips are undone one by one, until the setting can be read.
+/// Finds the value that was probably meant, by trying corrections of common mistakes.
 enum Correction {
     static func of(_ text: String, isRight: (String) -> Bool) -> String? {
         guard text.utf8.count <= 256 else { return nil }
@@ -11,7 +11,7 @@ enum Correction {
         return candidates.compactMap { $0 }.first { $0 != text && isRight($0) }
     }
 
-    /// `"10.0.0.1",` within a value.
+    /// Removes quotes and punctuation around a value, as in `"10.0.0.1",`.
     private static func withoutWrapping(_ text: String) -> String {
         var rest = text[...]
         while let first = rest.first, " \"'".contains(first) { rest.removeFirst() }

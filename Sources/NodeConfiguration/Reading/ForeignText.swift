@@ -1,6 +1,6 @@
 import MailValues
 
-/// Lines of a configuration that are not in UTF-8: harmless in comments, a guess in values.
+/// Finds text that is not UTF-8. It is allowed in comments, but in a value its meaning would be a guess.
 enum ForeignText {
     static func problems(in text: FileText) -> [ConfigurationProblem] {
         guard !text.guessedLines.isEmpty else { return [] }
@@ -11,7 +11,7 @@ enum ForeignText {
         }
     }
 
-    /// Where the first letter beyond ASCII stands, if no comment has begun by then.
+    /// The column of the first non-ASCII character outside a comment.
     private static func column(ofValueIn line: String) -> Int? {
         var quote: Unicode.Scalar?
         var previous: Unicode.Scalar = " "
@@ -30,7 +30,7 @@ enum ForeignText {
     }
 }
 
-/// Letters that look right and end a line of YAML differently.
+/// Finds a character near a syntax error that only looks like YAML punctuation.
 enum LookalikePlace {
     static func find(near line: Int, in text: String) -> (place: Place, letter: LookalikeLetter)? {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -46,9 +46,9 @@ enum LookalikePlace {
     }
 }
 
-/// Tabs in front of a setting, which YAML forbids and no editor shows.
+/// Finds tabs in indentation, which YAML forbids and editors rarely show.
 enum TabIndent {
-    /// The one nearest to where the library stumbled.
+    /// The tab nearest to the line of the syntax error.
     static func place(near line: Int, in text: String) -> Place? {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         let near = [line, line + 1, line - 1].filter { lines.indices.contains($0 - 1) }

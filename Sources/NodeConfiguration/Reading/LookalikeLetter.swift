@@ -1,9 +1,9 @@
-/// Letters that office programs, web pages and phones put in the place of those that a configuration needs.
+/// A character that office programs, web pages and phones substitute for an ASCII character.
 struct LookalikeLetter: Equatable {
     let letter: Unicode.Scalar
-    /// What it is, for people.
+    /// Its description in messages.
     let name: String
-    /// What was meant.
+    /// The ASCII replacement.
     let meant: String
 
     init?(_ letter: Unicode.Scalar) {
@@ -16,24 +16,26 @@ struct LookalikeLetter: Equatable {
         case 0xAD, 0x200B...0x200F, 0x202A...0x202E, 0x2060...0x2069, 0xFEFF:
             (name, meant) = ("an invisible character", "")
         case 0xFF01...0xFF5E:
-            (name, meant) = ("a wide letter", Unicode.Scalar(letter.value - 0xFEE0).map { String($0) } ?? "")
+            (name, meant) = (
+                "a full-width character", Unicode.Scalar(letter.value - 0xFEE0).map { String($0) } ?? ""
+            )
         default: return nil
         }
         self.letter = letter
     }
 
-    /// The first one of a text.
+    /// The first such character in a text.
     static func first(in text: String) -> LookalikeLetter? {
         guard text.utf8.contains(where: { $0 >= 0x80 }) else { return nil }
         return text.unicodeScalars.lazy.compactMap { LookalikeLetter($0) }.first
     }
 
-    /// The text as it was meant, with plain letters.
+    /// The text with all such characters replaced.
     static func replaced(in text: String) -> String {
         text.unicodeScalars.map { LookalikeLetter($0)?.meant ?? String($0) }.joined()
     }
 
-    /// What it is and what to do.
+    /// The cause and the remedy, for messages.
     var advice: String {
         let code = String(letter.value, radix: 16, uppercase: true)
         let number = String(repeating: "0", count: max(0, 4 - code.count)) + code
@@ -43,6 +45,6 @@ struct LookalikeLetter: Equatable {
             case " ": "type a plain space"
             default: "type `\(meant)`"
             }
-        return "it holds \(name) (U+\(number)): \(remedy)"
+        return "it contains \(name) (U+\(number)): \(remedy)"
     }
 }

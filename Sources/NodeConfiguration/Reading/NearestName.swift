@@ -1,6 +1,6 @@
 /// The name that was probably meant.
 enum NearestName {
-    /// The known name with the least edits, if they are few for its length.
+    /// The known name with the smallest edit distance, if that distance is small for its length.
     static func of(_ name: String, in known: [String]) -> String? {
         let word = normalized(name)
         let candidates = known.map { (name: $0, distance: distance(word, normalized($0))) }
@@ -8,7 +8,7 @@ enum NearestName {
         return best.distance <= max(2, best.name.count / 3) ? best.name : nil
     }
 
-    /// `maxSize`, `max_size` and `max-size` are the same slip.
+    /// Makes `maxSize`, `max_size` and `max-size` equal.
     private static func normalized(_ name: String) -> [Character] {
         var result: [Character] = []
         for letter in name.prefix(64) {
@@ -18,7 +18,7 @@ enum NearestName {
         return result
     }
 
-    /// Insertions, deletions, changes, and exchanges of neighbours.
+    /// Counts insertions, deletions, substitutions and swaps of adjacent characters.
     static func distance(_ left: [Character], _ right: [Character]) -> Int {
         guard !left.isEmpty, !right.isEmpty else { return max(left.count, right.count) }
         var earlier: [Int] = []

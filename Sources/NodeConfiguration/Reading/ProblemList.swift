@@ -1,15 +1,15 @@
 package import Yams
 
-/// What was found so far while one file is read.
+/// Collects problems, positions and values while one file is read.
 package final class ProblemList {
     package private(set) var all: [ConfigurationProblem] = []
 
-    /// Every setting that was asked for, such as `relay.abuse`; items and free names leave no trace.
+    /// Every requested setting, such as `relay.abuse`. List items and keys of tables are not included.
     package private(set) var settings: Set<String> = []
 
     func note(setting: String) { settings.insert(setting) }
 
-    /// Where each setting of this file stands, items of lists by their number: `listeners[0].address`.
+    /// The position of each setting in the file. List items are numbered: `listeners[0].address`.
     private(set) var places: [String: Place] = [:]
 
     func note(place: Place, of setting: String) { places[setting] = place }
@@ -19,13 +19,13 @@ package final class ProblemList {
 
     func note(name: String, in section: String) { names[section, default: []].append(name) }
 
-    /// What is known of the value of each setting, for `config show`.
+    /// The value and default of each setting, for `config show`.
     package private(set) var values: [String: KnownValue] = [:]
 
-    /// What is in force, as it would be written.
+    /// Records the effective value, in the notation of the file.
     func note(value: String, of setting: String) { values[setting, default: .init()].inForce = value }
 
-    /// What is in force where the file says nothing.
+    /// Records the default.
     func note(usual: [String], isList: Bool = false, of setting: String) {
         values[setting, default: .init()].usual = usual
         values[setting, default: .init()].isList = isList
@@ -46,14 +46,14 @@ package final class ProblemList {
     }
 }
 
-/// A setting as it would be written: with the file, and without it.
+/// The effective value and the default of a setting, in the notation of the file.
 package struct KnownValue: Equatable {
     var inForce: String?
     var usual: [String]?
     var isList = false
 }
 
-/// A place in the file, from 1; zeros mean the file as a whole.
+/// A position in the file, counted from 1. Zeros mean the whole file.
 package struct Place: Equatable {
     package var line = 0
     package var column = 0

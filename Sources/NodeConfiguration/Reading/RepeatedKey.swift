@@ -1,6 +1,6 @@
-/// Where a key stands the second time. Yams says where it stood first, and gives no nodes to look in.
+/// Finds the second occurrence of a key. Yams reports only the first, and returns no nodes.
 enum RepeatedKey {
-    /// Nil where the text is written as nobody writes it: then the first place has to do.
+    /// Returns nil for unusual layouts. The caller then reports the first occurrence.
     static func place(of name: String, after first: Place, in text: String) -> Place? {
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         guard (1...lines.count).contains(first.line), first.column > 0 else { return nil }

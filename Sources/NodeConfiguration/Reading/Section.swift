@@ -26,20 +26,20 @@ final class Section {
             let letter = node.scalar.flatMap { LookalikeLetter.first(in: $0.string) }
             problems.error(
                 at: node.place,
-                "\(Self.display(path)) expects settings below it, one `name: value` a line"
+                "\(Self.display(path)) expects settings below it, one `name: value` per line"
                     + (letter.map { "; \($0.advice)" } ?? ""))
             return
         }
         for (key, value) in mapping {
             guard case .scalar(let name) = key else {
-                problems.error(at: key.place, "a setting's name is a plain word")
+                problems.error(at: key.place, "this key is a list or section; write the name of a setting")
                 continue
             }
             entries[name.string] = (key, value)
         }
     }
 
-    /// Where a setting stands, or its section if it is absent.
+    /// The position of a setting or, if it is absent, of its section.
     func place(of name: String) -> Place { entries[name]?.value.place ?? place }
 
     func has(_ name: String) -> Bool {
@@ -52,7 +52,7 @@ final class Section {
         return entries[name]?.value
     }
 
-    /// Names that were not fixed beforehand, such as domains, each with its key; in the order of the file.
+    /// The entries whose keys the operator chooses, such as domains, in the order of the file.
     func freeEntries() -> [(name: String, key: Place, value: Node)] {
         let rest = entries.filter { !known.contains($0.key) }
         known += rest.keys
@@ -97,7 +97,7 @@ final class Section {
         problems.warning(at: place(of: name), "\(display(name)) \(text)")
     }
 
-    /// A list, or one value alone, with the place of each.
+    /// The values of a list, or a single value, with their positions.
     func list<Value>(_ name: String, _ kind: SettingKind<Value>) -> [(value: Value, place: Place)] {
         note(defaultList: [], of: name)
         guard let node = node(name) else { return [] }
@@ -115,20 +115,20 @@ final class Section {
             if let word = RecipientWord(scalar.string), kind.parse(scalar.string) != nil {
                 let remedy =
                     word == .nobody
-                    ? "for an empty list write `[]`" : "there is no word for all; list each one"
+                    ? "for an empty list write `[]`" : "no wildcard exists here, so list each value"
                 problems.warning(
-                    at: node.place, "\(display(name)): `\(scalar.string)` is taken for a name; \(remedy)")
+                    at: node.place, "\(display(name)): `\(scalar.string)` is read as a name; \(remedy)")
             }
         }
         return value(of: node, kind, name: name).map { [($0, node.place)] } ?? []
     }
 
-    /// `10.0.0.0/8, 192.168.0.0/16` without brackets is one text to YAML.
+    /// YAML reads `10.0.0.0/8, 192.168.0.0/16` without brackets as one string.
     private static func listMeant<Value>(by text: String, _ kind: SettingKind<Value>) -> String? {
         guard kind.parse(text) == nil else { return nil }
         let parts = text.split { ",; ".contains($0) }.map(String.init)
         guard parts.count > 1, parts.allSatisfy({ kind.parse($0) != nil }) else { return nil }
-        // What begins with a bracket, or holds a colon and a bracket, needs quotes too.
+        // An item that contains a bracket also needs quotes.
         return parts.map { $0.contains("[") ? "\"\($0)\"" : $0 }.joined(separator: ", ")
     }
 
@@ -153,7 +153,7 @@ final class Section {
         }
     }
 
-    /// Notes every name that nobody asked for. Called last.
+    /// Reports each key that was not requested. Call it after reading the section.
     func finish() {
         for (name, entry) in entries where !known.contains(name) {
             let meant = NearestName.of(name, in: known).map { "; did you mean `\($0)`?" } ?? ""
@@ -164,15 +164,15 @@ final class Section {
 
     func value<Value>(of node: Node, _ kind: SettingKind<Value>, name: String) -> Value? {
         guard case .scalar(let scalar) = node, !node.isMissing else {
-            let found = node.isMissing ? "nothing" : "a list or section"
+            let found = node.isMissing ? "no value" : "a list or section"
             problems.error(
                 at: node.place,
-                "\(display(name)) expects \(kind.expectation), and has \(found)\(Self.hint(node))")
+                "\(display(name)) expects \(kind.expectation), but found \(found)\(Self.hint(node))")
             return nil
         }
         let letter = LookalikeLetter.first(in: scalar.string)
         guard let value = kind.parse(scalar.string) else {
-            // A key or a password that was pasted here is not repeated.
+            // Several lines may be a pasted private key, which the message must not repeat.
             let isLong = scalar.string.contains { $0.isNewline }
             let found = isLong ? "several lines of text" : "`\(scalar.string.printable(limit: 80))`"
             let meant = Correction.of(scalar.string) { kind.parse($0) != nil }.map {
@@ -186,14 +186,14 @@ final class Section {
         }
         if let letter {
             problems.warning(
-                at: node.place, "\(display(name)) is taken as it is written, but \(letter.advice)")
+                at: node.place, "\(display(name)) is used as written, but \(letter.advice)")
         }
         return kind.check(value, ValueContext(setting: display(name), place: node.place, paths: paths))
     }
 
-    /// `[::]:25` without quotes is a list to YAML.
+    /// YAML reads `[::]:25` without quotes as a list.
     private static func hint(_ node: Node) -> String {
-        if case .sequence = node { return "; what begins with a bracket must stand in quotes" }
+        if case .sequence = node { return "; put a value that begins with a bracket in quotes" }
         return ""
     }
 
@@ -211,7 +211,7 @@ final class Section {
 }
 
 extension Node {
-    /// `name:` with nothing behind it.
+    /// Whether the key has no value.
     var isMissing: Bool {
         if case .scalar(let scalar) = self {
             return scalar.style == .plain && ["", "~", "null", "Null", "NULL"].contains(scalar.string)

@@ -1,7 +1,7 @@
 import MailValues
 
 extension SettingKind where Value == Domain {
-    /// A name that DNS could hold.
+    /// A valid DNS name.
     static var domain: SettingKind {
         SettingKind("a domain name such as example.org") { text in
             let name = text.last == "." ? String(text.dropLast()) : text
@@ -10,8 +10,8 @@ extension SettingKind where Value == Domain {
     }
 }
 
-/// Letters, digits, hyphens and underscores in labels (RFC 1035 §2.3.1, underscores as they are met), or
-/// U-labels.
+/// Allows U-labels, and labels of letters, digits and hyphens (RFC 1035 §2.3.1). Also allows underscores,
+/// because real names have them.
 private func isDomainName(_ name: String) -> Bool {
     guard let ascii = Domain(name).aLabel?.name, (1...253).contains(ascii.utf8.count) else { return false }
     return ascii.utf8.split(separator: 0x2E, omittingEmptySubsequences: false).allSatisfy { label in
@@ -23,9 +23,9 @@ private func isDomainName(_ name: String) -> Bool {
 }
 
 extension SettingKind where Value == String {
-    /// `example.org`, or `.example.org` for what lies below it.
+    /// `example.org`, or `.example.org` for all subdomains.
     static var domainPattern: SettingKind {
-        SettingKind("a domain name such as example.org, or .example.org for every name below it") { text in
+        SettingKind("a domain name such as example.org, or .example.org for all subdomains") { text in
             let name = text.first == "." ? String(text.dropFirst()) : text
             return isDomainName(name) ? (text.first == "." ? "." : "") + Domain(name).name : nil
         }
@@ -46,7 +46,7 @@ extension SettingKind where Value == String {
         }
     }
 
-    /// What listeners, credentials and providers are called in logs and references.
+    /// The name of a listener, credential or provider.
     static var shortName: SettingKind {
         SettingKind("a name of letters, digits, `-`, `_` and `.`") { text in
             let isPlain = text.utf8.allSatisfy {
@@ -65,7 +65,7 @@ extension SettingKind where Value == Mailbox {
                 let domain = SettingKind<Domain>.domain.parse(String(text[text.utf8.index(after: at)...]))
             else { return nil }
             let local = text[..<at]
-            // Quoted local parts are for machines; who writes a configuration by hand can do without.
+            // Quoted local parts are not supported in the configuration.
             let isPlain = local.utf8.allSatisfy { octet in
                 octet > 0x20 && octet != 0x7F && !"()<>[]:;@\\,\"".utf8.contains(octet)
             }
@@ -87,7 +87,7 @@ extension SettingKind where Value == Network {
     static var network: SettingKind {
         SettingKind("a network such as 10.0.0.0/8 or 2001:db8::/32") { text in
             guard let network = Network(text) else { return nil }
-            // `10.1.2.3/8` is more often a slip than a wish.
+            // Host bits, as in `10.1.2.3/8`, are usually a typing error.
             guard let slash = text.firstIndex(of: "/") else { return network }
             return IPAddress(text[..<slash]) == network.address ? network : nil
         }

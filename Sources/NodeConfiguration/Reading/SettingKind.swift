@@ -124,7 +124,7 @@ private let sizeUnits: [(name: String, octets: Int)] = [
     ("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1),
 ]
 
-/// In the largest unit that divides it.
+/// Writes a size in the largest unit that divides it.
 func sizeText(_ octets: Int) -> String {
     let unit = sizeUnits.first { octets != 0 && octets % $0.octets == 0 } ?? ("B", 1)
     return "\(octets / unit.octets)\(unit.name)"
@@ -168,7 +168,7 @@ extension SettingKind where Value: CaseIterable & RawRepresentable, Value.RawVal
 }
 
 extension SettingKind {
-    /// One of some words.
+    /// One of a fixed set of words.
     static func words(_ words: KeyValuePairs<String, Value>) -> SettingKind {
         let names = words.map { "`\($0.key)`" }
         return SettingKind(names.dropLast().joined(separator: ", ") + " or " + (names.last ?? "")) { text in
