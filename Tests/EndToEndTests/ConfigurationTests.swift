@@ -92,9 +92,9 @@ struct ConfigurationTests {
             #expect(check.code == 0)
             #expect(
                 check.output.contains("13:36: warning: `tls.certificates[0].certificate`: ")
-                    && check.output.contains("mx.crt ended at 2021-"), "\(check)")
+                    && check.output.contains("mx.crt expired at 2021-"), "\(check)")
             try node.start()
-            #expect(node.log.text.contains("mx.crt ended at 2021-"))
+            #expect(node.log.text.contains("mx.crt expired at 2021-"))
         }
     }
 

@@ -38,6 +38,12 @@ struct SettingsInForceTests {
         #expect(!page.text.contains("hunter2"))
     }
 
+    @Test("a duration is shown in its largest whole unit", arguments: ["30d", "36h", "75s", "60001ms"])
+    func showsDurations(_ text: String) throws {
+        let page = try Self.page("delivery: {retry: {lifetime: \(text)}}", changedOnly: true)
+        #expect(Self.value("delivery.retry.lifetime", in: page) == [text])
+    }
+
     @Test("only what differs is shown where that is asked for")
     func showsChanged() throws {
         let page = try Self.page(Self.more, changedOnly: true)

@@ -146,16 +146,15 @@ extension SettingKind where Value == Duration {
     }
 }
 
-private let durationUnits: [(name: String, length: Duration)] = [
-    ("d", .seconds(86_400)), ("h", .seconds(3600)), ("m", .seconds(60)), ("s", .seconds(1)),
-    ("ms", .milliseconds(1)),
+private let durationUnits: [(name: String, milliseconds: Int)] = [
+    ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000),
 ]
 
+/// Writes a duration in the largest unit that divides it.
 func durationText(_ duration: Duration) -> String {
-    guard duration != .zero else { return "0s" }
-    let unit =
-        durationUnits.first { duration / $0.length == (duration / $0.length).rounded() } ?? ("s", .seconds(1))
-    return "\(Int(duration / unit.length))\(unit.name)"
+    let total = Int(duration.wholeMilliseconds)
+    let unit = durationUnits.first { total % $0.milliseconds == 0 } ?? ("ms", 1)
+    return total == 0 ? "0s" : "\(total / unit.milliseconds)\(unit.name)"
 }
 
 extension SettingKind where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
