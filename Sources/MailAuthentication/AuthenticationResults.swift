@@ -1,0 +1,58 @@
+package import DNSRecords
+package import MailValues
+
+/// What the SMTP session shows about the sender of a message.
+package struct SessionIdentity: Sendable, Equatable {
+    static let unknownClient = Outcome(.temperror, "the client's address is not known")
+
+    /// Nil if a proxy did not pass it on.
+    package let client: IPAddress?
+    package let helloName: String?
+    package let reversePath: ReversePath
+
+    package init(client: IPAddress?, helloName: String?, reversePath: ReversePath) {
+        self.client = client
+        self.helloName = helloName
+        self.reversePath = reversePath
+    }
+}
+
+/// The results of all checks for one message.
+package struct AuthenticationResults: Sendable, Equatable {
+    package let client: IPAddress?
+    package let iprev: Outcome
+    package let spf: SPFResult
+    /// Never empty: an unsigned message has one result with the status `absent`.
+    package let dkim: [DKIMResult]
+    package let dmarc: DMARCResult
+    package let arc: ARCResult
+
+    /// Runs the checks concurrently.
+    ///
+    /// To set a deadline, cancel the task. Finished checks keep their results, and the others are `temperror`.
+    ///
+    /// - Parameter trustedSealers: domains in the form of `DNSName.normalized`.
+    package static func check(
+        _ message: MessageContent, from session: SessionIdentity, trustedSealers: Set<String>,
+        resolver: any DNSResolver, now: Timestamp
+    ) async -> AuthenticationResults {
+        let dns = Lookups(resolver: resolver)
+        async let iprev = checkReverseName(of: session.client, dns)
+        async let spf = SPFCheck.result(for: session, dns)
+        async let discovery = DMARCCheck(author: message.authorDomain, dns)
+        let dkimCheck = DKIMCheck(message, now: now)
+        let arcCheck = ARCCheck(message, trustedSealers: trustedSealers, now: now)
+        let hashes = await message.bodyHashes(Set(dkimCheck.bodyRequests + arcCheck.bodyRequests))
+        async let arc = arcCheck.result(message, hashes, dns)
+        let dkim = await dkimCheck.results(hashes, dns)
+        var dmarcCheck = await discovery
+        let dmarc = await dmarcCheck.result(spf: spf, dkim: dkim)
+        return await AuthenticationResults(
+            client: session.client, iprev: iprev, spf: spf, dkim: dkim, dmarc: dmarc, arc: arc)
+    }
+
+    private static func checkReverseName(of client: IPAddress?, _ dns: Lookups) async -> Outcome {
+        guard let client else { return SessionIdentity.unknownClient }
+        return await ReverseNames(of: client, stopsAtFirst: true, dns).outcome
+    }
+}

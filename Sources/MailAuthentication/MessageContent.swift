@@ -1,0 +1,68 @@
+import DNSRecords
+import MailValues
+import MessageFormat
+
+/// A message as it was received, with CRLF line ends. The body is read only if a signature needs it.
+package struct MessageContent: Sendable {
+    private let header: HeaderEdit
+    private let fieldsByName: [String: [ArraySlice<UInt8>]]
+    private let laterPieces: Range<Int>
+    private let read: @Sendable (Int) throws -> [UInt8]
+
+    /// - Parameters:
+    ///   - firstPieces: contain at least the header section.
+    ///   - laterPieces: the numbers for which `read` returns the rest of the message.
+    package init(
+        _ firstPieces: [[UInt8]], laterPieces: Range<Int> = 0..<0,
+        read: @escaping @Sendable (Int) throws -> [UInt8] = { _ in [] }
+    ) {
+        header = HeaderEdit(firstPieces, rules: HeaderRules(authenticationServiceIDs: []))
+        let section = header.originalSection
+        var fields: [String: [ArraySlice<UInt8>]] = [:]
+        for field in header.isTooLong ? [] : header.scan.fields {
+            var octets = section[field.octets]
+            if octets.last == 0x0A { octets.removeLast() }
+            if octets.last == 0x0D { octets.removeLast() }
+            fields[section[field.nameOctets].lowerCaseText, default: []].append(octets)
+        }
+        fieldsByName = fields
+        self.laterPieces = laterPieces
+        self.read = read
+    }
+
+    /// The fields with this lower-case name, from the top, without their final CRLF.
+    func fields(_ name: String) -> [ArraySlice<UInt8>] { fieldsByName[name] ?? [] }
+
+    /// Nil unless there is one From field with exactly one valid domain (RFC 9989 §5.3.1).
+    var authorDomain: String? {
+        guard !header.isTooLong, let domains = header.fromDomains(), Set(domains).count == 1 else {
+            return nil
+        }
+        return DNSName.normalized(domains[0].name)
+    }
+
+    /// The canonical fields that an `h=` tag selects. Each is used once, from the bottom (RFC 6376 §5.4.2).
+    func signedFields(_ names: [String], _ form: Canonicalization) -> [UInt8] {
+        var unused = fieldsByName
+        var octets: [UInt8] = []
+        for name in names {
+            guard let field = unused[name]?.popLast() else { continue }
+            octets += form.field(field)
+            octets += [0x0D, 0x0A]
+        }
+        return octets
+    }
+
+    /// Returns no hashes if a piece cannot be read or the task is cancelled.
+    func bodyHashes(_ requests: Set<BodyHasher.Request>) async -> [BodyHasher.Request: BodyHasher.Hash] {
+        guard !requests.isEmpty else { return [:] }
+        var hasher = BodyHasher(requests)
+        for piece in header.body { hasher.update(piece) }
+        for number in laterPieces {
+            await Task.yield()
+            guard !Task.isCancelled, let piece = try? read(number) else { return [:] }
+            hasher.update(piece)
+        }
+        return hasher.finish()
+    }
+}
