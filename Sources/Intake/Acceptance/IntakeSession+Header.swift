@@ -22,7 +22,9 @@ extension IntakeSession {
             return discard(message, .policy(reply))
         }
         let head = head(of: message, edit, transaction)
-        if policy.judge != nil { message.original = isWhole ? message.buffer : [received.originalSection] }
+        if messageJudge(for: transaction) != nil {
+            message.original = isWhole ? message.buffer : [received.originalSection]
+        }
         message.firstPiece = isWhole ? edit.content(prepending: head) : [head, edit.editedSection]
         message.buffer = isWhole ? [] : edit.body
         message.bufferOctets = message.buffer.reduce(0) { $0 + $1.count }

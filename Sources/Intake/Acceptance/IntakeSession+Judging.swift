@@ -1,6 +1,7 @@
 import MailValues
 import MessageFormat
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 
 /// The second step of acceptance: the node decides about the complete message.
@@ -12,7 +13,7 @@ extension IntakeSession {
     func judge(_ message: IncomingMessage, _ end: IncomingMessage.EndOfData) -> Answer? {
         if let refusal = message.refusal { return refuse(message, refusal) }
         let judgement = judgeByCampaigns(message)
-        guard judgement.refusal == nil, let judge = policy.judge, let transaction else {
+        guard judgement.refusal == nil, let transaction, let judge = messageJudge(for: transaction) else {
             return apply(judgement, to: message, end)
         }
         let received = ReceivedMessage(
@@ -21,13 +22,23 @@ extension IntakeSession {
             recipients: transaction.recipients, facts: end.facts,
             original: OriginalOctets(
                 id: message.id, inMemory: message.original, chunkCount: message.chunks?.count ?? 1,
-                store: flow.store))
+                store: flow.store),
+            resolver: flow.resolver)
         let task = Task.detached { [self, lane = end.asker.lane] in
             let result = judgement.merging(await judge.judge(received))
             lane.run { self.judged(message, result, end) }
         }
         message.phase = .judging(task, judge: judge.name)
         return nil
+    }
+
+    /// The judge that examines this transaction's message, if any.
+    func messageJudge(for transaction: Transaction) -> (any MessageJudge)? {
+        guard let judge = policy.judge else { return nil }
+        if judge.examinesRelayClients { return judge }
+        // A message that does not prove its provisional right is refused before it is judged.
+        let mayRelay = transaction.provisional != nil || policy.relay.right(of: transaction.standing) != nil
+        return mayRelay ? nil : judge
     }
 
     private func judged(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData)

@@ -1,3 +1,4 @@
+package import MailAuthentication
 package import MailValues
 package import MessageFormat
 package import QueueEngine
@@ -30,6 +31,8 @@ package struct Judgement: Sendable, Equatable {
     package var holds: [Envelope.Hold] = []
     /// A 4yz or 5yz reply. Intake appends the message's id.
     package var refusal: Reply?
+    /// Nil if the sender was not checked.
+    package var authentication: AuthenticationResults?
     var fingerprints: [Fingerprint] = []
 
     package init() {}
@@ -43,12 +46,14 @@ package struct Judgement: Sendable, Equatable {
         merged.tags += later.tags
         merged.holds += later.holds
         merged.refusal = refusal ?? later.refusal
+        merged.authentication = authentication ?? later.authentication
         return merged
     }
 
-    /// Adds the fingerprints, the score and the findings, strongest first.
+    /// Adds the fingerprints, the authentication results, the score and the findings, strongest first.
     func describe(in event: inout Event) {
         if !fingerprints.isEmpty { event.add("fingerprints", .list(fingerprints.map(\.description))) }
+        if let authentication { event.add("authentication", .list(authentication.lines)) }
         guard !findings.isEmpty else { return }
         let sorted = findings.sorted { abs($0.weight) > abs($1.weight) }
         var entries = sorted.prefix(Self.findingsRecordedMost).map {

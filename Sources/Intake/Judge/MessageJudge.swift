@@ -9,5 +9,12 @@ package protocol MessageJudge: AnyObject, Sendable {
     /// Completes "timed out waiting for …" in events.
     var name: String { get }
 
+    /// If false, intake skips the judge for clients that may relay: by login, network or certificate.
+    var examinesRelayClients: Bool { get }
+
     func judge(_ message: ReceivedMessage) async -> Judgement
+}
+
+extension MessageJudge {
+    package var examinesRelayClients: Bool { true }
 }

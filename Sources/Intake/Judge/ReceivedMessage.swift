@@ -1,3 +1,4 @@
+package import DNSRecords
 package import MailValues
 package import QueueEngine
 package import RoutingPolicy
@@ -17,4 +18,6 @@ package struct ReceivedMessage: Sendable {
     package let recipients: [Recipient]
     package let facts: MessageFacts
     package let original: OriginalOctets
+    /// The node's resolver. It outlives the judge, which is replaced at each reload.
+    package let resolver: (any DNSResolver)?
 }
