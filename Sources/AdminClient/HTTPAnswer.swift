@@ -8,7 +8,7 @@ package struct HTTPAnswer: Equatable, Sendable {
         package var description: String {
             switch self {
             case .noStatusLine: "the answer is not HTTP"
-            case .headerTooLong: "the header of the answer does not end"
+            case .headerTooLong: "the header of the answer is too long"
             case .badHeader, .badLength: "the header of the answer cannot be read"
             case .badChunk: "the body of the answer cannot be read"
             case .cutShort: "the answer ends too early"

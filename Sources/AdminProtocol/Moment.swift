@@ -85,7 +85,7 @@ extension Moment: Codable {
     package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         guard let value = Moment(try container.decode(String.self)) else {
-            throw DecodingError.dataCorruptedError(in: container, debugDescription: "not a time of RFC 3339")
+            throw DecodingError.dataCorruptedError(in: container, debugDescription: "not an RFC 3339 time")
         }
         self = value
     }

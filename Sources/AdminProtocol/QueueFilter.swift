@@ -53,7 +53,7 @@ extension QueueFilter {
         }
     }
 
-    private static let known = "there are \(Name.allCases.map(\.rawValue).joined(separator: ", "))"
+    private static let known = "use one of: \(Name.allCases.map(\.rawValue).joined(separator: ", "))"
 
     private mutating func set(_ name: Name, _ value: String) throws(AdminProblem) {
         switch name {
@@ -61,7 +61,7 @@ extension QueueFilter {
             id = value.uppercased()
             // Letters of ASCII alone: some others change each time they are made upper case.
             guard (1...26).contains(value.utf8.count), value.utf8.allSatisfy({ $0 < 0x80 }) else {
-                throw Self.bad(name, value, "an id has 26 letters")
+                throw Self.bad(name, value, "a queue id has at most 26 letters and digits")
             }
         case .sender: sender = value
         case .recipient: recipient = value
@@ -71,11 +71,11 @@ extension QueueFilter {
         case .state:
             state = QueueEntry.State(rawValue: value)
             let states = QueueEntry.State.allCases.map(\.rawValue).joined(separator: ", ")
-            guard state != nil else { throw Self.bad(name, value, "there are \(states)") }
+            guard state != nil else { throw Self.bad(name, value, "use one of: \(states)") }
         case .reply: reply = value
         case .all:
             all = value == "true"
-            guard all else { throw Self.bad(name, value, "it is true or not given") }
+            guard all else { throw Self.bad(name, value, "the only valid value is true") }
         }
     }
 

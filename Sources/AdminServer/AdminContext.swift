@@ -35,12 +35,12 @@ struct CallerMiddleware: RouterMiddleware {
         _ request: Request, context: AdminContext, next: (Request, AdminContext) async throws -> Response
     ) async throws -> Response {
         guard let socket = context.channel as? any SocketOptionProvider else {
-            return AdminProblem(.internalError, "the connection is no socket").response
+            return AdminProblem(.internalError, "the connection is not a socket").response
         }
         let future: EventLoopFuture<Credentials> = socket.unsafeGetSocketOption(
             level: .socket, name: Self.peerCredentials)
         guard let peer = try? await future.get(), peer.uid != .max else {
-            return AdminProblem(.forbidden, "the kernel does not say who you are").response
+            return AdminProblem(.forbidden, "cannot identify the calling user (SO_PEERCRED)").response
         }
         var context = context
         context.caller = Caller(uid: peer.uid, gid: peer.gid, pid: peer.pid)

@@ -111,17 +111,17 @@ extension AdminServer.Failure: CustomStringConvertible {
     package var description: String {
         switch self {
         case .alreadyServed(let path):
-            "another process answers at \(path): end it, or set `admin.socket`"
+            "another process listens at \(path): stop it, or set `admin.socket`"
         case .notASocket(let path):
-            "\(path) is there and is no socket: move it away, or set `admin.socket`"
+            "\(path) exists and is not a socket: move it away, or set `admin.socket`"
         case .noSuchGroup(let name):
             "there is no group \(name): create it, or set `admin.group`"
         case .notPermitted(let path, let reason):
-            "\(path) cannot be given to the group that may open it (\(reason)): put the user of the node into "
-                + "that group, or set `admin.group`; if it is in the group, allow `chown` in SystemCallFilter of the "
+            "cannot change the group of \(path) (\(reason)): add the node's user to "
+                + "the socket's group, or set `admin.group`; if it is in the group, allow `chown` in SystemCallFilter of the "
                 + "systemd unit"
         case .cannotListen(let path, let reason):
-            "cannot listen at \(path): \(reason); give its folder to the user of the node, or set `admin.socket`"
+            "cannot listen at \(path): \(reason); make its directory writable for the node's user, or set `admin.socket`"
         case .stopped(let detail): "the admin socket is closed: \(detail)"
         }
     }

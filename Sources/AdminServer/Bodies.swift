@@ -37,7 +37,7 @@ extension Request {
         do {
             octets = try await request.collectBody(upTo: AdminAPI.requestOctets)
         } catch is NIOTooManyBytesError {
-            throw AdminProblem(.badRequest, "the request is longer than \(AdminAPI.requestOctets) octets")
+            throw AdminProblem(.badRequest, "the request is longer than \(AdminAPI.requestOctets) bytes")
         }
         do {
             return try JSONDecoder().decode(type, from: Data(octets.readableBytesView))
@@ -57,9 +57,9 @@ extension Request {
         return switch error as? DecodingError {
         case .keyNotFound(let key, let context): "\(place(context, key)) is missing"
         case .typeMismatch(_, let context), .valueNotFound(_, let context):
-            "\(place(context)) has a value of another type"
+            "\(place(context)) has the wrong type"
         case .dataCorrupted(let context) where !context.codingPath.isEmpty:
-            "\(place(context)) has no such value"
+            "\(place(context)) has an invalid value"
         case .dataCorrupted, nil: "it is not JSON"
         @unknown default: "it is not JSON"
         }
@@ -75,7 +75,7 @@ extension AdminContext {
     /// Who asks; `CallerMiddleware` has let nobody in without.
     var knownCaller: Caller {
         get throws(AdminProblem) {
-            guard let caller else { throw AdminProblem(.internalError, "nobody asked who is calling") }
+            guard let caller else { throw AdminProblem(.internalError, "the caller was not identified") }
             return caller
         }
     }

@@ -84,8 +84,8 @@ extension MetricsServer.Failure: CustomStringConvertible {
     package var description: String {
         switch self {
         case .cannotListen(let address, let reason):
-            "cannot listen at \(address): \(reason); free it, or set `admin.metrics`"
-        case .stopped(let detail): "the metrics page is closed: \(detail)"
+            "cannot listen at \(address): \(reason); free the port, or set `admin.metrics`"
+        case .stopped(let detail): "the metrics server has stopped: \(detail)"
         }
     }
 }

@@ -58,7 +58,7 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
         case .failing: failingCount -= 1
         }
         precondition(
-            promptCount >= 0 && slowCount >= 0 && failingCount >= 0, "a look-up gave its place back twice")
+            promptCount >= 0 && slowCount >= 0 && failingCount >= 0, "a lookup was released twice")
     }
 
     /// A look-up that waits has waited long enough: always the one that has waited longest of its kind.

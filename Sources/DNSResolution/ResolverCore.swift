@@ -79,7 +79,7 @@ final class ResolverCore: Sendable {
         wakeDescriptor = eventfd(0, CInt(EFD_NONBLOCK | EFD_CLOEXEC))
         guard wakeDescriptor >= 0 else {
             context.delete()
-            throw .libraryFailed(detail: "no eventfd: errno \(errno)")
+            throw .libraryFailed(detail: "cannot create an eventfd: errno \(errno)")
         }
         state = Mutex(
             State(
@@ -136,7 +136,7 @@ final class ResolverCore: Sendable {
             if state.isStopping { return .temporary("the resolver is closed") }
             if let outcome = Self.cached(key, in: &state, now: now) { return outcome }
             if let flight = state.flights[key] {
-                if flight.isOverdue { return .temporary("no answer in time for \(key.name)") }
+                if flight.isOverdue { return .temporary("DNS lookup of \(key.name) timed out") }
                 state.statistics.joined += 1
                 state.flights[key]?.waiters.append(waiter)
                 return nil
@@ -162,7 +162,7 @@ final class ResolverCore: Sendable {
         switch admission {
         case .refuse:
             state.statistics.overLimit += 1
-            return .temporary("too many look-ups are waiting")
+            return .temporary("too many DNS lookups are waiting")
         case .wait:
             state.timeouts.append(timer)
         case .run(let place):
@@ -186,7 +186,7 @@ final class ResolverCore: Sendable {
             }
             return state.flights[key]?.waiters.remove(at: index)
         }
-        found?.continuation.resume(returning: .temporary("the look-up was cancelled"))
+        found?.continuation.resume(returning: .temporary("the DNS lookup was cancelled"))
     }
 
     /// A name counts as proven if it or the name above it has answered: `mx1.example.org` by `example.org`.
@@ -271,7 +271,7 @@ final class ResolverCore: Sendable {
         var begin: [Tag] = []
         while !state.isStopping, let next = state.gate.next() {
             guard var flight = state.flights[next.id], case .waiting = flight.phase else {
-                preconditionFailure("who waits in the gate waits in the table")
+                preconditionFailure("a queued lookup is missing from the table")
             }
             flight.phase = .running(next.place)
             flight.deadline = now + limits.timeout
@@ -311,7 +311,7 @@ final class ResolverCore: Sendable {
             state.wakesAt = [state.patience.first?.due, state.timeouts.first?.due].compactMap(\.self).min()
             return state.wakesAt
         }
-        for waiter in given { waiter.continuation.resume(returning: .temporary("no answer in time")) }
+        for waiter in given { waiter.continuation.resume(returning: .temporary("the DNS lookup timed out")) }
         start(begin)
         return next
     }
@@ -327,7 +327,8 @@ final class ResolverCore: Sendable {
             state.flights[key]?.waiters = []
             state.flights[key]?.isOverdue = true
             remember(key.name, answered: false, in: &state)
-            state.cache.set(key, (.temporary("no answer in time for \(key.name)"), now + limits.failureHold))
+            state.cache.set(
+                key, (.temporary("DNS lookup of \(key.name) timed out"), now + limits.failureHold))
         }
         return flight.waiters
     }
@@ -359,7 +360,7 @@ final class ResolverCore: Sendable {
         guard code == 0 else {
             Unmanaged.passUnretained(self).release()
             context.delete()
-            throw .libraryFailed(detail: "no thread: errno \(code)")
+            throw .libraryFailed(detail: "cannot create a thread: errno \(code)")
         }
         pthread_detach(thread)
     }

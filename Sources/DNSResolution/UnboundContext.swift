@@ -14,7 +14,7 @@ final class UnboundContext: @unchecked Sendable {
 
     init(_ settings: ResolverSettings) throws(ResolverOpenError) {
         guard let raw = ub_ctx_create() else {
-            throw .libraryFailed(detail: "no context: out of memory or no random numbers")
+            throw .libraryFailed(detail: "cannot create a context: out of memory or no random numbers")
         }
         self.raw = raw
         fileDescriptor = ub_fd(raw)
@@ -190,7 +190,7 @@ extension LookupOutcome {
         // "Nothing that we can read" is not "nothing": an implicit MX in its place would send mail to the
         // wrong host.
         guard !records.isEmpty || data.isEmpty else {
-            return .failure(.temporary(detail: "no legible record for \(key.name)"))
+            return .failure(.temporary(detail: "no valid record for \(key.name)"))
         }
         return .success(records)
     }

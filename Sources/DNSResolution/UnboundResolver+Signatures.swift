@@ -9,19 +9,19 @@ extension UnboundResolver {
     /// What keeps every answer from being validated, and the remedy; nil: nothing that we know of.
     package var signatureProblem: (what: String, remedy: String)? {
         guard core.statistics.lacksSignatures else { return nil }
-        let off = "set `dns.trust-anchor: none` to do without validation"
+        let off = "set `dns.trust-anchor: none` to turn validation off"
         guard !forwarders.isEmpty else {
             return (
-                "DNS answers arrive here without DNSSEC signatures, so none is believed",
-                "does a firewall or a router answer in place of the DNS servers? Name a resolver that validates in "
+                "DNS answers arrive without DNSSEC signatures, so all of them fail validation",
+                "check whether a firewall or router intercepts DNS. Set a resolver that supports DNSSEC in "
                     + "`dns.forward`, or \(off)"
             )
         }
         let names = forwarders.map(\.address.description).joined(separator: ", ")
         return (
-            "the resolver in `dns.forward` (\(names.printable(limit: 100))) sends no DNSSEC signatures, so none of its "
-                + "answers is believed",
-            "name one that does, or \(off)"
+            "the resolver in `dns.forward` (\(names.printable(limit: 100))) sends no DNSSEC signatures, so all of its "
+                + "answers fail validation",
+            "use a resolver that supports DNSSEC, or \(off)"
         )
     }
 

@@ -46,8 +46,8 @@ package final class UnboundResolver: DNSResolver {
             if fitting != settings.limits {
                 settings.limits = fitting
                 warnings.append(
-                    "dns: this process may open \(files.rlim_cur) files, too few for its look-ups: "
-                        + "\(fitting.socketCount) at once instead. Raise the limit (LimitNOFILE, ulimit -n).")
+                    "dns: this process may open only \(files.rlim_cur) files, so DNS lookups are limited to "
+                        + "\(fitting.socketCount) sockets. Raise the limit (LimitNOFILE, ulimit -n).")
             }
         }
         return warnings

@@ -30,7 +30,7 @@ package final class EventFile: EventSink {
         package var description: String {
             switch self {
             case .cannotOpen(let path, let reason):
-                "\(path) cannot be opened: \(reason); give its folder to the user of the node, or set `events.file`"
+                "\(path) cannot be opened: \(reason); make its directory writable for the node's user, or set `events.file`"
             }
         }
     }

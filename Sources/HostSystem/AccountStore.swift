@@ -13,7 +13,7 @@ package enum AccountStoreError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .failed(let file, let reason): "\(file): \(reason)"
         case .notPrivate(let file, let mode):
-            "\(file) has mode 0\(String(mode, radix: 8)): others than its owner may read it; chmod 600 it"
+            "\(file) has mode 0\(String(mode, radix: 8)): other users have access to it; run chmod 600 on it"
         case .malformed(let file, let error): "\(file), \(error)"
         }
     }

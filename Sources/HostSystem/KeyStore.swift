@@ -15,8 +15,8 @@ package enum KeyStoreError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .failed(let file, let reason): "\(file): \(reason)"
         case .notPrivate(let file, let mode):
-            "\(file) has mode 0\(String(mode, radix: 8)): others than its owner may read this key; chmod 600 it"
-        case .exists(let file): "\(file) is there already, and a key is never written over"
+            "\(file) has mode 0\(String(mode, radix: 8)): other users have access to this key; run chmod 600 on it"
+        case .exists(let file): "\(file) already exists, and a key is never overwritten"
         case .malformed(let file, let error): "\(file) \(error)"
         }
     }

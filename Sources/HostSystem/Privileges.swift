@@ -17,7 +17,7 @@ package enum Privileges {
                 "there is no group \(name): create it (addgroup --system \(name)) or set `group:`"
             case .refused(let detail): "could not change user: \(detail)"
             case .incomplete(let detail):
-                "root could not be given up in every thread: \(detail); start the node as its own user, with "
+                "could not drop root privileges in every thread: \(detail); start the node as its own user, with "
                     + "CAP_NET_BIND_SERVICE, as the systemd unit chappe.service does"
             }
         }
@@ -54,7 +54,9 @@ package enum Privileges {
         else {
             throw .refused(String(cString: strerror(errno)))
         }
-        guard identity.user == 0 || setuid(0) != 0 else { throw .refused("root came back") }
+        guard identity.user == 0 || setuid(0) != 0 else {
+            throw .refused("the process could become root again")
+        }
         if identity.user != 0, let excess = ThreadRights.excess(over: identity) { throw .incomplete(excess) }
     }
 
@@ -69,7 +71,7 @@ package enum Privileges {
         let groups = supplementaryGroups
         defer {
             if seteuid(0) != 0 || setegid(group) != 0 || setgroups(groups.count, groups) != 0 {
-                preconditionFailure("who may take other rights for a while may take his own back")
+                preconditionFailure("could not restore the previous user")
             }
         }
         guard initgroups(user, identity.group) == 0, setegid(identity.group) == 0,

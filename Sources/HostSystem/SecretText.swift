@@ -22,7 +22,7 @@ package enum SecretText {
             return "it has several lines, and all of them are sent as the password"
         }
         if secret.utf8.first == 0x20 || secret.utf8.last == 0x20 || secret.utf8.last == 0x09 {
-            return "it begins or ends with a blank, which is sent as a part of the password"
+            return "it begins or ends with a space or tab, which is sent as a part of the password"
         }
         if isPostfixLine(secret) {
             return "it looks like a line of Postfix's `sasl_passwd`, and all of it is sent as the password; "
@@ -35,7 +35,7 @@ package enum SecretText {
         if let first = secret.unicodeScalars.first, let last = secret.unicodeScalars.last,
             secret.unicodeScalars.count > 1, quotes.contains(first), quotes.contains(last)
         {
-            return "it stands in quotation marks, which are sent as a part of the password; "
+            return "it is in quotation marks, which are sent as a part of the password; "
                 + "write the password without them"
         }
         return nil

@@ -20,7 +20,7 @@ package enum TextFile {
         do throws(FileText.Problem) { text = try SecretText.read(octets) } catch {
             throw NodeError("\(path), \(error)")
         }
-        guard !text.isEmpty else { throw NodeError("\(path): holds no password") }
+        guard !text.isEmpty else { throw NodeError("\(path): contains no password") }
         return text
     }
 

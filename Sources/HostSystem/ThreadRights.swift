@@ -44,7 +44,7 @@ struct ThreadRights: Equatable {
         over identity: Privileges.Identity, in folder: String = "/proc/self/task"
     ) -> String? {
         guard let listing = opendir(folder) else {
-            return "\(folder) cannot be read to see what is left of root"
+            return "cannot read \(folder) to check the privileges of the threads"
         }
         defer { closedir(listing) }
         var count = 0
@@ -58,7 +58,7 @@ struct ThreadRights: Equatable {
                 continue
             }
             guard let rights = ThreadRights(status: String(decoding: status, as: UTF8.self)) else {
-                return "the kernel does not say what thread \(thread) may do"
+                return "cannot read the privileges of thread \(thread)"
             }
             guard rights.isOnly(identity) else {
                 return "thread \(thread) still has users \(rights.users), groups \(rights.groups) and "

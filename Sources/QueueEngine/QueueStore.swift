@@ -163,7 +163,7 @@ package enum StoreError: Error, Sendable, Equatable {
 extension StoreError: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .full: "no room"
+        case .full: "the disk is full"
         case .sick(let detail): "the store cannot write: \(detail)"
         case .damaged(let detail): "damaged: \(detail)"
         }

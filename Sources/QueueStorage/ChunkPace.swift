@@ -16,7 +16,7 @@ struct ChunkPace: Sendable, Equatable {
     private var due: ContinuousClock.Instant?
 
     init(rate: Int) {
-        precondition(rate > 0, "a pace of nothing would never end")
+        precondition(rate > 0, "the rate must be positive")
         self.rate = rate
     }
 

@@ -70,7 +70,7 @@ final class Database: @unchecked Sendable {
             settings.database, directory, Int32(names.count), cNames.map { UnsafePointer($0) },
             [settings.small] + Family.allCases.map { settings[$0] }, &families, &failure)
         if let failure { throw DatabaseError(taking: failure) }
-        guard let opened else { throw .other("no database and no error") }
+        guard let opened else { throw .other("RocksDB returned neither a database nor an error") }
         raw = opened
         handles = families.compactMap { $0 }
         readOptions = rocksdb_readoptions_create()

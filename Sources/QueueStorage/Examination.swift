@@ -136,7 +136,7 @@ extension StoreDirectory {
             guard let header = try window.octets(at: 0, count: BlobFile.headerOctets).map(Array.init),
                 let footer = try window.octets(
                     at: window.count - BlobFile.footerOctets, count: BlobFile.footerOctets)
-            else { return StoreFinding(file: name, detail: "it is shorter than its ends") }
+            else { return StoreFinding(file: name, detail: "it is shorter than its header and footer") }
             let complaint = header.withUnsafeBytes {
                 BlobFile.complaint(header: $0, footer: footer, of: blob)
             }

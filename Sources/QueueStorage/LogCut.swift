@@ -56,7 +56,7 @@ struct LogCut {
             case .refused(let offset): try shorten(name, to: offset)
             case .unreadable(let offset):
                 guard seen >= syncedChange || isBehindSynced(number, offset) else {
-                    throw .damaged("Corruption: \(name): octet \(offset) was synced and does not read")
+                    throw .damaged("Corruption: \(name): octet \(offset) was synced but cannot be read")
                 }
                 try shorten(name, to: offset)
             }
@@ -84,7 +84,7 @@ struct LogCut {
         } catch {
             // RocksDB removes a log once its changes are in tables.
             if error.isMissing { return nil }
-            throw .other("\(name): what was refused could not be looked for: \(error)")
+            throw .other("\(name): cannot search the log for failed writes: \(error)")
         }
     }
 
@@ -100,7 +100,7 @@ struct LogCut {
     }
 
     private func failure(_ name: String) -> DatabaseError {
-        .other("\(name): what was refused could not be taken out: \(String(cString: strerror(errno)))")
+        .other("\(name): cannot remove failed writes from the log: \(String(cString: strerror(errno)))")
     }
 }
 

@@ -62,7 +62,7 @@ struct StoreDirectory: Sendable {
         let files = files
         guard files.contains("CURRENT") else {
             if let orphan = orphan(among: files) {
-                throw .damaged(file: "CURRENT", detail: "it is missing, but \(orphan) is there")
+                throw .damaged(file: "CURRENT", detail: "it is missing, but \(orphan) exists")
             }
             if !mayCreate { throw .missing(directory: path) }
             return nil
@@ -98,7 +98,7 @@ struct StoreDirectory: Sendable {
             // Which of the two is wrong, the other manifests tell.
             let others = files.filter { $0.hasPrefix("MANIFEST-") }
             guard others.isEmpty else {
-                throw .damaged(file: "CURRENT", detail: "it names \(name), but \(others.last!) is there")
+                throw .damaged(file: "CURRENT", detail: "it names \(name), but \(others.last!) exists")
             }
             throw .damaged(file: name, detail: "it is missing")
         }
@@ -120,7 +120,8 @@ struct StoreDirectory: Sendable {
                     file: name, detail: "it is \(octets) octets long, and was \(witnessed.octets)")
             }
             guard let manifest = content.withOctets({ Manifest($0) }) else {
-                throw StoreOpenError.damaged(file: name, detail: "it does not say what the store consists of")
+                throw StoreOpenError.damaged(
+                    file: name, detail: "the list of the store's files cannot be read from it")
             }
             return manifest
         } catch let error as StoreOpenError {

@@ -11,9 +11,9 @@ struct StoreMarker: Equatable, Sendable {
     var reason: String
 
     static let restore = StoreMarker(
-        by: "restore", reason: "restored from a backup: what is queued may have been delivered since")
+        by: "restore", reason: "restored from a backup: the message may have been delivered since")
     static let repair = StoreMarker(
-        by: "repair", reason: "opened by a repair: some of what was delivered may seem queued")
+        by: "repair", reason: "recovered by a repair: the message may have been delivered already")
 
     var text: String { "\(by)\n\(reason)\n" }
 

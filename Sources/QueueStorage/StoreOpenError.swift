@@ -22,15 +22,15 @@ extension StoreOpenError: CustomStringConvertible {
         case .locked(let directory):
             "the store in \(directory) is in use by another process"
         case .formatTooNew(let found, let known):
-            "the store has format \(found), this version knows up to \(known): "
+            "the store has format \(found), this version supports up to \(known): "
                 + "install the newer version again"
         case .damaged(let file, let detail):
-            "the store is damaged: \(file): \(detail). It was not opened, so that nothing is lost unseen; "
-                + "`chappe store repair` opens what can be read and says what cannot"
+            "the store is damaged: \(file): \(detail). It was not opened, to avoid losing mail unnoticed; "
+                + "`chappe store repair` recovers the readable messages and lists the lost ones"
         case .missing(let directory):
             "there is no store in \(directory)"
         case .noRoom(let directory, let detail):
-            "no room to open the store in \(directory): \(detail). Free some space on this file system"
+            "not enough disk space to open the store in \(directory): \(detail). Free some space on this file system"
         case .failed(let detail):
             "the store could not be opened: \(detail)"
         }

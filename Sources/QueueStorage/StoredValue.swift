@@ -23,7 +23,7 @@ extension StoredValueError: CustomStringConvertible {
         switch self {
         case .empty: "an empty value"
         case .unknownVersion(let version):
-            "a value of version \(version), this version knows \(StoredValue.version)"
+            "a value of version \(version), this version supports \(StoredValue.version)"
         case .malformed(let what): "a malformed \(what)"
         }
     }

@@ -275,12 +275,14 @@ final class Writer: @unchecked Sendable {
     }
 
     private func refuse(_ places: some Sequence<Int>) {
-        answer(places, .failure(health.refusal ?? .sick(detail: "the store is being mended")))
+        answer(
+            places, .failure(health.refusal ?? .sick(detail: "the store is recovering from a write error")))
     }
 
     private func refuseAll() {
         refuse(waiting.commits.indices)
-        backlog.refuse(health.refusal ?? .sick(detail: "the store is being mended"), into: &completions)
+        backlog.refuse(
+            health.refusal ?? .sick(detail: "the store is recovering from a write error"), into: &completions)
         completions.deliver()
     }
 
@@ -372,7 +374,8 @@ final class Writer: @unchecked Sendable {
             if database.ofWriter != nil { try database.replace { () throws(DatabaseError) in nil } }
             try cut.run()
             guard room.mayOpen else {
-                throw .noSpace("no room to open the store again: \(room.freeOctets) octets are free")
+                throw .noSpace(
+                    "not enough disk space to open the store again: \(room.freeOctets) octets are free")
             }
             try database.replace { () throws(DatabaseError) in
                 let database = try reopen()

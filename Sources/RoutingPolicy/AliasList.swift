@@ -17,19 +17,20 @@ package struct AliasTargets: Sendable, Equatable {
             ? String(item.dropFirst().dropLast()) : item
         let shown = "`\(item.printable(limit: 80))`"
         switch plain.first {
-        case "|": problems.append("\(shown) runs a command, which the node does not do; name an address")
-        case "/": problems.append("\(shown) is a file, and the node writes mail to none; name an address")
+        case "|": problems.append("\(shown) runs a command, which the node does not do; use an address")
+        case "/":
+            problems.append("\(shown) is a file, and the node does not deliver to files; use an address")
         case ":":
             problems.append(
                 "\(shown) is not supported; write the addresses here, with commas between them")
         case "\\":
             problems.append(
-                "\(shown) means a mailbox on this machine, and the node has none; name an address")
+                "\(shown) means a mailbox on this machine, and the node has none; use an address")
         default:
             if let target = Alias.Target(Self.address(in: item)) {
                 targets.append(target)
             } else {
-                problems.append("\(shown) is no address; between two addresses stands a comma")
+                problems.append("\(shown) is not an address; separate addresses with commas")
             }
         }
     }
@@ -128,7 +129,7 @@ package struct AliasFile: Sendable, Equatable {
                 Problem(
                     line: line,
                     message:
-                        "`\(name.printable(limit: 80))` is no name at this host; an alias is `name: address`"
+                        "`\(name.printable(limit: 80))` is not a valid local name; an alias is `name: address`"
                 ))
             return false
         }
@@ -137,7 +138,7 @@ package struct AliasFile: Sendable, Equatable {
                 Problem(
                     line: line,
                     message:
-                        "`\(alias.name.printable(limit: 80))` stands in line \(earlier) already, which counts"
+                        "`\(alias.name.printable(limit: 80))` is already defined in line \(earlier); that definition is used"
                 ))
             return false
         }

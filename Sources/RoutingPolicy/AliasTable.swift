@@ -69,7 +69,7 @@ package struct AliasTable: Sendable {
         if Self.isRole(alias.name) && !decidesRole(alias.name) {
             let setting = alias.name == "abuse" ? "relay.abuse" : alias.name
             return [
-                "`\(alias.name)` is read by whom the setting `\(setting)` names; this alias has no effect"
+                "mail for `\(alias.name)` goes to the address in the setting `\(setting)`; this alias has no effect"
             ]
         }
         var walk = Walk(table: self, usesOthers: true)
@@ -81,7 +81,7 @@ package struct AliasTable: Sendable {
         var problems: [String] = []
         if walk.loopsToStart { problems.append("\(name) leads back to itself; that target has no effect") }
         problems += walk.deadEnds.map {
-            "\(name) leads to `\($0.printable(limit: 80))`, which has no alias, and the node has no mailboxes; name an address"
+            "\(name) leads to `\($0.printable(limit: 80))`, which has no alias, and the node has no mailboxes; use an address"
         }
         return problems
     }

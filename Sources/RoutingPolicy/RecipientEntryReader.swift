@@ -102,8 +102,8 @@ struct RecipientEntryReader {
             throw .init(
                 line: line,
                 message:
-                    "one recipient a line, without spaces, and not `\(text.printable(limit: 80))`; a title is "
-                    + "deleted or begins with `#`")
+                    "expected one recipient per line, without spaces, not `\(text.printable(limit: 80))`; if it is a title, "
+                    + "delete it or begin it with `#`")
         }
         guard text.utf8.contains(0x40) else { return ([text], doubt(about: text)) }
         guard let localPart = try localPart(ofOwn: text, line: line) else {
@@ -137,9 +137,11 @@ struct RecipientEntryReader {
         let octets = localPart.utf8
         guard octets.first != UInt8(ascii: "\"") else { return nil }
         let shown = localPart.printable(limit: 80)
-        if localPart == "*" { return "`*` is a mailbox of that name; \(RecipientWord.everybody.remedy)" }
+        if localPart == "*" {
+            return "`*` is read as a mailbox name, not a wildcard; \(RecipientWord.everybody.remedy)"
+        }
         guard let odd = octets.first(where: { "()<>[]:;@\\,\"".utf8.contains($0) }) else { return nil }
-        return "`\(shown)` matches nobody: `\(Unicode.Scalar(odd))` stands in no address without quotes"
+        return "`\(shown)` matches nobody: `\(Unicode.Scalar(odd))` is not allowed in an unquoted address"
     }
 }
 

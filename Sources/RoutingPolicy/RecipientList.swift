@@ -116,7 +116,7 @@ package struct RecipientList: Sendable, Equatable {
             if !entry.contains(0x20), below?.first ?? 0x22 == 0x22 {
                 let word = String(decoding: entry, as: UTF8.self).printable(limit: 80)
                 note(
-                    "`\(word)` is taken for a mailbox of that name; if it is a heading, delete it",
+                    "`\(word)` is read as a mailbox name; if it is a heading, delete it",
                     unusual.line.number)
             }
         }
@@ -125,7 +125,7 @@ package struct RecipientList: Sendable, Equatable {
         // `"PrimarySmtpAddress"`, as a table of one column begins.
         if heading == .certain { return true }
         guard entry.contains(0x20), entry.first != 0x22 else { return false }
-        note("taken for a title, and left out; delete it, or begin it with `#`", unusual.line.number)
+        note("ignored as a title; delete it, or begin it with `#`", unusual.line.number)
         return true
     }
 
@@ -144,7 +144,7 @@ package struct RecipientList: Sendable, Equatable {
             let heading = table.loneHeading
             if let heading {
                 note(
-                    "taken for a heading, and left out; delete it, or begin it with `#`", heading.line.number)
+                    "ignored as a heading; delete it, or begin it with `#`", heading.line.number)
             }
             for row in table.rows where row.line.number != heading?.line.number {
                 for cell in row.cells where !cell.isEmpty { try add(cell, row.line, reader) }
@@ -168,12 +168,12 @@ package struct RecipientList: Sendable, Equatable {
             guard !localParts.isEmpty else {
                 throw Problem(
                     line: stranger.line,
-                    message: "`\(address)` is not of \(reader.domain), and no other address is")
+                    message: "neither `\(address)` nor any other address is in \(reader.domain)")
             }
             note(
                 strangers == 1
-                    ? "`\(address)` is not of \(reader.domain), and left out"
-                    : "`\(address)` and \(strangers - 1) more are not of \(reader.domain), and left out",
+                    ? "`\(address)` is not in \(reader.domain) and is ignored"
+                    : "`\(address)` and \(strangers - 1) more are not in \(reader.domain) and are ignored",
                 stranger.line)
         }
     }
@@ -214,7 +214,7 @@ package struct RecipientList: Sendable, Equatable {
         let word = String(decoding: first.entry.prefix { !";,|\t".utf8.contains($0) }, as: UTF8.self)
         guard name == word else { return }
         if localParts.count == 1, let meant = RecipientWord(word) {
-            let message = "`\(word)` is a mailbox of that name here; \(meant.remedy)"
+            let message = "`\(word)` is read as a mailbox name; \(meant.remedy)"
             // Nobody has a mailbox called `*`; there are some called `all`.
             guard word != "*" else { throw Problem(line: first.number, message: message) }
             note(message, first.number)
@@ -226,7 +226,7 @@ package struct RecipientList: Sendable, Equatable {
                 localParts.removeFirst()
             } else {
                 note(
-                    "`\(word)` is taken for a mailbox of that name; if it is a heading, delete it",
+                    "`\(word)` is read as a mailbox name; if it is a heading, delete it",
                     first.number)
             }
         }
@@ -265,8 +265,8 @@ package enum RecipientWord {
     /// The right form.
     package var remedy: String {
         switch self {
-        case .everybody: "for everybody write `recipients: any` in the configuration"
-        case .nobody: "for nobody but postmaster and abuse write `recipients: []` in the configuration"
+        case .everybody: "to accept all recipients, write `recipients: any` in the configuration"
+        case .nobody: "to accept only postmaster and abuse, write `recipients: []` in the configuration"
         }
     }
 }

@@ -64,7 +64,7 @@ struct RecipientTable {
         var rows: [Row] = []
         for (line, entry) in lines {
             guard let cells = Self.cells(of: entry, separator) else {
-                throw .init(line: line.number, message: "a quotation mark that is not closed")
+                throw .init(line: line.number, message: "a quotation mark is not closed")
             }
             rows.append(Row(line: line, cells: cells))
         }
@@ -115,13 +115,13 @@ struct RecipientTable {
         guard let first else {
             throw .init(
                 line: rows.first { $0.cells.count > 1 }?.line.number ?? 1,
-                message: "several columns, and no address in any: write one recipient a line")
+                message: "several columns, and no address in any: write one recipient per line")
         }
         // Titles hold no address: one that is not understood would be lost with them.
         if let lost = rows.first(where: { row in
             row.line.number < first.line.number && row.cells.contains { $0.contains(0x40) }
         }) {
-            throw .init(line: lost.line.number, message: "an address that is not understood")
+            throw .init(line: lost.line.number, message: "invalid address")
         }
         let titles = rows.last { $0.line.number < first.line.number && $0.cells.count > 1 }
         let headings = titles?.cells.map { RecipientEntryReader.bare(text(of: $0)) } ?? []
@@ -182,7 +182,7 @@ struct RecipientTable {
                 throw .init(
                     line: row.line.number,
                     message:
-                        "column \(column + 1) holds no address here; is a cell missing, or one without quotes?"
+                        "column \(column + 1) holds no address here; check for a missing cell or missing quotes"
                 )
             }
             try Self.checkLetters(of: addresses, in: row)
@@ -190,7 +190,7 @@ struct RecipientTable {
         }
         guard row.cells.count > 1 || !found.isEmpty else {
             throw .init(
-                line: row.line.number, message: "no address, where each line above has one: delete the line")
+                line: row.line.number, message: "this line has no address, unlike the lines above: delete it")
         }
         // Somebody whose address has moved to another column must not be lost. In a row as long as the headings nothing has
         // moved: the user has a login name like an address, and no mail.
@@ -200,7 +200,7 @@ struct RecipientTable {
             throw .init(
                 line: row.line.number,
                 message:
-                    "the address stands in another column than above; is a cell missing, or one without quotes?"
+                    "the address is in a different column than above; check for a missing cell or missing quotes"
             )
         }
         return found

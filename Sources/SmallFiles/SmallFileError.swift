@@ -13,8 +13,8 @@ package enum SmallFileError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .system(let code): String(cString: strerror(code))
-        case .notPrivate: "others than its owner may read it; chmod 600 it"
-        case .tooLong(let limit): "longer than \(limit) octets"
+        case .notPrivate: "other users have access to it; run chmod 600 on it"
+        case .tooLong(let limit): "longer than \(limit) bytes"
         }
     }
 }

@@ -133,6 +133,6 @@ package struct LogInspection {
             file: file,
             detail:
                 "it begins with change \(first), but \(before) ends before \(nextSequence): "
-                + "a log between is gone")
+                + "a log between them is missing")
     }
 }

@@ -124,108 +124,117 @@ package final class NodeMetrics: Sendable {
         self.registry = registry
         let r = registry
 
-        sessionsOpened = r.counter("chappe_sessions_total", "SMTP sessions that reached us.")
+        sessionsOpened = r.counter("chappe_sessions_total", "SMTP sessions opened by clients.")
         sessionsOpen = r.gauge("chappe_sessions", "SMTP sessions open now.")
         sessionsRefused = r.counters(
-            "chappe_sessions_refused_total", "Sessions that we ended, by cause.", label: "cause")
+            "chappe_sessions_refused_total", "Sessions that the node refused or closed, by cause.",
+            label: "cause")
         authentications = r.counters(
             "chappe_authentications_total", "AUTH exchanges, by outcome.", label: "outcome")
 
         gateRefused = r.counters(
             "chappe_gate_refused_total",
-            "Clients and accounts turned away for what is known of them, by cause.",
+            "Clients and accounts refused because of a block or their reputation, by cause.",
             label: "cause")
         gateSlowed = r.counters(
             "chappe_gate_slowed_total", "Clients and accounts answered slowly, by cause.", label: "cause")
         gateNoted = r.counters(
             "chappe_gate_noted_total",
-            "Clients and accounts let in although something is known of them, by cause.",
+            "Clients and accounts accepted despite a block or a bad reputation, by cause.",
             label: "cause")
         verdictDeeds = r.counters(
-            "chappe_verdict_messages_total", "Messages that came in and bore a verdict, by what was done.",
+            "chappe_verdict_messages_total", "Incoming messages that matched a campaign, by action.",
             label: "deed")
         verdictsHeld = r.counter(
-            "chappe_verdict_queue_held_total", "Queued messages held by a verdict that came after them.")
+            "chappe_verdict_queue_held_total",
+            "Queued messages held because a campaign was blocked after they arrived.")
         verdictsFreed = r.counter(
-            "chappe_verdict_queue_freed_total", "Messages freed because their verdict was taken back.")
+            "chappe_verdict_queue_freed_total",
+            "Messages released because their campaign is no longer blocked.")
 
         messagesAccepted = r.counter(
-            "chappe_messages_accepted_total", "Messages that are durable here and were answered 250.")
-        octetsAccepted = r.counter("chappe_octets_accepted_total", "Octets of accepted messages, as stored.")
+            "chappe_messages_accepted_total", "Messages stored on disk and accepted with 250.")
+        octetsAccepted = r.counter("chappe_octets_accepted_total", "Bytes of accepted messages, as stored.")
         recipientsAccepted = r.counter("chappe_recipients_accepted_total", "Recipients of accepted messages.")
-        refusals = r.counters("chappe_refusals_total", "Answers 5yz to clients, by stage.", label: "stage")
+        refusals = r.counters(
+            "chappe_refusals_total", "Permanent refusals (5xx) sent to clients, by stage.", label: "stage")
         temporaryRefusals = r.counters(
-            "chappe_temporary_refusals_total", "Answers 4yz to clients, by stage.", label: "stage")
+            "chappe_temporary_refusals_total", "Temporary refusals (4xx) sent to clients, by stage.",
+            label: "stage")
         lineEndsRepaired = r.counter(
-            "chappe_line_ends_repaired_total", "Messages that held a bare CR or LF, which was made CRLF.")
+            "chappe_line_ends_repaired_total", "Messages in which a bare CR or LF was converted to CRLF.")
         intakeOctetsInFlight = r.gauge(
-            "chappe_intake_octets_in_flight", "Octets of messages received and not yet durable.")
+            "chappe_intake_octets_in_flight", "Bytes of messages received and not yet stored.")
 
         queuedMessages = r.gauge("chappe_queue_messages", "Messages in the queue.")
         queueEntries = r.gauges(
-            "chappe_queue_entries", "Messages for one destination each, by state.", label: "state")
-        queueOldest = r.gauge("chappe_queue_oldest_seconds", "Age of the oldest message; 0: there is none.")
+            "chappe_queue_entries", "Queue entries (one message for one destination), by state.",
+            label: "state")
+        queueOldest = r.gauge("chappe_queue_oldest_seconds", "Age of the oldest message; 0 if there is none.")
         storeBatches = r.counter("chappe_store_batches_total", "Write batches synced by the queue store.")
         storeFailures = r.counter("chappe_store_failures_total", "Write batches that the store refused.")
-        storeFree = r.gauge("chappe_store_free_octets", "Octets free in the store's file system.")
+        storeFree = r.gauge("chappe_store_free_octets", "Bytes free in the store's file system.")
         storeSick = r.gauge("chappe_store_sick", "1 while the store cannot write.")
         storeDamages = r.gauge(
             "chappe_store_damages",
-            "Places met since the start where the store's octets are not what was written.")
+            "Damaged places found in the store since the start.")
         intakeStopped = r.gauge(
-            "chappe_intake_stopped", "1 while mail is put off with 4yz, for room or sickness.")
-        deliveryStopped = r.gauge("chappe_delivery_stopped", "1 while no attempt could be recorded.")
+            "chappe_intake_stopped",
+            "1 while new mail is refused with 4xx, for example because the disk is full or failing.")
+        deliveryStopped = r.gauge(
+            "chappe_delivery_stopped", "1 while delivery is paused because results cannot be stored.")
 
         attempts = r.counters(
-            "chappe_attempts_total", "Recipients tried, by what became of them.", label: "outcome")
+            "chappe_attempts_total", "Delivery attempts per recipient, by outcome.", label: "outcome")
         deliveryConnections = r.gauge("chappe_delivery_connections", "Connections to next hops open now.")
         sitesResting = r.gauge(
-            "chappe_sites_resting", "Destinations that answer nobody, and rest between looks.")
-        dialFailures = r.counter("chappe_dial_failures_total", "Connections to next hops that did not stand.")
+            "chappe_sites_resting", "Unreachable destinations that are waiting for their next probe.")
+        dialFailures = r.counter("chappe_dial_failures_total", "Failed connection attempts to next hops.")
         clearFallbacks = r.counter(
-            "chappe_tls_fallbacks_total", "Next hops that were tried again in clear, since their TLS failed.")
+            "chappe_tls_fallbacks_total", "Connections retried without TLS after TLS failed.")
         possibleDuplicates = r.counter(
             "chappe_possible_duplicates_total", "Recipients whose connection broke after the final dot.")
         reportsSent = r.counter("chappe_reports_total", "Delivery reports queued.")
         doubleBounces = r.counter(
-            "chappe_double_bounces_total", "Failures of messages that nobody can be told of.")
+            "chappe_double_bounces_total", "Failed messages for which no bounce could be sent.")
 
         clusterMembers = r.gauges(
             "chappe_cluster_members",
-            "Members of the cluster, this node among them, by the state in which it sees them; all 0: in no cluster.",
+            "Cluster members including this node, by state as this node sees it; all 0 on a standalone node.",
             label: "state")
         clusterOrders = r.gauge(
-            "chappe_cluster_orders", "Orders of the operator that hold, lifted ones not counted.")
+            "chappe_cluster_orders", "Active operator orders, not counting lifted ones.")
         clusterQuarantined = r.gauge(
             "chappe_cluster_quarantined",
             "1 while the node may not deliver: evicted, a restored store, a second process with its key.")
         clusterCloneSeen = r.gauge(
-            "chappe_cluster_clone_seen", "1 once another process with this node's key was heard.")
+            "chappe_cluster_clone_seen", "1 once another process with this node's key was detected.")
         clusterOctetsSent = r.counters(
-            "chappe_cluster_octets_sent_total", "Octets of frames sent to other members.", label: "channel")
+            "chappe_cluster_octets_sent_total", "Bytes of frames sent to other members.", label: "channel")
         clusterOctetsReceived = r.counters(
-            "chappe_cluster_octets_received_total", "Octets of frames that came from other members.",
+            "chappe_cluster_octets_received_total", "Bytes of frames that came from other members.",
             label: "channel")
         clusterFramesDropped = r.counters(
-            "chappe_cluster_frames_dropped_total", "Frames between members that went no further, by cause.",
+            "chappe_cluster_frames_dropped_total", "Frames between members that were dropped, by cause.",
             label: "cause")
         clusterRefusals = r.counters(
             "chappe_cluster_refusals_total",
-            "Keys, frames, facts, orders and tokens that were not believed, by cause.",
+            "Keys, frames, facts, orders and tokens that were rejected, by cause.",
             label: "cause")
         leavingMessages = r.gauge(
-            "chappe_leaving_messages", "Messages that this node, which leaves, has still to give away.")
+            "chappe_leaving_messages", "Messages that this leaving node still has to hand over.")
         takenOver = r.gauge(
-            "chappe_taken_over_messages", "Messages taken from leaving members since the start.")
+            "chappe_taken_over_messages", "Messages received from leaving members since the start.")
 
-        lookups = r.counter("chappe_dns_lookups_total", "DNS questions that were not answered from memory.")
-        lookupFailures = r.counter("chappe_dns_failures_total", "DNS questions without a usable answer.")
+        lookups = r.counter("chappe_dns_lookups_total", "DNS lookups that were not answered from the cache.")
+        lookupFailures = r.counter("chappe_dns_failures_total", "DNS lookups without a usable answer.")
         operatorActions = r.counter("chappe_operator_actions_total", "Changes made through the admin socket.")
         eventsDropped = r.counter(
-            "chappe_events_dropped_total", "Event lines that the disk was too slow for.")
-        draining = r.gauge("chappe_draining", "1 while the node takes no new sessions.")
+            "chappe_events_dropped_total",
+            "Events dropped because the event file could not be written in time.")
+        draining = r.gauge("chappe_draining", "1 while the node accepts no new sessions.")
         certificateExpiry = r.gauge(
             "chappe_certificate_expiry_seconds",
-            "Unix time at which the first certificate ends; 0: there is none.")
+            "Unix time at which the first certificate expires; 0 if there is none.")
     }
 }

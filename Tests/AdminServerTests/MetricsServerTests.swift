@@ -87,7 +87,7 @@ struct MetricsServerTests {
         }
         #expect(
             "\(failure)"
-                == "cannot listen at 127.0.0.1:\(port): Address already in use; free it, or set `admin.metrics`"
+                == "cannot listen at 127.0.0.1:\(port): Address already in use; free the port, or set `admin.metrics`"
         )
     }
 

@@ -159,7 +159,7 @@ struct NodeCommandTests {
     func explainUnknown() async throws {
         #expect(try await CommandRun.of(["explain", "01JC"]).outcome == .usage)
         let run = try await CommandRun.of(["explain", "01JC938NKRKAY0000003000000"])
-        #expect(run.outcome == .notFound && run.errors.contains("never heard of"))
+        #expect(run.outcome == .notFound && run.errors.contains("has no record of"))
     }
 
     @Test("reload says whether it took, and what would take a restart")
@@ -224,7 +224,7 @@ struct NodeCommandTests {
         report.damagedStore = "/queue.damaged-1"
         let some = StoreRepairCommand.lines(report, wide: false)
         #expect(some[0] == "1,200 messages can be read; the node will start with all of them held")
-        #expect(some[1] == "damaged: 000012.blob: it is missing" && some[2] == "30 messages are gone:")
+        #expect(some[1] == "damaged: 000012.blob: it is missing" && some[2] == "30 messages are lost:")
         #expect(some[3] == "  \(QueueID(high: 1, low: 0))  its content is gone")
         #expect(some[23] == "  … 10 more: --ids shows all")
         #expect(some[24].hasPrefix("4.0 KiB of the log cannot be read"))

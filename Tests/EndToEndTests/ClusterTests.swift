@@ -141,7 +141,7 @@ struct ClusterTests {
             var bent = good[3]
             let place = bent.index(bent.startIndex, offsetBy: 200)
             bent.replaceSubrange(place...place, with: bent[place] == "A" ? "B" : "A")
-            try join(good[1], bent, 64, "this is no token")
+            try join(good[1], bent, 64, "invalid token")
             try join(good[1], foreign[3], 2, "what listens at \(good[1]) does not show the key")
             let port = try FreePort.take()
             try join("127.0.0.1:\(port)", good[3], 3, "nothing takes a connection at 127.0.0.1:\(port)")

@@ -106,7 +106,7 @@ struct ConfigurationTests {
             let node = try NodeProcess(.init(greeting: "ESMTP first", sinkPort: sink.port))
             try node.waitForAdmin()
             try node.write(.init(greeting: "ESMTP second", sinkPort: sink.port, extra: "event-loops: 3"))
-            let words = "chappe.yaml:12:14: error: `event-loops` has changed, and only a restart"
+            let words = "chappe.yaml:12:14: error: `event-loops` has changed, which needs a restart"
             node.signal(SIGHUP)
             try node.log.wait(for: "reload refused")
             #expect(node.log.text.contains(words), "\(node.log.text)")

@@ -119,14 +119,14 @@ struct RecipientListFormTests {
             Refusal("*\n", 1, "recipients: any"),
             Refusal("@example.org OK\n", 1, "recipients: any"),
             Refusal("anna\nbob smith\n", 2, "without spaces"),
-            Refusal("anna; bob\n", 1, "one recipient a line"),
+            Refusal("anna; bob\n", 1, "one recipient per line"),
             Refusal(
                 "Login,Manager\nanna@example.org,boss@example.org\nbob@example.org,x\n", 1,
                 "columns 1 (`Login`) and 2 (`Manager`)"),
-            Refusal("Name,Mail\nAnna,anna@example.org\nRoe, Bob,bob@example.org\n", 3, "without quotes"),
-            Refusal("Name,Mail\nAnna,anna@example.org\n2 rows\n", 3, "delete the line"),
+            Refusal("Name,Mail\nAnna,anna@example.org\nRoe, Bob,bob@example.org\n", 3, "missing quotes"),
+            Refusal("Name,Mail\nAnna,anna@example.org\n2 rows\n", 3, "delete it"),
             Refusal("Name,Mail\n\"Anna,anna@example.org\n", 2, "not closed"),
-            Refusal("Name,Mail\nAnna,anna@other.example\n", 2, "no other address is"),
+            Refusal("Name,Mail\nAnna,anna@other.example\n", 2, "nor any other address is"),
         ])
     func refuses(_ sample: Refusal) {
         let problem = #expect(throws: RecipientList.Problem.self) { try Self.list(Array(sample.text.utf8)) }

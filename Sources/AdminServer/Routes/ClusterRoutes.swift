@@ -22,7 +22,7 @@ struct ClusterRoutes {
             let body = try await request.body(DoorRequest.self)
             guard (1...AdminAPI.doorSecondsLongest).contains(body.seconds) else {
                 throw AdminProblem(
-                    .badRequest, "a door cannot be open for \(body.seconds) s",
+                    .badRequest, "the join port cannot be open for \(body.seconds) s",
                     advice: "from 1 to \(AdminAPI.doorSecondsLongest)")
             }
             return .json(try await backend.openDoor(body, by: try context.knownCaller)) as Response

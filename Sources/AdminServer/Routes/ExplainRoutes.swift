@@ -27,7 +27,7 @@ struct ExplainRoutes {
             throw AdminProblem(
                 .notFound,
                 "this node has received no message with the Message-ID <\(name.printable(limit: 250))>",
-                advice: "another node may have, or it was so long ago that the ledger has forgotten it")
+                advice: "try the other nodes; for old messages, search the event files")
         }
         let omitted = max(0, ids.count - Explanations.longest)
         var body = ByteBuffer(string: "{\"schema\":\(AdminAPI.schema),\"messageID\":\(try Self.json(name)),")
@@ -70,7 +70,7 @@ struct ExplainRoutes {
         let entry = try await backend.queueEntry(id)
         guard !lines.isEmpty || entry != nil else {
             throw AdminProblem(
-                .notFound, "this node has never heard of \(id), or has forgotten it",
+                .notFound, "this node has no record of \(id)",
                 advice: "look in the event files of the days around \(id.time.rfc3339)")
         }
         // Lines are spliced in as they were written: a reader sees the fields in the order in which they were

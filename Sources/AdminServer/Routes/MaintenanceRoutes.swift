@@ -33,7 +33,7 @@ struct MaintenanceRoutes {
             guard let directory = body.directory, directory.hasPrefix("/") else {
                 throw AdminProblem(
                     .badRequest, "a backup needs a directory",
-                    advice: "an absolute path that does not exist yet")
+                    advice: "give an absolute path that does not exist yet")
             }
         }
         return try await backend.store(task, body, by: try context.knownCaller)

@@ -32,7 +32,7 @@ struct QueueRoutes {
         let name = others["by"] ?? QueueSummary.Grouping.domain.rawValue
         guard let grouping = QueueSummary.Grouping(rawValue: name) else {
             let known = QueueSummary.Grouping.allCases.map(\.rawValue).joined(separator: ", ")
-            throw AdminProblem(.badRequest, "nothing is grouped by \"\(name)\"", advice: "there are \(known)")
+            throw AdminProblem(.badRequest, "cannot group by \"\(name)\"", advice: "use one of: \(known)")
         }
         let limit = try Self.number(
             others["limit"], or: AdminAPI.pageLimitDefault, upTo: AdminAPI.pageLimitLongest)
@@ -53,7 +53,7 @@ struct QueueRoutes {
         var change = try await request.body(QueueChangeRequest.self)
         guard !change.filter.isEmpty else {
             throw AdminProblem(
-                .badRequest, "no message is named",
+                .badRequest, "no message is selected",
                 advice: "give an id or a filter, or --all for every message")
         }
         if !change.dryRun || !change.reason.isEmpty { change.reason = try Reason.checked(change.reason) }
@@ -86,7 +86,7 @@ extension AdminContext {
             let text = parameters.get("id") ?? ""
             guard let id = QueueID(text) else {
                 throw AdminProblem(
-                    .badRequest, "\"\(text)\" is no id", advice: "an id has 26 letters and digits")
+                    .badRequest, "\"\(text)\" is not a queue id", advice: "an id has 26 letters and digits")
             }
             return id
         }
@@ -96,6 +96,6 @@ extension AdminContext {
 extension AdminProblem {
     static func notQueued(_ id: QueueID) -> AdminProblem {
         AdminProblem(
-            .notFound, "\(id) is not in the queue", advice: "chappe explain \(id) shows what became of it")
+            .notFound, "\(id) is not in the queue", advice: "chappe explain \(id) shows its history")
     }
 }

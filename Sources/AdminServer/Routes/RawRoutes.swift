@@ -17,7 +17,7 @@ struct RawRoutes {
         guard readers.contains(caller.uid) else {
             throw AdminProblem(
                 .forbidden, "user \(caller.uid) may not read messages",
-                advice: "only root may: run it with sudo")
+                advice: "run the command as root")
         }
         let id = try context.queueID
         guard let message = try await backend.rawMessage(id, for: caller) else {

@@ -44,7 +44,7 @@ struct OutcomeReading: Equatable {
                     return nil
                 }
                 let words =
-                    "TLS failed (\(detail.printable(limit: 200))), and without it the host says: \(reply)"
+                    "TLS failed (\(detail.printable(limit: 200))), and without TLS the host replied: \(reply)"
                 return HostFailure(
                     reply: Reply(451, EnhancedStatus(4, 7, 5), words.printable(limit: 500)), host: host,
                     isOurWord: true)
@@ -176,13 +176,13 @@ extension DialError {
         case .tlsFailed(let detail):
             Reply(451, EnhancedStatus(4, 7, 5), "TLS failed: \(detail.printable(limit: 200))")
         case .broken(let detail):
-            Reply(451, EnhancedStatus(4, 4, 2), "Broken off: \(detail.printable(limit: 200))")
+            Reply(451, EnhancedStatus(4, 4, 2), "Session interrupted: \(detail.printable(limit: 200))")
         case .timedOut(let detail):
-            Reply(451, EnhancedStatus(4, 4, 2), "Given up: \(detail.printable(limit: 200))")
+            Reply(451, EnhancedStatus(4, 4, 2), "Session timed out: \(detail.printable(limit: 200))")
         case .clearPasswordNotAllowed:
             Reply(
                 451, EnhancedStatus(4, 7, 4),
-                "Host takes the password only without encryption: set `tls: require` for this route, "
+                "Host accepts the password only without encryption: set `tls: require` for this route, "
                     + "or allow it with `allow-clear-credentials: true`")
         }
     }

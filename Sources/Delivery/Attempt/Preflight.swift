@@ -18,7 +18,7 @@ struct Preflight {
                 wanted,
                 Reply(
                     552, EnhancedStatus(5, 3, 4),
-                    "Message of \(envelope.sizeOctets) octets, host takes \(limit)"))
+                    "Message of \(envelope.sizeOctets) bytes exceeds the host's limit of \(limit)"))
             return
         }
         let isEightBit = envelope.hasEightBit || envelope.body == .eightBitMIME
@@ -26,7 +26,7 @@ struct Preflight {
             body = isEightBit ? .eightBitMIME : envelope.body
         } else if isEightBit && eightBit == .bounce {
             // RFC 6152 §3
-            refuse(wanted, Reply(554, EnhancedStatus(5, 6, 3), "Host takes no 8-bit content"))
+            refuse(wanted, Reply(554, EnhancedStatus(5, 6, 3), "Host does not accept 8-bit content"))
             return
         }
         guard envelope.smtpUTF8 else {
@@ -40,7 +40,7 @@ struct Preflight {
         }
         // RFC 6531 §3.2: without the extension only what needs none of it may pass. Addresses of the envelope need it. A
         // header in UTF-8 is 8-bit content, which every host met today takes and shows.
-        let reply = Reply(553, EnhancedStatus(5, 6, 7), "Host takes no internationalized addresses")
+        let reply = Reply(553, EnhancedStatus(5, 6, 7), "Host does not accept internationalized addresses")
         guard envelope.reversePath.mailbox?.hasASCIIForm ?? true else {
             refuse(wanted, reply)
             return

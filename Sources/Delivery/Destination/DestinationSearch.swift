@@ -91,7 +91,7 @@ struct DestinationSearch: Sendable {
                 return .never(Reply(554, EnhancedStatus(5, 4, 6), "Mail for \(domain) loops back to us"))
             }
             return .never(
-                Reply(550, EnhancedStatus(5, 4, 4), "\(domain) has no mail host that may be dialled"))
+                Reply(550, EnhancedStatus(5, 4, 4), "\(domain) has no mail host with a permitted address"))
         }
         let tls = Destination.TLSRule(settings.routes.tls(for: domain))
         let hosts = ranks.map(\.hosts)
@@ -150,11 +150,11 @@ struct DestinationSearch: Sendable {
     private func failed(_ error: DNSError, looking name: String) -> DestinationAnswer {
         switch error {
         case .noSuchName: .never(Reply(550, EnhancedStatus(5, 1, 2), "Domain \(name) does not exist"))
-        case .badName: .never(Reply(550, EnhancedStatus(5, 1, 2), "\(name) is no name that DNS could know"))
+        case .badName: .never(Reply(550, EnhancedStatus(5, 1, 2), "\(name) is not a valid DNS name"))
         case .temporary(let detail):
             .notNow(
                 Reply(
-                    451, EnhancedStatus(4, 4, 3), "Look-up of \(name) failed: \(detail.printable(limit: 200))"
+                    451, EnhancedStatus(4, 4, 3), "Lookup of \(name) failed: \(detail.printable(limit: 200))"
                 ))
         case .bogus(let detail):
             .notNow(
@@ -179,7 +179,8 @@ struct DestinationSearch: Sendable {
             return .never(Reply(554, EnhancedStatus(5, 4, 6), "Mail for \(domain) loops back to us"))
         }
         guard settings.isDialable(address), isV6 != address.isV4 else {
-            return .never(Reply(550, EnhancedStatus(5, 4, 4), "\(domain) may not be dialled"))
+            return .never(
+                Reply(550, EnhancedStatus(5, 4, 4), "\(domain) is not a permitted destination address"))
         }
         let tls = Destination.TLSRule(settings.routes.tls(for: domain))
         let hop = NextHop(name: domain.name, port: settings.port, addresses: [address])
@@ -248,7 +249,8 @@ struct DestinationSearch: Sendable {
         }
         let credentials = route.credentials.flatMap { settings.credentials[$0] }
         if let name = route.credentials, credentials == nil {
-            return .notNow(Reply(451, EnhancedStatus(4, 3, 5), "Route lacks its credentials \(name)"))
+            return .notNow(
+                Reply(451, EnhancedStatus(4, 3, 5), "Credentials \(name) of the route are missing"))
         }
         let ranks = route.isShuffled ? [hops] : hops.map { [$0] }
         let tls = Destination.TLSRule(route.tls)

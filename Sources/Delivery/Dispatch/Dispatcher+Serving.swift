@@ -183,7 +183,7 @@ extension Dispatcher {
         case .success(let connection): return .success(connection)
         case .failure(let error):
             state.withLock { $0.counters.connectionsFailed += 1 }
-            return .failure(error as? DialError ?? .notConnected(detail: "given up"))
+            return .failure(error as? DialError ?? .notConnected(detail: "cancelled"))
         }
     }
 }

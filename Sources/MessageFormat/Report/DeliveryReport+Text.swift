@@ -83,8 +83,8 @@ extension DeliveryReport {
             until.appendMailDate(to: &date)
             return "We keep trying until \(String(decoding: date, as: UTF8.self)). "
                 + "You need not do anything, and need not send it again."
-        case .delivered: return "This does not say that it was read."
-        case .relayed: return "You will hear from us no more about it."
+        case .delivered: return "This does not mean that it was read."
+        case .relayed: return "You will receive no further reports from this mail system."
         }
     }
 

@@ -51,7 +51,7 @@ package struct TieredLimit: Sendable, Equatable {
             }
         }
         set {
-            precondition(newValue >= 0, "a place is left once, by who holds it")
+            precondition(newValue >= 0, "a slot was released twice")
             switch tier {
             case .quick: quickCount = newValue
             case .slow: slowCount = newValue

@@ -89,7 +89,7 @@ struct EntryTable: Sendable {
 
     private mutating func addPage() {
         let start = slotEnd
-        precondition(start + Self.pageSize < Int(noSlot), "four thousand million entries are more than fit")
+        precondition(start + Self.pageSize < Int(noSlot), "the entry table is full")
         var page = ContiguousArray<EntryRecord>()
         page.reserveCapacity(Self.pageSize)
         for offset in 0..<Self.pageSize {

@@ -346,7 +346,7 @@ package struct Scheduler: Sendable {
         case .held:
             heldCount -= 1
             domains[table[slot].domain].heldCount -= 1
-        case .inFlight, .free: preconditionFailure("only an entry that rests can be moved")
+        case .inFlight, .free: preconditionFailure("an entry that is in flight or free cannot be moved")
         }
     }
 

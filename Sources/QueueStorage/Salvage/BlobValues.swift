@@ -17,7 +17,7 @@ final class BlobValues {
     /// The octets that `entry` points to.
     func value(of entry: StoredEntry) throws(Damage) -> [UInt8] {
         guard let place = entry.value.withUnsafeBytes(Place.init) else {
-            throw Damage(description: "it points nowhere")
+            throw Damage(description: "the reference to its blob file is invalid")
         }
         let name = Examination.name(ofBlob: place.file)
         let start = place.offset - entry.key.count - BlobFile.recordHeaderOctets

@@ -76,8 +76,8 @@ struct RepairPlace {
         guard stat(directory.path, &own) == 0, stat(base + "/..", &above) == 0, own.st_dev == above.st_dev
         else {
             throw .failed(
-                detail: "\(directory.path) is a file system of its own and cannot be moved aside: "
-                    + "say where the repaired store is to be made (--into)")
+                detail: "\(directory.path) is a mount point and cannot be moved aside: "
+                    + "use --into to choose a directory for the repaired store")
         }
     }
 
@@ -91,7 +91,7 @@ struct RepairPlace {
         guard free >= needed else {
             throw .failed(
                 detail: "the repaired store may need \(needed >> 20) MiB, and \(free >> 20) MiB are free: "
-                    + "make room, or say where it is to be made (--into)")
+                    + "free some space, or use --into with a directory on another disk")
         }
     }
 

@@ -36,7 +36,7 @@ final class Salvage {
     func run() throws {
         try readState()
         try carryMessages()
-        for id in unmet { lose(id, "it stood in a damaged record of the log; it may have been delivered") }
+        for id in unmet { lose(id, "it was in a damaged record of the log; it may have been delivered") }
         for family in [Family.copy, .ledger] { try carry(family) }
         try state.save(to: database)
         try write()
@@ -107,7 +107,7 @@ final class Salvage {
         guard let head, head.kind == .value else {
             // Removed, or never promised; else a content without an envelope speaks of one.
             let isLeft = pieces.contains { $0.kind != .removed } && head == nil && !underWay.contains(id)
-            if isLeft { lose(id, "its envelope is gone; it may have been delivered") }
+            if isLeft { lose(id, "its envelope is missing; it may have been delivered") }
             return
         }
         let envelope: Envelope
@@ -126,7 +126,7 @@ final class Salvage {
         batch.put(database[.envelope], key: head.key, value: head.value)
         for entry in own where entry.kind == .value && entry.key.count == Key.numberedOctets {
             guard isReadable(entry, of: envelope) else {
-                report.damages.append("progress of \(id) cannot be read: it goes on as if untried")
+                report.damages.append("progress of \(id) cannot be read: it may be delivered again")
                 continue
             }
             batch.put(database[.envelope], key: entry.key, value: entry.value)
@@ -143,7 +143,7 @@ final class Salvage {
             guard let piece = pieces.first(where: { $0.key == Key.numbered(envelope.id, number) }),
                 piece.kind != .removed
             else {
-                lose(envelope, "its content is gone")
+                lose(envelope, "its content is missing")
                 return nil
             }
             do throws(BlobValues.Damage) { _ = try octets(of: piece) } catch {

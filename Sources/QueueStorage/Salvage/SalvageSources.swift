@@ -72,7 +72,7 @@ struct SalvageSources {
             } else if let family = familyNamed(in: name) {
                 tables.append((name, family))
             } else {
-                damages.append("\(name): it does not say what it holds, and so does nothing else")
+                damages.append("\(name): its column family cannot be determined")
             }
             octets += directory.size(of: name) ?? 0
         }

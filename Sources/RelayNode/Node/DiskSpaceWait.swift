@@ -33,14 +33,14 @@ struct DiskSpaceWait {
 
     mutating func go(on error: StoreOpenError) {
         if tries % Self.triesPerLine == 0 {
-            say("error: \(error); the node waits, and starts by itself once there is room")
+            say("error: \(error); the node waits, and starts when enough space is free")
         }
         tries += 1
-        tell("waiting for room on the disk", Self.patience)
+        tell("waiting for free disk space", Self.patience)
         sleep(Self.pause)
     }
 
     func end() {
-        if tries > 0 { say("there is room again: the store is open") }
+        if tries > 0 { say("enough disk space is free: the store is open") }
     }
 }

@@ -24,10 +24,10 @@ enum NodeFolders {
         let above = parent(of: path)
         if above != path && access(above, F_OK) != 0 { try make(above, owner: owner, mode: 0o755) }
         guard mkdir(path, mode) == 0 || errno == EEXIST, chmod(path, mode) == 0 else {
-            throw NodeError("\(path): cannot be made: \(String(cString: strerror(errno)))")
+            throw NodeError("\(path): cannot create the directory: \(String(cString: strerror(errno)))")
         }
         if let owner, chown(path, owner.user, owner.group) != 0 {
-            throw NodeError("\(path): cannot be given to the user: \(String(cString: strerror(errno)))")
+            throw NodeError("\(path): cannot change the owner: \(String(cString: strerror(errno)))")
         }
     }
 }

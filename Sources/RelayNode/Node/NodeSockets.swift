@@ -14,8 +14,8 @@ package struct NodeSockets: Sendable {
                     all.append((listener, try BoundSocket(address: endpoint.address, port: endpoint.port)))
                 } catch {
                     throw NodeError(
-                        "listener \(listener.name): \(error.cause); is another mail server running, or is this port below 1024 "
-                            + "and neither root nor CAP_NET_BIND_SERVICE at hand?")
+                        "listener \(listener.name): \(error.cause); check that no other mail server uses the port. "
+                            + "A port below 1024 needs root or CAP_NET_BIND_SERVICE")
                 }
             }
         }

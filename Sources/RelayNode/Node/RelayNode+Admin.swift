@@ -125,13 +125,13 @@ extension RelayNode: AdminBackend, HealthSource {
         var problems: [NodeStatus.Problem] = []
         if let sick = status.store.sick {
             problems.append(
-                .init(.critical, "the store is sick: \(sick)", advice: "see \(Runbook.storeSick.path)"))
+                .init(.critical, "the store cannot write: \(sick)", advice: "see \(Runbook.storeSick.path)"))
         }
         switch store.intakeRefusal {
         case .full?:
             problems.append(
                 .init(
-                    .critical, "no room: new mail is answered 452",
+                    .critical, "the disk is full: new mail is refused with 452",
                     advice: "free space in the data directory (\(Runbook.diskFull.path))"))
         case .sick?, .damaged?, nil:
             break
@@ -139,14 +139,14 @@ extension RelayNode: AdminBackend, HealthSource {
         if let stopped = status.delivery.stopped, status.store.sick == nil {
             problems.append(
                 .init(
-                    .critical, "no attempt is made, since none could be recorded: \(stopped)",
+                    .critical, "delivery is paused, because results cannot be stored: \(stopped)",
                     advice: "free space in the data directory (\(Runbook.diskFull.path))"))
         }
         if let refusal = inForce.withLock({ $0.reloadRefusal }) {
             problems.append(
                 .init(
                     .degraded,
-                    "the configuration was refused at \(Moment(refusal.at)), and what was read before is in force: "
+                    "the configuration was refused at \(Moment(refusal.at)), and the previous one stays in use: "
                         + refusal.why,
                     advice:
                         "correct it, then `chappe reload`; if the change needs a restart: `systemctl restart chappe`"
@@ -158,7 +158,7 @@ extension RelayNode: AdminBackend, HealthSource {
             problems.append(
                 .init(
                     .critical, "the store is damaged: \(damage)",
-                    advice: "what cannot be read is held; stop the node, then `chappe store repair` "
+                    advice: "unreadable messages are held; stop the node, then `chappe store repair` "
                         + "(\(Runbook.storeSick.path))"))
         }
         if statistics.damageCount > statistics.damages.count {
@@ -172,8 +172,11 @@ extension RelayNode: AdminBackend, HealthSource {
         if unreadable > 0 && statistics.damageCount == 0 {
             problems.append(
                 .init(
-                    .critical, "\(unreadable) attempts met a message that cannot be read from the disk",
-                    advice: "the events of kind store name it; stop the node, then `chappe store repair`"))
+                    .critical,
+                    "\(unreadable) delivery attempts failed because the message cannot be read from the disk",
+                    advice:
+                        "events of kind `store` give the queue ids; stop the node, then `chappe store repair`"
+                ))
         }
         problems += dispatcher.status.refusedLogins.map(\.problem)
         if !status.queue.isLoaded { problems.append(.init(.degraded, "the queue is still being read")) }
@@ -190,7 +193,7 @@ extension RelayNode: AdminBackend, HealthSource {
             problems.append(
                 .init(
                     isOver ? .critical : .degraded,
-                    "a certificate \(isOver ? "ended" : "ends") at \(Moment(expiry))",
+                    "a certificate \(isOver ? "expired" : "expires") at \(Moment(expiry))",
                     advice: "renew it, then `chappe reload` (\(Runbook.certificateExpires.path))"))
         }
         if status.isDraining { problems.append(Self.draining) }
@@ -203,7 +206,8 @@ extension RelayNode: AdminBackend, HealthSource {
         if let problem = resolver.signatureProblem {
             problems.append(
                 .init(
-                    .critical, "\(problem.what): mail to domains found by DNS waits", advice: problem.remedy))
+                    .critical, "\(problem.what): mail that is routed by MX records is deferred",
+                    advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
         return problems

@@ -24,9 +24,9 @@ extension RelayNode {
             status.problems.append(
                 .init(
                     .critical,
-                    "the cluster's part of this node has not answered within \(limit.components.seconds) s",
+                    "this node's cluster service has not answered within \(limit.components.seconds) s",
                     advice:
-                        "is the machine overloaded, or its disk stalled? `chappe status` again shows whether it lasts"
+                        "is the machine overloaded, or its disk stalled? Run `chappe status` again"
                 ))
             return status
         }
@@ -45,8 +45,8 @@ extension RelayNode {
         guard let list else {
             throw AdminProblem(
                 .unavailable,
-                "the cluster's part of this node has not answered within \(Self.answerLongest.components.seconds) s",
-                advice: "is the machine overloaded, or its disk stalled? Ask another member")
+                "this node's cluster service has not answered within \(Self.answerLongest.components.seconds) s",
+                advice: "is the machine overloaded, or its disk stalled? Run the command on another member")
         }
         return list
     }

@@ -140,7 +140,7 @@ extension RelayNode {
     }
 
     static func problem(_ error: StoreError) -> AdminProblem {
-        AdminProblem(.unavailable, error.description, advice: "`chappe status` says how it is")
+        AdminProblem(.unavailable, error.description, advice: "see `chappe status`")
     }
 }
 

@@ -14,7 +14,7 @@ extension RelayNode {
     /// Reads the file again and puts all of it in force, or nothing.
     package func reload(by who: String) -> ConfigurationReport {
         service.reloading()
-        defer { service.ready("taking mail") }
+        defer { service.ready("accepting mail") }
         let (plan, report) = examine()
         guard let plan, !report.hasErrors else {
             refuse(report, by: who)
@@ -41,7 +41,7 @@ extension RelayNode {
             return ConfigurationReport.Finding(
                 ConfigurationProblem(
                     .error, line: place.line, column: place.column,
-                    "`\(setting)` has changed, and only a restart puts that in force"))
+                    "`\(setting)` has changed, which needs a restart"))
         }
         report.findings += plan.configuration.emptiedLists(since: old).map(ConfigurationReport.Finding.init)
         return (plan, report)
@@ -54,7 +54,7 @@ extension RelayNode {
         if errors.count > 1 { why += " (and \(errors.count - 1) more)" }
         inForce.withLock { $0.reloadRefusal = (WallClock.now(), why) }
         for finding in report.findings { NodeLog.say(Self.line(finding, in: path)) }
-        NodeLog.say("reload refused: what was read before stays in force")
+        NodeLog.say("reload refused: the previous configuration stays in use")
     }
 
     private static func line(_ finding: ConfigurationReport.Finding, in path: String) -> String {

@@ -25,7 +25,7 @@ extension RelayNode {
         guard let identity, content.isForeign(to: identity) else { return (store, content) }
         let reason = "queued under another node's key: that node may have delivered it"
         guard store.holdAtNextOpening(by: "identity", reason: reason) else {
-            throw NodeError("the store: it was used by another node, and could not be held for this one")
+            throw NodeError("the store was used by another node, and its messages could not be put on hold")
         }
         store.close()
         return (try open(configuration, sockets, now: now), content)
@@ -76,7 +76,8 @@ extension RelayNode {
                     .badRequest, "a backup needs a directory", advice: "chappe store backup DIR")
             }
             guard access(directory, F_OK) != 0 else {
-                throw AdminProblem(.refused, "\(directory) exists already", advice: "name one that does not")
+                throw AdminProblem(
+                    .refused, "\(directory) exists already", advice: "give a path that does not exist yet")
             }
             do throws(StoreError) {
                 try await withTaskExecutorPreference(DiskExecutor.shared) { () async throws(StoreError) in
@@ -85,13 +86,13 @@ extension RelayNode {
                 }
             } catch {
                 throw AdminProblem(
-                    .refused, "no copy was made: \(error)",
+                    .refused, "the backup failed: \(error)",
                     advice: "the node's user must be allowed to write there; under systemd that is below "
                         + "\(inForce.withLock { $0.plan.configuration.dataDirectory })")
             }
             return StoreTaskAnswer(
                 task: task, isSound: true,
-                lines: ["written to \(directory)", "a node that is started on it finds every message held"])
+                lines: ["written to \(directory)", "a node that starts from this backup holds all messages"])
         case .verify:
             return await verify()
         case .upgrade:
@@ -136,7 +137,7 @@ extension RelayNode {
             }
             lines.append(
                 statistics.damageCount == 0
-                    ? "everything is as it was written" : "stop the node, then `chappe store repair`")
+                    ? "no damage found" : "stop the node, then `chappe store repair`")
             return StoreTaskAnswer(task: .verify, isSound: statistics.damageCount == 0, lines: lines)
         }
     }

@@ -210,7 +210,7 @@ package final class RelayNode: Sendable {
         publishInsideAddress()
         let reminding = Task { await remindOfLocalOrders() }
         tell("ready", listeners: true)
-        service.ready("taking mail")
+        service.ready("accepting mail")
 
         var failure: NodeError?
         let failed = Task {
@@ -281,7 +281,7 @@ package final class RelayNode: Sendable {
     func session(for name: ListenerName) -> SessionSettings {
         guard let settings = sessions.withLock({ $0[name] }) else {
             preconditionFailure(
-                "a listener that serves has settings: reloads replace them and take none away")
+                "an open listener has no settings")
         }
         return settings
     }

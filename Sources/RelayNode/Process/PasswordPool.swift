@@ -13,7 +13,7 @@ final class PasswordPool: PasswordWorkers {
     ///   - threads: of which each checks some two hundred passwords a second.
     ///   - waitingLimit: what may wait or run at once; beyond it clients hear 454.
     init(threads: Int = 1, waitingLimit: Int = 64) {
-        precondition(threads > 0 && waitingLimit > 0, "a pool without room would refuse everybody")
+        precondition(threads > 0 && waitingLimit > 0, "threads and waitingLimit must be positive")
         queues = (0..<threads).map { DispatchQueue(label: "chappe.password.\($0)", qos: .utility) }
         self.waitingLimit = waitingLimit
     }

@@ -17,7 +17,7 @@ package final class Signals: Sendable {
     package init(_ handlers: [Int32: @Sendable () -> Void]) throws(NodeError) {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else {
-            throw NodeError("no descriptors are left: \(String(cString: strerror(errno)))")
+            throw NodeError("out of file descriptors: \(String(cString: strerror(errno)))")
         }
         for end in ends {
             _ = fcntl(end, F_SETFD, FD_CLOEXEC)

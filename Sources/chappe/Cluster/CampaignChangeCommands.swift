@@ -79,7 +79,7 @@ struct CampaignAddCommand: NodeCommand {
     ) throws -> Outcome {
         let orders = isDry ? nil : try OrderSender(key, client, now: screen.now)
         var added: [Added] = []
-        var page = campaign.taken.map { ["taken: \($0)"] } ?? []
+        var page = campaign.taken.map { ["using:  \($0)"] } ?? []
         for fingerprint in campaign.fingerprints {
             let answer = try orders?.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
             added.append(Added(fingerprint: "\(fingerprint)", order: answer))
@@ -113,7 +113,11 @@ struct CampaignRevokeCommand: NodeCommand {
     @OptionGroup var key: OperatorKeyOptions
     @Argument(help: "One or more fingerprints or unique prefixes.")
     var fingerprint: [String] = []
-    @Option(name: .long, help: "Revoke all campaigns that this member reported.") var origin: String?
+    @Option(
+        name: .long,
+        help:
+            "Name of a member (see `chappe members`). Revokes every campaign that it reported; give no fingerprints."
+    ) var origin: String?
     @Option(name: .long, help: "Reason, recorded in the event log.") var reason = "revoked by an operator"
     @Option(name: .customLong("ttl"), help: "How long new reports from nodes are ignored: 2h, 3d.")
     var lifetime = Span(seconds: 24 * 3600)

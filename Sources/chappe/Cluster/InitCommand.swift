@@ -74,7 +74,10 @@ struct MemberOptions: ParsableArguments {
     var name: String?
 
     @Option(
-        name: .long, help: "IP address at which other members reach this node. Default: `cluster.address`.")
+        name: .long,
+        help:
+            "IP address of this node, without a port, that the other members connect to. Default: `cluster.address`."
+    )
     var address: String?
 
     func validate() throws {

@@ -21,7 +21,7 @@ struct JoinCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard let known = Token(token) else {
-            throw Complaint("this is no token: copy the whole line that `chappe join-cmd` printed", .usage)
+            throw Complaint("invalid token: copy the whole line that `chappe join-cmd` printed", .usage)
         }
         guard screen.now < known.permit.expires else {
             throw Complaint(JoinRefusal.expired.sentence)

@@ -119,7 +119,7 @@ enum LeavePage {
     static func lines(_ progress: LeaveProgress) -> [String] {
         var lines = [brief(progress)]
         for receiver in progress.heirs {
-            lines.append("  \(receiver.name) took \(Wording.count(receiver.messages, "message"))")
+            lines.append("  \(receiver.name) received \(Wording.count(receiver.messages, "message"))")
         }
         if let obstacle = progress.obstacle { lines.append("The handover is stalled: \(obstacle)") }
         if let count = progress.possibleDuplicates {

@@ -31,7 +31,7 @@ enum MessageFile {
         let what =
             enclosed.count == 1
             ? "the enclosed message\(subject(of: enclosed[0]))" : "the \(enclosed.count) enclosed messages"
-        return Campaign(fingerprints: try known(found, path), taken: "\(what); --outer takes the outer one")
+        return Campaign(fingerprints: try known(found, path), taken: "\(what); --outer uses the outer one")
     }
 
     /// The subject without decoding, formatted as ` ("Your parcel")`.

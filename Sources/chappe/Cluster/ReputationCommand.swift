@@ -6,7 +6,7 @@ import ArgumentParser
 struct ReputationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reputation",
-        abstract: "Show the reputation of networks, domains, signers and accounts.",
+        abstract: "Show the reputation of networks, sender domains, DKIM signing domains and accounts.",
         subcommands: [ReputationShowCommand.self])
 }
 
@@ -24,7 +24,8 @@ struct ReputationShowCommand: NodeCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "An address, a network, a domain, `signer DOMAIN` or `account NAME`.", valueName: "subject"))
+            "An IP address, a network, a sender domain, `signer DOMAIN` (the d= domain of a DKIM signature) or `account NAME`.",
+            valueName: "subject"))
     var words: [String]
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

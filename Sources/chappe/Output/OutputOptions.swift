@@ -17,7 +17,9 @@ struct OutputOptions: ParsableArguments {
 
     @Flag(
         name: [.customShort("q"), .long],
-        help: "Print only ids or the main value, or nothing if there is none.")
+        help:
+            "Minimal output for scripts: lists print one id or name per line, orders print their number, and other commands print one value or nothing."
+    )
     var quiet = false
 
     var isTable: Bool { output == .table || output == .wide }

@@ -13,10 +13,14 @@ struct StoreRepairCommand: ScreenCommand {
             """)
 
     @Argument(help: "The store's directory.") var directory = "/var/lib/chappe/queue"
-    @Option(help: "Create the new store in this directory, and leave the damaged one in place.") var into:
-        String?
+    @Option(
+        help:
+            "Write the repaired store to this new directory, for example on another disk. The damaged store stays in place: replace it with the new one before you start the node."
+    ) var into: String?
     @Flag(name: .long, help: "List all lost messages and all damage, not only the first 20.") var ids = false
-    @Flag(name: [.customShort("y"), .long], help: "Do not ask for confirmation.") var yes = false
+    @Flag(
+        name: [.customShort("y"), .long],
+        help: "Repair without asking for confirmation. Required if there is no terminal.") var yes = false
 
     func perform(on screen: Screen) throws -> Outcome {
         let question = "Copy all readable messages in \(directory) to a new store and hold them?"
@@ -47,10 +51,10 @@ struct StoreRepairCommand: ScreenCommand {
         ]
         lines += shown(report.damages.map { "damaged: \($0)" }, wide: wide)
         if report.gone.isEmpty {
-            lines.append("no message is known to be gone")
+            lines.append("no message is known to be lost")
         } else {
             let verb = report.gone.count == 1 ? "is" : "are"
-            lines.append("\(Wording.count(report.gone.count, "message")) \(verb) gone:")
+            lines.append("\(Wording.count(report.gone.count, "message")) \(verb) lost:")
             lines += shown(report.gone.map { "  \($0.id)  \($0.reason)" }, wide: wide)
         }
         let lost = report.unreadableOctets + report.missingLogOctets

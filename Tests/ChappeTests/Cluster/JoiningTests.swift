@@ -151,7 +151,7 @@ struct JoiningTests {
     @Test(
         "what cannot be right is not sent",
         arguments: [
-            (["127.0.0.1:7948", "--token", "chappe1.x"], "this is no token"),
+            (["127.0.0.1:7948", "--token", "chappe1.x"], "invalid token"),
             (["127.0.0.1", "--token", Self.token()], "door"),
             (["2001:db8::1:7948", "--token", Self.token()], "door"),
             (["127.0.0.1:7948", "--token", Self.token(lifetime: .zero)], "the token has expired"),

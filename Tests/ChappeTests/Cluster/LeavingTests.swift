@@ -34,7 +34,7 @@ struct LeavingTests {
             #expect(
                 run.output == """
                     has left: 84,000 of 84,211 messages handed over, 200 delivered, 11 bounced
-                      relay-2 took 84,000 messages
+                      relay-2 received 84,000 messages
 
                     """)
             #expect(run.errors == "chappe: the handover is stalled: no heir is up\n")

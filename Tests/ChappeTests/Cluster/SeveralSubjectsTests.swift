@@ -145,13 +145,13 @@ struct EnclosedSpamTests {
         ])
     func enclosed(_ header: String) throws {
         let (wanted, output) = try fingerprints(Self.plain)
-        #expect(wanted.count == 1 && !output.contains("taken"), "\(output)")
+        #expect(wanted.count == 1 && !output.contains("using"), "\(output)")
         let (found, said) = try fingerprints(Self.forwarded(header + Self.plain))
         #expect(found == wanted)
-        #expect(said.contains("taken: the enclosed message (\"Your parcel\")"), "\(said)")
+        #expect(said.contains("using: the enclosed message (\"Your parcel\")"), "\(said)")
         let (outer, word) = try fingerprints(Self.forwarded(header + Self.plain), ["--outer"])
         #expect(!outer.isEmpty && outer.first != wanted.first)
-        #expect(word.contains("taken: the outer message itself (\"Fwd\")"), "\(word)")
+        #expect(word.contains("using: the outer message itself (\"Fwd\")"), "\(word)")
     }
 
     @Test("also where a gateway encoded it")

@@ -111,7 +111,7 @@ struct OutcomeReadingTests {
                     HostFailure(
                         reply: Reply(
                             451, EnhancedStatus(4, 7, 5),
-                            "TLS failed (no cipher), and without it the host says: \(starttls)"),
+                            "TLS failed (no cipher), and without TLS the host replied: \(starttls)"),
                         host: "mx.example", isOurWord: true))),
             Case(
                 name: "an unknown user is one without TLS too",

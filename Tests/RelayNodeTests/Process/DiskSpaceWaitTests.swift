@@ -16,7 +16,7 @@ import Testing
         #expect(said.isEmpty, "whoever never waited has nothing to say")
         for _ in 0..<3 { wait.go(on: error) }
         #expect(said.count == 1 && said[0].contains("/var/lib/chappe/queue: 4 KiB are free"))
-        #expect(said[0].contains("starts by itself"))
+        #expect(said[0].contains("starts when enough space is free"))
         #expect(told.count == 3 && slept == Array(repeating: DiskSpaceWait.pause, count: 3))
         #expect(told.allSatisfy { $0.hasSuffix("\(Duration.seconds(300))") }, "as long as any start may take")
         wait.end()
