@@ -1,6 +1,6 @@
-/// A whole answer of HTTP/1.1, read to the end of the connection (RFC 9112 §6.3).
+/// A complete HTTP/1.1 response, read until the connection closes (RFC 9112 §6.3).
 ///
-/// Small, because the only server is ours; strict, because a proxy that somebody puts between is not.
+/// The parser supports only what the node sends. It is strict, because a proxy may be in between.
 package struct HTTPAnswer: Equatable, Sendable {
     package enum Failure: Error, Sendable, Equatable, CustomStringConvertible {
         case noStatusLine, headerTooLong, badHeader, badLength, badChunk, cutShort

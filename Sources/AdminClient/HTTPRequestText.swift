@@ -1,4 +1,4 @@
-/// A request of HTTP/1.1 that asks for one answer and the end of the connection.
+/// An HTTP/1.1 request with `Connection: close`.
 enum HTTPRequestText {
     static func octets(
         method: String, path: String, query: [(name: String, value: String)], body: [UInt8]

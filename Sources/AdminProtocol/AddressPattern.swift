@@ -1,7 +1,6 @@
-/// An address as an operator names it: whole, `@domain`, `<>` for none, or with `*` for any run of
-/// characters.
+/// An address in a queue filter: complete, `@domain`, `<>` for the null sender, or with `*` as a wildcard.
 ///
-/// Case does not count: an operator who looks for `Bob@Example.org` means bob.
+/// Matching ignores case.
 package struct AddressPattern: Hashable, Sendable {
     private let pieces: [[UInt8]]
 

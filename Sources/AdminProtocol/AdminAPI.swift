@@ -1,4 +1,4 @@
-/// What both ends of the admin socket agree on.
+/// Constants that the admin client and server share.
 package enum AdminAPI {
     /// Stands as `schema` in every body. A field may be added under the same number; one that changes its
     /// meaning or goes raises it.

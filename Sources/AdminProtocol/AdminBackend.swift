@@ -1,9 +1,9 @@
 package import MailValues
 
-/// The node, as its admin socket sees it. Calls come from any task, many at a time.
+/// The node's interface to the admin server. Calls are concurrent.
 ///
-/// What changes something is told who asks, and records it. The server has checked the form of a request;
-/// whether it is wise is the node's to say (`AdminProblem.Code.refused`).
+/// Methods that change something record the caller. The server validates the syntax of a request; the node
+/// may still refuse it (`AdminProblem.Code.refused`).
 package protocol AdminBackend: AnyObject, Sendable {
     func version() async -> VersionAnswer
     func status() async throws(AdminProblem) -> NodeStatus
@@ -57,7 +57,7 @@ package struct RawMessage: Sendable {
     }
 }
 
-/// What orchestrators ask of a node.
+/// Liveness, readiness and metrics, for orchestrators and monitoring.
 package protocol HealthSource: AnyObject, Sendable {
     /// False: restart me.
     func isLive() async -> Bool

@@ -1,4 +1,4 @@
-/// Who asks: the process at the other end of the socket, as the kernel knows it.
+/// The process at the other end of the admin socket, as reported by the kernel.
 package struct Caller: Hashable, Sendable {
     package var uid: UInt32
     package var gid: UInt32

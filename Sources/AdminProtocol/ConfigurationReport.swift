@@ -1,4 +1,4 @@
-/// What is wrong, or doubtful, in a configuration file.
+/// The errors and warnings for a configuration file.
 package struct ConfigurationReport: Codable, Hashable, Sendable {
     package enum Severity: String, Codable, Sendable { case error, warning }
 

@@ -14,8 +14,8 @@ package struct Explanation: Codable, Hashable, Sendable {
     }
 }
 
-/// Every message that was received with one Message-ID, oldest first: a copy that came back, or that was sent twice,
-/// has the same.
+/// All messages received with one Message-ID, oldest first. There are several if a message looped or was sent
+/// twice.
 package struct Explanations: Codable, Hashable, Sendable {
     /// More are counted and left out.
     package static let longest = 100

@@ -5,7 +5,7 @@ package struct DrainRequest: Codable, Hashable, Sendable {
     package init(reason: String) { self.reason = reason }
 }
 
-/// How far a node is with it. A drained node takes no new session; what it holds, it delivers.
+/// The progress of a drain. A drained node accepts no new sessions and continues to deliver.
 package struct DrainAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var isDraining: Bool
@@ -45,7 +45,7 @@ package struct StoreTaskAnswer: Codable, Hashable, Sendable {
     }
 }
 
-/// What `chappe selftest open-relay` wants to know of the node that it attacks.
+/// The settings that `chappe selftest open-relay` needs to test a node.
 package struct SelftestFacts: Codable, Hashable, Sendable {
     package struct Listener: Codable, Hashable, Sendable {
         package var name: String
@@ -93,7 +93,7 @@ package struct SelftestFacts: Codable, Hashable, Sendable {
     }
 }
 
-/// Which build answers.
+/// The node's version.
 package struct VersionAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var version: String

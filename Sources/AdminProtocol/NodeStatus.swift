@@ -1,4 +1,4 @@
-/// The node in one screen.
+/// The answer to `GET /v1/status`.
 package struct NodeStatus: Codable, Hashable, Sendable {
     /// In ascending order of trouble; `chappe status` exits 0, 1 or 2.
     package enum Health: String, Codable, Sendable, CaseIterable, Comparable {

@@ -30,7 +30,7 @@ package struct QueueChangeRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// What became of it.
+/// The result of a queue action.
 package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var action: QueueAction

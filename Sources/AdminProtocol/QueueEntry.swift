@@ -133,7 +133,7 @@ package struct QueueEntryAnswer: Codable, Hashable, Sendable {
     package init(entry: QueueEntry) { self.entry = entry }
 }
 
-/// Some messages in order of acceptance, and where to go on.
+/// One page of messages in order of acceptance, with the cursor for the next page.
 package struct QueuePage: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var entries: [QueueEntry]

@@ -1,9 +1,9 @@
 package import MailValues
 
-/// Which messages are meant: those that fit everything that is given.
+/// Selects the messages that match all given conditions.
 ///
-/// In a query and in a body it is a flat list of names and texts. A name that we do not know is an error,
-/// never ignored: a filter that an older node half understands would delete more than was asked for.
+/// It is encoded as a flat list of names and values. An unknown name is an error: if an older node ignored
+/// it, it would delete more than was asked for.
 package struct QueueFilter: Hashable, Sendable {
     /// The id, or its beginning.
     package var id: String?

@@ -2,7 +2,7 @@ import AdminProtocol
 import Hummingbird
 import NIOCore
 
-/// What a route knows of its request besides the request.
+/// The connection and the caller of a request.
 struct AdminContext: RequestContext {
     var coreContext: CoreRequestContextStorage
     let channel: any Channel
@@ -17,7 +17,7 @@ struct AdminContext: RequestContext {
     var maxUploadSize: Int { AdminAPI.requestOctets }
 }
 
-/// Asks the kernel who is at the other end, and lets in nobody whom it does not know.
+/// Identifies the caller through the kernel, and refuses the request if that fails.
 struct CallerMiddleware: RouterMiddleware {
     typealias Context = AdminContext
 

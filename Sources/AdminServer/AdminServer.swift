@@ -6,9 +6,9 @@ import NIOCore
 import ServiceLifecycle
 import Synchronization
 
-/// The operator's door: HTTP over a Unix socket, which only its group may open.
+/// Serves the admin API: HTTP over a Unix socket that only its owner and group may open.
 ///
-/// Who comes in is asked of the kernel (SO_PEERCRED), never of the client.
+/// The caller's identity comes from the kernel (SO_PEERCRED), never from the client.
 package final class AdminServer: Service {
     package struct Settings: Sendable {
         package var path: String

@@ -1,12 +1,12 @@
 import Logging
 import ServiceLifecycle
 
-/// Runs a server until it ends; cancelling lets the requests in hand end first.
+/// Runs a server. On cancellation, running requests finish first.
 ///
-/// Cancelled outright, the library's server leaves a connection that is accepted in that moment to nobody, and
-/// the library ends the process for it.
+/// If Hummingbird's server is cancelled directly, it can leak a newly accepted connection, which aborts the
+/// process.
 ///
-/// - Parameter grace: after which requests in hand are cut off.
+/// - Parameter grace: how long running requests may take.
 func runUntilCancelled(_ service: some Service, grace: Duration = .seconds(5)) async throws {
     var configuration = ServiceGroupConfiguration(services: [service], logger: .silent)
     configuration.maximumGracefulShutdownDuration = grace

@@ -5,7 +5,7 @@ import Logging
 import NIOCore
 import ServiceLifecycle
 
-/// The page for Prometheus and the answers for orchestrators, on a port that serves nothing else.
+/// Serves Prometheus metrics and health checks on a separate port.
 package final class MetricsServer: Service {
     package struct Settings: Sendable {
         package var host: String

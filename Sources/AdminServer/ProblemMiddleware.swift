@@ -2,7 +2,7 @@ import AdminProtocol
 import HTTPTypes
 import Hummingbird
 
-/// Gives every failure the one form in which clients expect it.
+/// Converts every error to an `AdminProblem` response.
 struct ProblemMiddleware: RouterMiddleware {
     typealias Context = AdminContext
 

@@ -1,6 +1,6 @@
 import AdminProtocol
 
-/// Why an operator does something: given, of bounded length, on one line.
+/// Validates an operator's reason: not empty, of bounded length, on one line.
 enum Reason {
     static func checked(_ reason: String) throws(AdminProblem) -> String {
         let words = reason.split(whereSeparator: \.isWhitespace).joined(separator: " ")

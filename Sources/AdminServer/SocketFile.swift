@@ -1,6 +1,6 @@
 import Glibc
 
-/// The socket as an entry in a directory: who may open it, and what is left of an earlier process.
+/// Sets the permissions of the socket file, and removes a stale one.
 enum SocketFile {
     /// Takes away what a process that is no more left behind. What still answers, or is no socket, stays.
     static func clear(_ path: String) throws(AdminServer.Failure) {

@@ -1,4 +1,4 @@
-/// A queue over one array: the front is given back in halves, so that each element moves once on average.
+/// A queue in one array. It is compacted when half is consumed, so each element moves once on average.
 struct FIFO<Element: Sendable>: Sendable {
     private var elements: [Element?] = []
     private var head = 0

@@ -7,7 +7,7 @@ struct LookupKey: Hashable, Sendable {
     let type: RecordType
 }
 
-/// The records of one answer, read.
+/// The parsed records of one answer.
 enum Records: Sendable, Equatable {
     case mx([MXRecord])
     case addresses([IPAddress])

@@ -1,8 +1,7 @@
-/// Decides which look-ups may run, so that names that do not answer take no place from those that do.
+/// Limits concurrent lookups, so that unresponsive zones do not delay the others.
 ///
-/// Nobody knows beforehand which zone is dead. So a look-up begins among the prompt ones, and moves to the
-/// slow ones when its patience is over; when those are full, only names that have answered before are asked
-/// for. A name that failed lately runs in a share of its own from the beginning.
+/// A lookup starts in the prompt tier, and moves to the slow tier after `patience`. If the slow tier is full,
+/// only names that have resolved before are looked up. Names that failed recently have their own tier.
 struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// What is known of a name.
     enum Standing: Sendable, Equatable { case proven, unknown, failing }

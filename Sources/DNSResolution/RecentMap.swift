@@ -1,4 +1,4 @@
-/// A dictionary that forgets: at least the latest `capacity / 2` keys stay, at most `capacity` are held.
+/// A bounded dictionary. It keeps at least the latest `capacity / 2` keys, and at most `capacity`.
 ///
 /// Two generations instead of a list in order of use: a look-up costs one or two hashes and no bookkeeping.
 struct RecentMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {

@@ -6,9 +6,8 @@ import Synchronization
 
 /// The state of a resolver and the thread that waits for libunbound.
 ///
-/// A look-up in flight is a *flight*; all who ask for the same thing meanwhile wait for it together. A flight
-/// whose time is up leaves its askers but keeps its place until libunbound lets go of it, so that the count
-/// of what runs is true.
+/// A running lookup is a *flight*, which all callers with the same query share. After a timeout the callers
+/// get an error, but the flight counts against the limits until libunbound finishes it.
 final class ResolverCore: Sendable {
     typealias Instant = ContinuousClock.Instant
 
@@ -428,7 +427,7 @@ final class ResolverCore: Sendable {
     }
 }
 
-/// libunbound's callback: the tag says whose answer this is.
+/// libunbound's callback. The tag identifies the lookup.
 private func answered(
     _ pointer: UnsafeMutableRawPointer?, _ code: CInt, _ result: UnsafeMutablePointer<ub_result>?
 ) {

@@ -55,7 +55,7 @@ package struct ResolverSettings: Sendable {
     package init() {}
 }
 
-/// What look-ups may cost.
+/// Limits and timeouts of lookups.
 package struct ResolverLimits: Sendable, Equatable {
     /// Look-ups in flight that have not shown to be slow.
     package var promptLookups = 256

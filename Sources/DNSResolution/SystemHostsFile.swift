@@ -3,7 +3,7 @@ import Glibc
 package import MailValues
 import Synchronization
 
-/// The machine's `/etc/hosts`, read anew whenever it has changed.
+/// The machine's `/etc/hosts`, reloaded when it changes.
 package final class SystemHostsFile: Sendable {
     /// A longer file is no list of hosts.
     private static let sizeLimit = 16 << 20

@@ -149,7 +149,7 @@ final class UnboundContext: @unchecked Sendable {
     }
 }
 
-/// Why there is no resolver.
+/// Why the resolver could not be created.
 package enum ResolverOpenError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The operator's: a server, a zone or an anchor that cannot be used.
     case badSetting(name: String, detail: String)

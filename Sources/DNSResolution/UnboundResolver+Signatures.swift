@@ -1,7 +1,7 @@
 import DNSRecords
 import MailValues
 
-/// Answers that come without the signatures of DNSSEC. Validated, they are all forged, and no mail leaves by MX.
+/// Detects a DNS path that strips DNSSEC signatures. All answers then fail validation, and MX routing stops.
 extension UnboundResolver {
     /// How long `askForSignatures` waits for an answer.
     private static let patience: Duration = .seconds(3)

@@ -2,7 +2,7 @@ package import DNSRecords
 import Glibc
 package import MailValues
 
-/// The validating resolver: libunbound behind a cache, a limit, and a clock.
+/// The validating resolver: libunbound with a cache, concurrency limits and timeouts.
 package final class UnboundResolver: DNSResolver {
     let core: ResolverCore
     private let hosts: HostsFile

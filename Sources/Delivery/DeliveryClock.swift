@@ -1,6 +1,6 @@
 package import MailValues
 
-/// The time, and waiting for it.
+/// The clock and the timers of delivery.
 package protocol DeliveryClock: AnyObject, Sendable {
     /// Runs evenly, whatever happens to the machine's clock: rests and waits are measured by it. It begins with the wall
     /// clock's time.

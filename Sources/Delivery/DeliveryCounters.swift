@@ -27,7 +27,7 @@ package struct DeliveryCounters: Sendable, Equatable {
     package init() {}
 }
 
-/// Delivery at this moment.
+/// A snapshot of the delivery state.
 package struct DeliveryStatus: Sendable, Equatable {
     package var counters = DeliveryCounters()
     package var messages = 0

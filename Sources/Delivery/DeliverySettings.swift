@@ -4,7 +4,7 @@ package import QueueEngine
 package import RoutingPolicy
 package import SMTPProtocol
 
-/// How mail leaves: who we say we are, where it goes, how often, how much at a time.
+/// The settings of delivery: identity, routes, retry schedule and limits.
 package struct DeliverySettings: Sendable {
     package enum AddressFamilies: Sendable { case v4First, v6First, v4Only, v6Only }
     /// What becomes of 8-bit content where the next hop does not offer 8BITMIME (RFC 6152 §3).

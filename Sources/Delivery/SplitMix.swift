@@ -1,4 +1,4 @@
-/// A small generator for spreading and shuffling; chance that nobody must guess comes from elsewhere.
+/// A fast random generator for jitter and shuffling. It is not cryptographically secure.
 struct SplitMix: RandomNumberGenerator, Sendable {
     private var state: UInt64
 

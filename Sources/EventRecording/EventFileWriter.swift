@@ -1,6 +1,6 @@
 import Glibc
 
-/// An open file that grows at its end, closed when its owner ends.
+/// A file that is open for appending, closed on deinit.
 struct EventFileWriter: ~Copyable {
     private var descriptor: CInt
     /// A write broke off in the middle of a line.

@@ -1,9 +1,9 @@
 import Glibc
 
-/// Lines on their way from any thread to the writer, under one lock with conditions of its own.
+/// The buffer of lines between any thread and the writer.
 ///
-/// `Mutex` has no condition to wait on, so this is pthread's; POSIX lets any thread use both concurrently,
-/// and the content is touched under the lock only.
+/// It uses a pthread mutex and conditions, because `Mutex` has no condition variable. The content is accessed
+/// only under the lock.
 final class Waiting: @unchecked Sendable {
     struct Content {
         var octets: [UInt8] = []

@@ -1,6 +1,6 @@
 import Glibc
 
-/// A path that means the same wherever its reader stands.
+/// Makes a path independent of the working directory.
 package enum AbsolutePath {
     /// Relative paths begin at the folder in which this process was started.
     package static func of(_ path: String) -> String {

@@ -2,7 +2,7 @@ package import Cryptography
 import Glibc
 import SmallFiles
 
-/// The account file could not be read or written. Ours to mend.
+/// The account file could not be read or written.
 package enum AccountStoreError: Error, Equatable, CustomStringConvertible {
     case failed(file: String, reason: String)
     /// Group or others may read it.
@@ -19,8 +19,8 @@ package enum AccountStoreError: Error, Equatable, CustomStringConvertible {
     }
 }
 
-/// The account file on disk. It holds verifiers, from which weak passwords can be guessed: its owner alone
-/// may read it.
+/// The account file on disk. Only its owner may read it, because weak passwords can be guessed from
+/// verifiers.
 package struct AccountStore: Sendable {
     package let path: String
 

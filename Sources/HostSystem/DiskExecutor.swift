@@ -1,9 +1,9 @@
 import Dispatch
 
-/// Runs what waits for the disk, away from the few threads that everything else shares.
+/// Runs blocking disk work outside Swift's shared thread pool.
 ///
-/// A walk through a million messages takes seconds; on the language's own pool, two of them would stop deliveries on
-/// a machine with two processors.
+/// Scanning a million messages takes seconds. On the shared pool, two scans would stop delivery on a machine
+/// with two processors.
 package final class DiskExecutor: TaskExecutor {
     package static let shared = DiskExecutor()
     private let queue = DispatchQueue(label: "disk", attributes: .concurrent)

@@ -2,7 +2,7 @@ package import Cryptography
 import Glibc
 import SmallFiles
 
-/// A key file could not be read or written. Ours to mend; no case repeats what the file holds.
+/// A key file could not be read or written. The error never includes the file's content.
 package enum KeyStoreError: Error, Equatable, CustomStringConvertible {
     case failed(file: String, reason: String)
     /// Group or others may read it.

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Gives up root for good, once the sockets are bound.
+/// Drops root privileges permanently after the sockets are bound.
 package enum Privileges {
     package enum DropError: Error, CustomStringConvertible {
         case noSuchUser(String)

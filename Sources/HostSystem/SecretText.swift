@@ -1,6 +1,6 @@
 package import MailValues
 
-/// What a file with one secret holds.
+/// Parses a file that contains one secret.
 package enum SecretText {
     /// Without what editors put around it: a mark at the beginning, line ends behind it.
     package static func read(_ octets: [UInt8]) throws(FileText.Problem) -> String {

@@ -2,7 +2,7 @@ import Delivery
 import Glibc
 package import MailValues
 
-/// The real time, and real waiting.
+/// The system clock, for delivery.
 package final class SystemDeliveryClock: DeliveryClock {
     /// What the machine's clock showed when the even one stood at zero.
     private let zero: Timestamp

@@ -1,9 +1,9 @@
 import Glibc
 
-/// What the kernel says that one thread may do.
+/// The user ids, group ids and capabilities of one thread.
 ///
-/// A process has no user on Linux, its threads have: glibc carries a change of user to all of them but those that
-/// are ending, and such a thread may stay for as long as the process does.
+/// On Linux each thread has its own. glibc applies a change to all threads except exiting ones, which can
+/// remain as zombies until the process ends.
 struct ThreadRights: Equatable {
     /// CAP_NET_BIND_SERVICE: ports below 1024.
     static let binding: UInt64 = 1 << 10

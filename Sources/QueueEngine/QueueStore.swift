@@ -1,7 +1,7 @@
 package import MailValues
 package import SMTPProtocol
 
-/// Everything that the queue knows of a message besides its octets.
+/// All stored data of a message except its content.
 package struct Envelope: Sendable, Equatable {
     package var id: QueueID
     package var acceptedAt: Timestamp
@@ -103,7 +103,7 @@ package struct Recipient: Sendable, Equatable {
     }
 }
 
-/// A message about to become ours.
+/// A message that is about to be committed to the queue.
 package struct NewMessage: Sendable {
     package var envelope: Envelope
     /// Piece 0, head first: the whole message, or chunk 0 if that was reserved. Empty if chunk 0 is written already.
@@ -215,7 +215,7 @@ package protocol QueueStore: AnyObject, Sendable {
     func notes(under prefix: [UInt8], _ body: ([UInt8], [UInt8]) -> Bool) throws(StoreError)
 }
 
-/// Who is told of every message that has become ours, right after its commit, on any thread.
+/// Is notified of each new message right after its commit, on any thread.
 package protocol MessageFeed: AnyObject, Sendable {
     /// `content` is what was stored, if it is still in memory: the first attempt need not read it back. `lane`
     /// is where the caller runs: whoever is woken there is woken cheapest.

@@ -1,6 +1,6 @@
 package import MailValues
 
-/// When a message that could not go is tried again, and for how long.
+/// When a deferred message is retried, and for how long.
 package struct RetrySchedule: Sendable, Equatable {
     /// The wait after the first failure; it doubles with each further one. RFC 5321 §4.5.4.1 asks for 30
     /// minutes in general and allows less at first; five serve greylisting, which most often wants a few

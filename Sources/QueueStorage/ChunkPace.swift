@@ -1,9 +1,8 @@
-/// How fast chunks of large messages are written while small messages come.
+/// Limits the write rate of large messages while small messages arrive.
 ///
-/// Large messages come as fast as we take them, and would have every processor and the disk to themselves, those of their
-/// senders included. A session reads no further while its chunks wait, so the writer's pace is the senders' pace too.
-/// Beside small messages it is `rate` octets a second, or half of the writer's time where the disk is slower, and never
-/// less than a batch in each `waitLongest`. While no small message comes there is no pace.
+/// Without a limit, large messages would use all CPU time and disk bandwidth. A session stops reading while
+/// its chunks wait, so the limit also slows the sender. It is `rate` octets per second, or half of the
+/// writer's time on a slower disk, but at least one batch per `waitLongest`.
 struct ChunkPace: Sendable, Equatable {
     /// A small message counts for so long: one a second keeps the pace.
     static let remembered: Duration = .seconds(1)

@@ -1,7 +1,7 @@
 import MailValues
 import QueueEngine
 
-/// Answers of one batch, grouped by lane: a lane is woken once, however many of its callers are told.
+/// The completions of one batch, grouped so that each lane is woken once.
 struct Completions {
     private typealias Told = (completion: StoreCompletion, result: Result<Void, StoreError>)
     private var lanes: [(lane: any Lane, told: [Told])] = []

@@ -1,4 +1,4 @@
-/// What the blob files hold, and how much of it may be written anew at once.
+/// The usage of the blob files, and how many of them can be rewritten at once.
 struct ContentUse: Equatable, Sendable {
     /// A table that points into blob files.
     struct Table: Equatable, Sendable {

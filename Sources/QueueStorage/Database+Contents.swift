@@ -2,7 +2,7 @@ import CRocksDB
 import Glibc
 import StoreFiles
 
-/// Contents lie in blob files, and a blob file stays for as long as one message in it does.
+/// Compaction of blob files. A blob file stays as long as it contains one queued message.
 extension Database {
     /// Octets in blob files.
     var contentOctets: Int { property("rocksdb.live-blob-file-size", .content) }

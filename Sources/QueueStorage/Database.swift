@@ -2,7 +2,7 @@ import CRocksDB
 import Glibc
 import StoreFiles
 
-/// What RocksDB said, sorted by what we can do about it.
+/// A RocksDB error, classified by how the store reacts to it.
 enum DatabaseError: Error, CustomStringConvertible {
     case damaged(String)
     case noSpace(String)
@@ -43,7 +43,7 @@ enum DatabaseError: Error, CustomStringConvertible {
     }
 }
 
-/// One open RocksDB with its column families, closed when let go.
+/// An open RocksDB database with its column families, closed on deinit.
 ///
 /// RocksDB promises that a `DB` may be used by many threads without further locks; so do its handles and
 /// options once made.

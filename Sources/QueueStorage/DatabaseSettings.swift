@@ -14,7 +14,7 @@ enum RecoveryMode: Int32 {
     case skipAnyCorruptedRecord = 3
 }
 
-/// RocksDB's options for the database and for each family, freed when let go.
+/// RocksDB's options for the database and for each column family, freed on deinit.
 final class DatabaseSettings: @unchecked Sendable {
     let database: OpaquePointer
     let small: OpaquePointer

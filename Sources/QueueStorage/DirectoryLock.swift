@@ -1,8 +1,8 @@
 import Glibc
 
-/// Keeps other processes out of the directory from before it is looked over until it is closed.
+/// Locks the store's directory against other processes.
 ///
-/// RocksDB has a lock of its own, but takes it only when it opens: too late for those who inspect logs first.
+/// RocksDB takes its own lock only when it opens the database, which is after the logs are inspected.
 final class DirectoryLock: Sendable {
     private let file: Int32
 

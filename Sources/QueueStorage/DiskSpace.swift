@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// Watches the free room of the store's file system, and keeps the ballast.
+/// Monitors free disk space, and manages the ballast: a file that is deleted when the disk is full.
 final class DiskSpace: Sendable {
     private struct State {
         var usage = DiskSpacePolicy.Usage()

@@ -1,8 +1,7 @@
-/// How much room the store needs for what it has already promised. Octets throughout.
+/// How much free space the store needs to finish the queued messages, in octets.
 ///
-/// RocksDB can neither record nor free anything on a full disk: it must write to forget. So intake ends while
-/// there is room for the end of everything queued, and deliveries end while there is room to open the store
-/// again.
+/// RocksDB must write in order to delete, so it cannot free a full disk. Intake therefore stops while there
+/// is space to record all outcomes, and delivery stops while there is space to reopen the store.
 struct DiskSpacePolicy: Equatable, Sendable {
     /// What the store holds at this moment.
     struct Usage: Equatable, Sendable {

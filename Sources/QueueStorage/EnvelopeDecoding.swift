@@ -3,7 +3,7 @@ import QueueEngine
 import SMTPProtocol
 import SwiftProtobuf
 
-/// An envelope as one stored value tells it, and the store's epoch when it was written.
+/// A decoded envelope, and the store's epoch when it was written.
 struct DecodedEnvelope {
     var envelope: Envelope
     var epoch: UInt64

@@ -1,11 +1,10 @@
 import MailValues
 import QueueEngine
 
-/// Counts how often this store began again from a copy or after a repair; and who holds what it then found.
+/// Counts the restores and repairs of the store, and has the hold that the last one placed.
 ///
-/// Every value remembers the epoch in which it was written. What is older than the store's own is held,
-/// without having been written again; an amendment (a release, for instance) is written in the present epoch
-/// and ends that.
+/// Every value records the epoch in which it was written. Messages of an older epoch are held without being
+/// rewritten. An amendment, such as a release, is written in the current epoch and ends that.
 struct Epoch: Equatable, Sendable {
     var number: UInt64 = 0
     var hold: Envelope.Hold?

@@ -1,6 +1,6 @@
 import StoreFiles
 
-/// Reads the files of a store and compares what stands in them with what was written.
+/// Verifies the sizes and checksums of a store's files.
 struct Examination {
     let directory: StoreDirectory
     /// Hears how many octets were read; false ends the examination.

@@ -1,10 +1,10 @@
 import Glibc
 import Synchronization
 
-/// Examines the open store from time to time, slowly, on a thread of its own.
+/// Verifies the open store periodically, at a limited rate, on its own thread.
 ///
-/// Most damage to a store is met by nobody for days: a message for a dead host is not read. Found at once, it
-/// is still in the last backup.
+/// Otherwise damage could go unnoticed for days, because a message for a dead host is not read. If damage is
+/// found early, the last backup still has the message.
 final class Examiner: Sendable {
     private let directory: StoreDirectory
     private let database: OpenDatabase

@@ -2,7 +2,7 @@ import MailValues
 import QueueEngine
 import Synchronization
 
-/// What waits for the writer, handed over under one short lock.
+/// The writer's input queue.
 final class Inbox: Sendable {
     struct Commit: Sendable {
         var changes: [QueueChange]

@@ -3,8 +3,8 @@ import MailValues
 import StoreFiles
 import Synchronization
 
-/// Looks after the store once a second: counts what it holds, keeps room and ballast, and gives room back
-/// when it is short.
+/// Maintains the store once a second: measures its size, checks free space and the ballast, and reclaims
+/// space if it is low.
 final class Keeper: Sendable {
     private let database: OpenDatabase
     private let room: DiskSpace

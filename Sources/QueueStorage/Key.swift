@@ -1,6 +1,6 @@
 import MailValues
 
-/// The forms of key. Numbers stand most significant octet first, so that keys sort as their numbers do.
+/// The key formats. Numbers are big-endian, so that keys sort numerically.
 enum Key {
     /// A queue id.
     static let idOctets = 16

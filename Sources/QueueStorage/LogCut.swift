@@ -1,14 +1,14 @@
 import Glibc
 import StoreFiles
 
-/// Takes refused changes out of the logs again, so that no start finds them.
+/// Removes failed writes from the write-ahead logs, so that recovery does not replay them.
 ///
-/// RocksDB writes a batch into its log first and syncs it then. If the sync fails, the batch is refused, yet it stands
-/// in the log, and the next opening takes everything that reads there: a message that was answered 451 would be
-/// delivered, and a bounce that was recorded a second time would be sent twice. So the logs are cut before the first
-/// refused change, and only then is anybody told. All that was answered with success stands before it.
+/// RocksDB appends a batch to its log and then syncs it. If the sync fails, the batch stays in the log. After
+/// a restart, a message that was refused with 451 would be delivered, and a bounce could be sent twice. So
+/// the logs are truncated before the first failed change, and only then is the failure reported. All
+/// successful changes precede that point.
 ///
-/// It belongs to the writer's thread.
+/// Only the writer's thread uses it.
 struct LogCut {
     private let directory: StoreDirectory
     /// Older logs were read when the store was opened, and nothing reads them again.
@@ -104,7 +104,7 @@ struct LogCut {
     }
 }
 
-/// Where a log is to end.
+/// The position at which a log is truncated.
 enum LogEnd: Equatable {
     /// The batch that begins here was refused.
     case refused(Int)

@@ -1,6 +1,6 @@
 import Glibc
 
-/// Knows which log RocksDB is writing, and how long it is: the library does not tell.
+/// Tracks the name and length of the current write-ahead log, which RocksDB does not report.
 ///
 /// It belongs to the writer's thread, which alone makes the log grow.
 struct LogWatch: ~Copyable {

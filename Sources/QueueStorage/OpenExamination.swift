@@ -1,11 +1,10 @@
 import MailValues
 import StoreFiles
 
-/// One examination of the open store: every table, every blob file, every checksum, while mail comes and
-/// goes.
+/// One verification of all tables and blob files while the store is in use.
 ///
-/// What it finds, the store's health tells. A file that went meanwhile is none, and neither is a damaged
-/// record that no message needs any more.
+/// Findings go to `StoreHealth`. Files that were deleted meanwhile, and damaged records that no message
+/// needs, are ignored.
 struct OpenExamination {
     let directory: StoreDirectory
     let database: OpenDatabase

@@ -1,7 +1,7 @@
 package import QueueEngine
 import StoreFiles
 
-/// What an operator asks of a store.
+/// Statistics and maintenance operations.
 extension RocksQueue {
     /// What it has done and holds; cheap enough to be asked every second.
     package var statistics: StoreStatistics {

@@ -1,6 +1,6 @@
 package import StoreFiles
 
-/// What reading a whole store came to.
+/// The result of verifying a store.
 package struct StoreVerification: Sendable, Equatable {
     package var tables = 0
     package var blobFiles = 0

@@ -5,7 +5,7 @@ import Threads
 
 /// The durable queue in RocksDB.
 ///
-/// One thread writes (`Writer`), another keeps room and counts (`Keeper`); reads are on the caller's thread.
+/// `Writer` and `Keeper` each have a thread. Reads run on the caller's thread.
 package final class RocksQueue: QueueStore {
     let folder: StoreDirectory
     let options: StoreOptions

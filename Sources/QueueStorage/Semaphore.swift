@@ -1,6 +1,6 @@
 import Glibc
 
-/// A counting semaphore whose patience does not depend on the wall clock, as that of the system's own would.
+/// A counting semaphore whose timeout does not depend on the wall clock.
 final class Semaphore: @unchecked Sendable {
     private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
     private let condition = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)

@@ -2,12 +2,12 @@ import Glibc
 import StoreFiles
 import Synchronization
 
-/// Gives the room of removed messages back to the file system, in quiet moments and step by step.
+/// Reclaims the disk space of removed messages in steps, while the store is idle.
 ///
-/// The library empties only the oldest quarter of its blob files, and only when it merges the tables that point into
-/// them. After a great queue was delivered nothing is merged any more: 70 % of a store's messages were gone, and their
-/// octets still there. So when many messages were removed, the tables are merged, which is cheap and tells how much of
-/// the contents nobody needs; if that is much, what is needed is written anew, one table's messages at a time.
+/// RocksDB collects only the oldest quarter of its blob files, and only while it compacts the tables that
+/// refer to them. After a large queue is delivered, no compaction runs and the space stays in use. So after
+/// many removals the tables are compacted, which is cheap and shows how much is garbage. If that is much, the
+/// live content is rewritten, one table at a time.
 final class Shrinker: Sendable {
     private let database: OpenDatabase
     private let room: DiskSpace
@@ -115,7 +115,7 @@ final class Shrinker: Sendable {
     }
 }
 
-/// When to look for room that removed messages still take.
+/// Decides when to check for space that can be reclaimed.
 struct ShrinkPace: Equatable {
     /// Octets written in a second below which it is quiet.
     let quietOctets: Int

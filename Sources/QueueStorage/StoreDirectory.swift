@@ -1,8 +1,8 @@
 import Glibc
 import StoreFiles
 
-/// The folder of a store: looked over before RocksDB touches it, because RocksDB makes anew what it does not
-/// find.
+/// The store's directory. It is checked before RocksDB opens it, because RocksDB silently recreates missing
+/// files.
 struct StoreDirectory: Sendable {
     let path: String
 

@@ -1,8 +1,8 @@
 import MailValues
 import SmallFiles
 
-/// A file that a backup or a repair leaves in the store's directory: whoever opens it begins a new epoch,
-/// held.
+/// A file that a backup or a repair leaves in the store's directory. The next start begins a new epoch and
+/// holds all messages.
 struct StoreMarker: Equatable, Sendable {
     static let fileName = "held"
 

@@ -2,7 +2,7 @@ import HandoverProtocol
 package import MailValues
 package import QueueEngine
 
-/// Envelopes as they are stored, for who sends them to another node.
+/// The stored encoding of envelopes, which a handover also uses.
 package struct StoredEnvelopeCoding: EnvelopeCoding {
     package init() {}
 

@@ -4,7 +4,7 @@ import QueueEngine
 import StoreFiles
 import SwiftProtobuf
 
-/// What the store knows about itself: its format, its epoch. Kept in the family `state`.
+/// The store's format and epoch, kept in the column family `state`.
 struct StoredState: Equatable, Sendable {
     /// The newest format that this version of ours reads, and the one it writes into a new store.
     static let newestFormat: UInt32 = 1

@@ -1,4 +1,4 @@
-/// How a stored value begins.
+/// The version prefix of a stored value.
 enum StoredValue {
     /// The version of every value that this version of ours writes, and the newest that it reads.
     static let version: UInt8 = 1

@@ -1,7 +1,7 @@
 /// Writes the protobuf wire form into one buffer that is used again for each value.
 ///
-/// The generated code makes an object and an array per value; what every message pays for is written here by
-/// hand, in the same form: a test compares the octets.
+/// The generated code allocates for each value, so the values that every message needs are encoded by hand. A
+/// test checks that the octets are equal.
 final class WireWriter {
     private var base: UnsafeMutablePointer<UInt8>
     private var capacity: Int

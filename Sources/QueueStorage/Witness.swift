@@ -1,12 +1,11 @@
 import Glibc
 import StoreFiles
 
-/// A small file beside the store that knows how long the store's growing files were.
+/// A small file that records the lengths of the log and the manifest, to detect truncation.
 ///
-/// A log or a manifest that lost its end looks like one that was never longer: RocksDB opens it and misses
-/// what stood there (seen with 7.8.3). So the length of the log is noted after each sync, and that of the
-/// manifest now and then. The notes themselves are not synced: after a power failure they may be old, and
-/// never say more than what was on the disk before them.
+/// RocksDB opens a truncated log or manifest without an error (seen with 7.8.3). So the log's length is
+/// recorded after each sync, and the manifest's periodically. This file is not synced: after a power failure
+/// its lengths may be too small, but never too large.
 final class Witness: Sendable {
     static let fileName = "witness"
     /// Each note in a sector of its own, so that none is half of two.

@@ -1,8 +1,7 @@
-/// Ways to write a recipient so that one reader sees our domain and the next one somebody else's.
+/// Recipient forms that seem to be in a relay domain, but that the next hop may route elsewhere.
 ///
-/// They are looked for in recipients that somebody without a right wants relayed, and nowhere else: senders
-/// carry `=`, `+` and `%` in honest work (VERP, SRS, BATV), and who has a right may write what the grammar
-/// allows.
+/// Only recipients from untrusted clients are checked. Senders use `=`, `+` and `%` legitimately (VERP, SRS,
+/// BATV), and clients that may relay can use any valid address.
 package enum AddressTrick: String, Sendable, CaseIterable {
     /// NUL, CR, LF, TAB and their kin: another program may end the address there.
     case controlCharacter = "control character"

@@ -1,7 +1,7 @@
 package import MailValues
 import SMTPProtocol
 
-/// A name at this host's own domain, and who reads its mail.
+/// A local name, and the addresses that its mail is forwarded to.
 package struct Alias: Sendable, Equatable {
     package enum Target: Sendable, Equatable {
         /// Another name at this host.

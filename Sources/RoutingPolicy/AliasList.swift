@@ -1,6 +1,6 @@
 package import MailValues
 
-/// Targets as they stand behind an alias: divided by commas, with comments and quotes (aliases(5) of Postfix).
+/// The targets of an alias: separated by commas, with comments and quotes (aliases(5) of Postfix).
 package struct AliasTargets: Sendable, Equatable {
     package private(set) var targets: [Alias.Target] = []
     /// What was left out, and why.
@@ -72,7 +72,7 @@ package struct AliasTargets: Sendable, Equatable {
 /// The aliases of a file as sendmail, Postfix and Exim read it: `name: target, target`, continued by lines that begin
 /// with a space; a line that begins with `#` is a comment.
 ///
-/// What cannot be used is named with its line; the rest counts.
+/// Invalid lines are reported and skipped.
 package struct AliasFile: Sendable, Equatable {
     package struct Entry: Sendable, Equatable {
         package var alias: Alias

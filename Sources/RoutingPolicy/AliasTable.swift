@@ -1,10 +1,10 @@
 package import MailValues
 
-/// Who reads the mail for names at this host's own domain, where nobody has a mailbox.
+/// Resolves local names to addresses. The node has no mailboxes.
 ///
-/// Aliases may lead to aliases. `postmaster` and `abuse` mean who the settings of that name say (their own aliases count
-/// only where that is the same name at this host), and `root` without an alias means the postmaster: what the machine
-/// itself reports must reach a human being.
+/// Aliases may refer to aliases. `postmaster` and `abuse` follow the settings of those names; their aliases
+/// apply only if the setting is that same local name. Without an alias, `root` goes to the postmaster, so
+/// that a person gets system mail.
 package struct AliasTable: Sendable {
     /// Names at this host and addresses that one alias may lead to, all aliases between them included.
     package static let readerLimit = 1_000

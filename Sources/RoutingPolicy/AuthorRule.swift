@@ -1,7 +1,7 @@
 package import MailValues
 
-/// Whose name an account may write into From (RFC 6409 §6.3, §8.1). What it may say in MAIL is held to its own
-/// addresses in any case.
+/// Which addresses an account may use in From (RFC 6409 §6.3, §8.1). The envelope sender is always limited to
+/// the account's addresses.
 package enum AuthorRule: String, Sendable, CaseIterable {
     /// Every author is one of its own addresses.
     case own
@@ -11,7 +11,7 @@ package enum AuthorRule: String, Sendable, CaseIterable {
     case any
 }
 
-/// Whom a message's header names.
+/// The authors in a message's header.
 package struct NamedAuthors: Sendable, Equatable {
     /// Of From; nil where it cannot be read with one meaning alone, empty where there is none.
     package var authors: [Mailbox]?

@@ -1,6 +1,6 @@
 package import MailValues
 
-/// What a session has proved so far about who speaks.
+/// What a session has established about its client.
 package struct ClientIdentity: Sendable, Equatable {
     package enum ListenerKind: String, Sendable, CaseIterable {
         /// Open to the world (RFC 5321).
@@ -33,7 +33,7 @@ package struct ClientIdentity: Sendable, Equatable {
     }
 }
 
-/// Why a recipient was taken: what the record and `explain` show.
+/// Why a recipient was accepted, for events and `chappe explain`.
 package enum Right: Sendable, Hashable, CustomStringConvertible {
     /// The domain is one of ours, and the recipient exists.
     case destination
@@ -57,7 +57,8 @@ package enum Right: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// A right that the content must still prove: one of these shared networks must recognise its own.
+/// A provisional permission to relay: the message's header must meet the conditions of one of these shared
+/// networks.
 package struct SharedRight: Sendable, Equatable {
     package let candidates: [SharedNetwork]
 }

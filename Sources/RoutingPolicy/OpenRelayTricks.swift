@@ -1,6 +1,6 @@
 package import MailValues
 
-/// A way in which strangers have made relays carry mail for them, as the two arguments of one transaction.
+/// A known open-relay technique, as the arguments of MAIL and RCPT.
 package struct OpenRelayTrick: Sendable, Equatable {
     package let name: String
     /// What stands after `MAIL FROM:`, with placeholders.

@@ -1,4 +1,4 @@
-/// Who exists in a domain.
+/// The valid recipients of a domain.
 package enum RecipientDirectory: Sendable, Equatable {
     /// Unknown to us: everybody is taken, and the next hop decides. A source of bounces; lists are better.
     case any
@@ -7,8 +7,7 @@ package enum RecipientDirectory: Sendable, Equatable {
 
 /// Local parts that exist in one domain.
 ///
-/// Upper and lower case are one by default: RFC 5321 §2.4 leaves that to the host of the mailbox, and no host
-/// of today tells them apart.
+/// Case is ignored by default. RFC 5321 §2.4 leaves that to the mailbox host, and current hosts ignore it.
 package struct RecipientSet: Sendable, Equatable {
     package enum Match: Sendable, Equatable {
         case exact

@@ -271,7 +271,7 @@ package enum RecipientWord {
     }
 }
 
-/// What stands above a column of addresses in exports.
+/// Recognises the column headings of exported address lists.
 enum RecipientHeading {
     /// No mailbox is called so.
     case certain

@@ -1,11 +1,12 @@
 package import MailValues
 package import SMTPProtocol
 
-/// Who may relay what to where. Made from settings at each reload, then shared by all sessions.
+/// Decides which clients may relay to which recipients. It is built at each reload and shared by all
+/// sessions.
 ///
-/// The rule is *refuse*. A recipient is taken if its domain is one of ours and it exists there, or if the
-/// client has a right of its own: a listed network, an account, a listed certificate. A client in a shared
-/// network has a provisional right, decided when the content has come.
+/// The default is to refuse. A recipient is accepted if it exists in a relay domain, or if the client is
+/// trusted by network, account or certificate. For a client in a shared network, the decision is made after
+/// the content has arrived.
 package final class RelayPolicy: Sendable {
     package let routes: RouteTable
     package let aliases: AliasTable

@@ -31,7 +31,7 @@ package struct RelaySettings: Sendable {
     }
 }
 
-/// A domain whose mail we take from everybody.
+/// A domain for which the node accepts mail from any client.
 package struct RelayDomain: Sendable, Equatable {
     /// `example.org`, or `.example.org` for every name below it.
     package var pattern: String
@@ -43,10 +43,10 @@ package struct RelayDomain: Sendable, Equatable {
     }
 }
 
-/// Networks of a provider that serves others beside us: an address in them proves nothing by itself.
+/// Networks of a provider with other customers, so that the client address alone is not enough.
 ///
-/// The right they give is provisional. It needs a sender in our domains, and, once the content is there, an
-/// author in our domains and a header that the provider alone can write, such as `X-OriginatorOrg`.
+/// A message also needs a sender and an author in the listed domains, and a header that only the provider can
+/// set, such as `X-OriginatorOrg`.
 package struct SharedNetwork: Sendable, Equatable {
     /// For logs and `explain`.
     package var name: String

@@ -27,7 +27,7 @@ package struct HostPort: Sendable, Hashable, CustomStringConvertible {
     package var description: String { host.utf8.contains(0x3A) ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }
 
-/// Hosts that take everything of a domain from us.
+/// The configured hosts that receive all mail of a route.
 package struct SmarthostRoute: Sendable, Hashable {
     /// Tried in this order, or shuffled for each message.
     package var hosts: [HostPort]

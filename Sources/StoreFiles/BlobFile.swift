@@ -1,4 +1,4 @@
-/// A file of RocksDB's in which the large values lie, one record behind the other.
+/// A RocksDB blob file, which stores large values as consecutive records.
 ///
 /// A header, records, and a footer that is written last. A record is: lengths of key and value, an expiration
 /// that we do not use, a checksum over these, a checksum over key and value; then both.

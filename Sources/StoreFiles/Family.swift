@@ -1,4 +1,4 @@
-/// The column families of the store (DESIGN §4.6).
+/// The column families of the store.
 package enum Family: Int, CaseIterable, Sendable {
     /// Who, and how far: id → envelope, id ‖ index → progress, id ‖ FFFFFFFF → amendment.
     case envelope

@@ -1,9 +1,8 @@
 import Glibc
 
-/// Reads a file piece by piece through one buffer, which is filled ahead of whoever reads in order.
+/// Reads a file through one read-ahead buffer.
 ///
-/// Unlike a mapped file, one that shrinks or a disk that fails is an error here and not the end of the
-/// process.
+/// A truncated file or a disk failure causes an error here. With a mapped file it would kill the process.
 package final class FileWindow {
     static let aheadOctets = 256 << 10
 

@@ -1,4 +1,4 @@
-/// Undoes LZ4, in which RocksDB writes the tables of the ledger.
+/// Decompresses LZ4, which RocksDB uses for the tables of the ledger.
 enum LZ4Block {
     /// A block of ours is 16 KiB, or one value more; what claims to be larger is not believed.
     static let octetsLargest = 16 << 20

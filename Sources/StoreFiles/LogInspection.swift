@@ -1,9 +1,8 @@
-/// Tells a log whose end was torn off by a power failure from one that was damaged later.
+/// Distinguishes a log with a torn tail after a power failure from a damaged log.
 ///
-/// RocksDB, told to tolerate a corrupted tail, finds a wrong checksum by itself. But it takes a record whose
-/// *length* or *kind* is damaged for a torn tail, and then passes over everything behind it without a word
-/// (seen with 7.8.3). Behind a torn tail there is nothing: whatever is intact there proves damage. And
-/// changes are numbered: a number that is missing between two logs proves a hole.
+/// RocksDB detects a wrong checksum. But it treats a record with a damaged *length* or *type* as a torn tail,
+/// and silently skips the rest (seen with 7.8.3). Nothing follows a torn tail, so an intact record after it
+/// proves damage. So does a gap in the sequence numbers between two logs.
 package struct LogInspection {
     package enum Kind { case writeAhead, manifest }
 

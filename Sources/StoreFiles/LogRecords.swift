@@ -1,4 +1,4 @@
-/// The whole records of a log: what its fragments hold, put together.
+/// Reassembles the records of a log from their fragments.
 package struct LogRecords {
     private let log: UnsafeRawBufferPointer
     private var offset = 0

@@ -1,6 +1,6 @@
-/// Reads numbers and texts one after another from octets that may be anything.
+/// Reads numbers and strings from octets that may be damaged.
 ///
-/// Every answer is nil once the octets end or make no sense: what is read here may have been damaged.
+/// Methods return nil if the input ends or is invalid.
 package struct OctetReader {
     private let octets: UnsafeRawBufferPointer
     package private(set) var offset: Int

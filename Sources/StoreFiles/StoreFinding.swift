@@ -1,6 +1,6 @@
 package import MailValues
 
-/// Octets of a store that are not what was written.
+/// A damaged place in a store.
 package struct StoreFinding: Error, Sendable, Hashable {
     package var file: String
     package var detail: String

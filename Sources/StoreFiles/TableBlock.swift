@@ -1,4 +1,4 @@
-/// One block of a table: entries whose keys share their beginnings, then the places where they do not.
+/// One block of a table: entries with prefix-compressed keys, then the restart points.
 package struct TableBlock {
     /// Behind each block: how it is compressed (1 octet) and a checksum over both (4).
     static let trailerOctets = 5

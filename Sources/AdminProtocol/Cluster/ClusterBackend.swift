@@ -1,4 +1,4 @@
-/// The node's part in its cluster, as the admin socket sees it.
+/// The node's cluster operations, for the admin server.
 package protocol ClusterBackend: AnyObject, Sendable {
     func clusterFacts() async throws(AdminProblem) -> ClusterFacts
     func found(_ request: FoundRequest, by caller: Caller) async throws(AdminProblem) -> MemberList

@@ -1,4 +1,4 @@
-/// `GET /v1/cluster`: what a command has to know of this node before it signs anything for it.
+/// `GET /v1/cluster`: the data about this node that a command needs to sign an order or a token.
 ///
 /// Keys and ids are hexadecimal. None of them is a secret.
 package struct ClusterFacts: Codable, Hashable, Sendable {
@@ -38,7 +38,8 @@ package struct ClusterFacts: Codable, Hashable, Sendable {
     }
 }
 
-/// The body of `POST /v1/cluster/init`: the operator's leave to found a cluster, as a token for this node itself.
+/// The body of `POST /v1/cluster/init`: a token, signed by the operator, that lets this node create a
+/// cluster.
 package struct FoundRequest: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var token: String
@@ -81,7 +82,7 @@ package struct DoorRequest: Codable, Hashable, Sendable {
     package init(seconds: Int) { self.seconds = seconds }
 }
 
-/// Where a new node knocks.
+/// The address of the open join port.
 package struct DoorAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var host: String
@@ -131,7 +132,7 @@ package struct OrderAnswer: Codable, Hashable, Sendable {
     }
 }
 
-/// `POST /v1/cluster/link-key`: a new key for the links, while they stand.
+/// The answer to `POST /v1/cluster/link-key`, which replaces the link key without a restart.
 package struct RotationAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var serial: UInt64

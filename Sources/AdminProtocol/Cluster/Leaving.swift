@@ -1,11 +1,11 @@
-/// The body of `POST /v1/leave` (begin, or go on) and `DELETE /v1/leave` (stay after all).
+/// The body of `POST /v1/leave` (start or continue) and `DELETE /v1/leave` (cancel).
 package struct LeaveRequest: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var reason: String
     package init(reason: String) { self.reason = reason }
 }
 
-/// How far a node is with giving its queue away: the answer to those two and to `GET /v1/leave`.
+/// The progress of a handover: the answer to all requests to `/v1/leave`.
 package struct LeaveProgress: Codable, Hashable, Sendable {
     package enum Phase: String, Codable, Sendable, CaseIterable {
         case staying, stoppingIntake, giving, confirming, bequeathing, signing, left
@@ -51,7 +51,7 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
     }
 }
 
-/// `GET /v1/cluster/can-stop` and `GET /v1/cluster/doctor`: what was looked at, and what to do.
+/// `GET /v1/cluster/can-stop` and `GET /v1/cluster/doctor`: findings and their remedies.
 package struct Checkup: Codable, Hashable, Sendable {
     package struct Finding: Codable, Hashable, Sendable {
         package var severity: NodeStatus.Health

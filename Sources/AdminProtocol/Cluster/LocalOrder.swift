@@ -1,5 +1,5 @@
-/// The body of `POST /v1/orders`: a block or a verdict on a node in no cluster. In a cluster its operator signs orders, and
-/// `POST /v1/cluster/orders` takes them.
+/// The body of `POST /v1/orders`: an unsigned order for a standalone node. Members use `POST
+/// /v1/cluster/orders`.
 package struct LocalOrderRequest: Codable, Hashable, Sendable {
     package enum Kind: String, Codable, Sendable, CaseIterable { case block, verdict, revocation }
 

@@ -1,4 +1,4 @@
-/// `GET /v1/cluster/operators`: whose orders the cluster obeys.
+/// `GET /v1/cluster/operators`: the authorized and the removed operator keys.
 package struct OperatorList: Codable, Hashable, Sendable {
     package struct Row: Codable, Hashable, Sendable {
         /// The public half, hexadecimal.

@@ -32,7 +32,7 @@ package struct BlockRow: Codable, Hashable, Sendable {
     }
 }
 
-/// An order as people read it.
+/// An order, for display.
 package struct OrderRow: Codable, Hashable, Sendable {
     package var number: UInt64
     package var by: String
@@ -49,7 +49,7 @@ package struct OrderRow: Codable, Hashable, Sendable {
     }
 }
 
-/// `GET /v1/verdicts`, and with `fingerprint=` one alone.
+/// `GET /v1/verdicts`: all campaigns, or those that match `fingerprint=`.
 package struct VerdictList: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var verdicts: [VerdictRow]
@@ -157,8 +157,8 @@ package struct ReputationReport: Codable, Hashable, Sendable {
     package init(_ rows: [Row]) { self.rows = rows }
 }
 
-/// `GET /v1/cluster/mark?node=`: up to which version this node knows what each member said: what a revocation of
-/// all that a node said has to name.
+/// `GET /v1/cluster/mark?node=`: the newest version received from a member. `campaign revoke --origin` covers
+/// its reports up to this version.
 package struct OriginMark: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var node: String

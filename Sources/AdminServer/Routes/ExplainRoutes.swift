@@ -4,8 +4,8 @@ import Hummingbird
 import MailValues
 import NIOCore
 
-/// `GET /v1/explain/<id>`: the whole history of a message, of one that is gone too. For a Message-ID, which several
-/// messages may bear, the history of each (`Explanations`).
+/// `GET /v1/explain/<id>`: the history of a message, also after it has left the queue. For a Message-ID, the
+/// history of each message that has it (`Explanations`).
 struct ExplainRoutes {
     let backend: any AdminBackend
 

@@ -3,7 +3,7 @@ import HTTPTypes
 import Hummingbird
 import NIOCore
 
-/// `GET /v1/queue/<id>/raw`: what is in a message, for those who may read other people's mail.
+/// `GET /v1/queue/<id>/raw`: the content of a message, for privileged callers only.
 struct RawRoutes {
     let backend: any AdminBackend
     let readers: Set<UInt32>

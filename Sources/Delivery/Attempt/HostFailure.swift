@@ -1,6 +1,6 @@
 import MailValues
 
-/// Why a host did not take mail, in its own words or in ours.
+/// Why a host did not accept mail: its reply, or one that this node generated.
 struct HostFailure: Equatable, Sendable {
     var reply: Reply
     /// With whom it happened; nil: nobody was reached, or no attempt was made.

@@ -2,7 +2,8 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 
-/// What can be said before a word is sent: which recipients this peer can be given this message for, and how.
+/// Decides from a peer's extensions, before MAIL, for which recipients and in which form a message can be
+/// sent.
 struct Preflight {
     private(set) var refused: [RecipientResult] = []
     private(set) var indices: [Int] = []

@@ -1,6 +1,6 @@
 import MailValues
 
-/// What one attempt came to for one recipient.
+/// The result of one attempt for one recipient.
 struct RecipientResult: Equatable, Sendable {
     enum Kind: Equatable, Sendable {
         /// The next hop took responsibility.

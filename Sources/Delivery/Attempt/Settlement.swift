@@ -3,7 +3,7 @@ import MessageFormat
 import QueueEngine
 import SMTPProtocol
 
-/// What an attempt's results make of an entry: progress to record, when it goes on, who is told.
+/// The consequences of an attempt: the progress to store, the next attempt, and the reports to send.
 struct Settlement {
     private(set) var progress: [(index: Int, progress: Recipient.Progress)] = []
     /// When the entry is tried again; nil: it is done.

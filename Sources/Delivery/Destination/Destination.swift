@@ -2,14 +2,14 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 
-/// One host that may take a domain's mail, with the addresses at which it may be dialled.
+/// One mail host of a domain, with the addresses that the node may connect to.
 struct NextHop: Equatable, Sendable {
     var name: String
     var port: UInt16
     var addresses: [IPAddress]
 }
 
-/// Where a domain's mail goes: hosts in ranks, and the manner of reaching them.
+/// The mail hosts of a domain by preference, and the options for connecting to them.
 ///
 /// A class, because sites and connections share it and look at it often.
 final class Destination: Sendable {
@@ -57,7 +57,7 @@ final class Destination: Sendable {
     }
 }
 
-/// What the search for a domain's hosts came to.
+/// The result of looking up a domain's mail hosts.
 enum DestinationAnswer: Sendable {
     /// `timeToLive`: how long it may be believed.
     case found(Destination, timeToLive: Duration)

@@ -4,7 +4,7 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
-/// From a domain to the hosts that take its mail (RFC 5321 §5.1).
+/// Finds the mail hosts of a domain (RFC 5321 §5.1).
 struct DestinationSearch: Sendable {
     let settings: DeliverySettings
     let resolver: any DNSResolver

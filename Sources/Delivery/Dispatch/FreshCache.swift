@@ -1,8 +1,8 @@
 import QueueEngine
 
-/// New messages by entry, up to so many octets: what fits is not read back for its first attempt.
+/// A size-limited cache of new messages, which saves the disk read for their first attempt.
 ///
-/// A newcomer that does not fit is left out, since those before it go first.
+/// If it is full, new messages are not added, because the older ones are sent first.
 struct FreshCache: Sendable {
     /// What a message costs beside its content: envelope, objects, dictionary.
     private static let overheadOctets = 1024

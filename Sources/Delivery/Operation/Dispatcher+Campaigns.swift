@@ -2,7 +2,7 @@ package import MailValues
 import QueueEngine
 import Synchronization
 
-/// What verdicts ask of the queue.
+/// Queue operations for campaigns.
 extension Dispatcher {
     /// What holds a message by a verdict says so, with the fingerprint behind it.
     package static let verdictHold = Envelope.Hold.campaignPrefix

@@ -1,7 +1,7 @@
 package import MailValues
 package import QueueEngine
 
-/// What an operator, or a verdict, does to messages in the queue.
+/// A change to queued messages, by an operator or because of a campaign.
 package enum QueueOperation: String, Sendable, CaseIterable {
     /// No attempt until released.
     case hold
@@ -15,7 +15,7 @@ package enum QueueOperation: String, Sendable, CaseIterable {
     case delete
 }
 
-/// Who does it, and why; both are recorded.
+/// An operation with its author and reason, which are both recorded.
 package struct OperationOrder: Sendable {
     package var operation: QueueOperation
     /// `operator:0`, `verdict:…`.
@@ -38,7 +38,7 @@ package struct OperationOrder: Sendable {
     }
 }
 
-/// What became of it.
+/// The result of an operation.
 package struct OperationReport: Sendable, Equatable {
     /// Messages that were meant.
     package var matched = 0
@@ -96,7 +96,7 @@ package struct QueueItem: Sendable {
     package var obstacle: (reply: Reply, host: String?)?
 }
 
-/// Which messages are looked at.
+/// The messages that an operation applies to.
 package enum QueueSelection: Sendable {
     case all
     case ids([QueueID])

@@ -3,7 +3,7 @@ import MessageFormat
 import QueueEngine
 import Telemetry
 
-/// Where an attempt took place, as events tell it.
+/// The host and connection of an attempt, for events.
 struct AttemptPlace: Sendable, Equatable {
     var host: String?
     var address: String?

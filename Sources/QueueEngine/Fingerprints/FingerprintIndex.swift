@@ -1,9 +1,8 @@
 package import MailValues
 
-/// Which messages of the queue bear a fingerprint: a verdict that comes after them finds them here, and the queue
-/// itself need not be read.
+/// Finds queued messages by fingerprint, so that blocking a campaign needs no scan of the queue.
 ///
-/// It goes by the first eight octets of digests, so it may name a message too many, and never one too few.
+/// It uses the first eight octets of each digest, so it can return false positives but misses no message.
 package struct FingerprintIndex: Sendable {
     /// Most fingerprints belong to one message; a campaign's belongs to as many as there are.
     private enum Bearers: Sendable {

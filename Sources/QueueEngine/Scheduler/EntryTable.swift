@@ -1,6 +1,6 @@
 import MailValues
 
-/// Where an entry's record stands in the scheduler. It belongs to that entry until the entry is finished.
+/// The index of an entry's record in the scheduler, valid until the entry is finished.
 package typealias Slot = UInt32
 
 /// Stands for "no slot" in links.

@@ -1,6 +1,6 @@
 package import MailValues
 
-/// One entry as lists and decisions see it.
+/// A read-only copy of one entry.
 package struct EntryView: Sendable, Equatable {
     package enum Place: Sendable, Equatable { case waiting, ready, inFlight, held }
 

@@ -1,8 +1,8 @@
 import MailValues
 
-/// From a message's id to one of its entries: open addressing over slots, four octets a place.
+/// Maps a queue id to one of its entries: an open-addressing hash table with four octets per bucket.
 ///
-/// The ids are our own and half chance, so nobody outside can make them collide.
+/// The node generates the ids with random bits, so a client cannot cause collisions.
 struct MessageIndex: Sendable {
     private var places: ContiguousArray<Slot> = ContiguousArray(repeating: noSlot, count: 64)
     private(set) var count = 0

@@ -1,5 +1,4 @@
-/// Entries by when they are due: a heap of four children a node, each entry knowing its position, so that any
-/// may leave.
+/// A 4-ary heap of entries by due time. Each entry stores its position, so that any entry can be removed.
 struct WaitingHeap: Sendable {
     private struct Node {
         var due: UInt32

@@ -32,7 +32,7 @@ final class EntryCursor {
     }
 }
 
-/// The blocks of entries of one table: by its index, or where that is lost, one behind the other.
+/// Iterates over the data blocks of a table: by its index, or sequentially if the index is damaged.
 private struct TableBlocks {
     private let window: FileWindow
     private let file: TableFile?

@@ -1,7 +1,7 @@
 import MailValues
 import StoreFiles
 
-/// What the intact batches of the write-ahead logs hold, damage or not.
+/// The entries of all intact batches in the write-ahead logs, including those after a damaged one.
 struct LogEntries {
     /// By the number of their family, in no order.
     private(set) var byFamily: [UInt32: [StoredEntry]] = [:]

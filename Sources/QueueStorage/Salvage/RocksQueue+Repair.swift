@@ -52,7 +52,7 @@ extension RocksQueue {
     }
 }
 
-/// Where a repaired store is made, and how it gets to where it is looked for.
+/// The directory in which a repaired store is built, and its exchange with the damaged one.
 struct RepairPlace {
     /// The new store, while it is made.
     let path: String

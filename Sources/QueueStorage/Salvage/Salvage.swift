@@ -2,10 +2,10 @@ import MailValues
 import QueueEngine
 import StoreFiles
 
-/// Puts everything that reads of a damaged store into a new one.
+/// Copies everything readable from a damaged store to a new one.
 ///
-/// A message goes over whole or not at all: its envelope, its progress as far as that reads, and every octet
-/// of its content, each with its checksum compared. What is left behind is named.
+/// A message is copied only if its envelope and all its content pass their checksums. Unreadable progress is
+/// skipped. Lost messages are reported.
 final class Salvage {
     /// Octets in one batch of the new store.
     private static let batchOctets = 4 << 20

@@ -1,7 +1,7 @@
 import MailValues
 import StoreFiles
 
-/// The files of a damaged store that count, and what is wrong with them before a value is read.
+/// The files that a repair reads, and the damage found while listing them.
 struct SalvageSources {
     let directory: StoreDirectory
     /// nil: it is damaged or gone, so that every file that is there is taken for part of the store.

@@ -3,8 +3,8 @@ import QueueStorage
 
 /// Waits for free disk space during the start, and reports that it is waiting.
 ///
-/// To end instead would help nobody: the service manager starts the node again a few times, then gives up, and the node
-/// stays down when there is room again.
+/// If the node exited instead, systemd would give up after a few restarts, and the node would stay down after
+/// space is freed.
 struct DiskSpaceWait {
     /// From one try to the next.
     static let pause: Duration = .seconds(2)

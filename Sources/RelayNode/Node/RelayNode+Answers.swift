@@ -5,7 +5,7 @@ import HostSystem
 import MailValues
 import Synchronization
 
-/// `status` and `members` answer in time whatever state the node is in: an operator asks when something is wrong.
+/// Timeouts for `status` and `members`, which must answer even if a part of the node hangs.
 extension RelayNode {
     /// Well below the time for which `chappe` waits.
     private static let answerLongest: Duration = .seconds(3)

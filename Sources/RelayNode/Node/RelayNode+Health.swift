@@ -41,7 +41,7 @@ extension RelayNode {
     var intakeObstacle: String? { intake.bar.why ?? store.intakeRefusal?.description }
 }
 
-/// Where answers arrive that must not depend on an event loop.
+/// Runs store callbacks that must not depend on an event loop.
 final class DispatchLane: Lane {
     static let shared = DispatchLane()
     func run(_ job: @escaping @Sendable () -> Void) { DispatchQueue.global().async(execute: job) }

@@ -2,7 +2,7 @@ import Dispatch
 import Intake
 import Synchronization
 
-/// A few threads with a bounded number of jobs before them.
+/// A small thread pool with a bounded queue, for hashing passwords.
 final class PasswordPool: PasswordWorkers {
     private let queues: [DispatchQueue]
     private let waiting = Atomic<Int>(0)

@@ -5,10 +5,10 @@ package import HostSystem
 /// Where the handler writes the number of a signal.
 private nonisolated(unsafe) var signalPipeEnd: Int32 = -1  // set once, before any handler is installed
 
-/// Signals as calls: each is caught on a queue, so that handlers may do what a signal handler may not.
+/// Runs signal handlers on a dispatch queue, where they need not be async-signal-safe.
 ///
-/// Through a pipe, and not through signal sources of Dispatch: those begin to listen some time after they are
-/// activated, and a SIGTERM in between would be lost.
+/// It uses a pipe. Dispatch's signal sources start to listen some time after activation, and would miss an
+/// early SIGTERM.
 package final class Signals: Sendable {
     private let source: any DispatchSourceRead
     private let queue = DispatchQueue(label: "signals")
