@@ -12,7 +12,7 @@ package enum AdminAPI {
     /// Octets of a request's body.
     package static let requestOctets = 128 << 10
     /// Seconds for which strangers may be let knock: a week.
-    package static let doorSecondsLongest = 7 * 24 * 3600
+    package static let joinPortSecondsLongest = 7 * 24 * 3600
     /// Octets of a reason, which goes into events and holds.
     package static let reasonOctets = 500
 }

@@ -61,7 +61,7 @@ package struct RawMessage: Sendable {
 package protocol HealthSource: AnyObject, Sendable {
     /// False: restart me.
     func isLive() async -> Bool
-    /// nil: send me mail. Otherwise why not: starting, draining, no room.
+    /// nil: send me mail. Otherwise why not: starting, draining, no space.
     func unreadiness() async -> String?
     func metrics() async -> String
 }

@@ -4,7 +4,7 @@
 /// only names that have resolved before are looked up. Names that failed recently have their own tier.
 struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// What is known of a name.
-    enum Standing: Sendable, Equatable { case proven, unknown, failing }
+    enum History: Sendable, Equatable { case proven, unknown, failing }
 
     /// The share that a look-up occupies.
     enum Place: Sendable, Equatable { case prompt, slow, failing }
@@ -29,12 +29,12 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     var waitingCount: Int { provenWaiting.count + unknownWaiting.count + failingWaiting.count }
     var runningCount: Int { promptCount + slowCount + failingCount }
 
-    mutating func request(_ id: ID, standing: Standing) -> Admission {
-        if mayRun(standing) && waiting(standing).isEmpty { return .run(occupy(standing)) }
-        // Each kind has a share of the waiting room too: a crowd of the dead must not fill it.
-        let room = standing == .proven ? limits.waitingLookups : limits.waitingLookups / 2
-        guard waitingCount < room else { return .refuse }
-        switch standing {
+    mutating func request(_ id: ID, history: History) -> Admission {
+        if mayRun(history) && waiting(history).isEmpty { return .run(occupy(history)) }
+        // Each kind has a share of the wait queue too: a crowd of the dead must not fill it.
+        let limit = history == .proven ? limits.waitingLookups : limits.waitingLookups / 2
+        guard waitingCount < limit else { return .refuse }
+        switch history {
         case .proven: provenWaiting.append(id)
         case .unknown: unknownWaiting.append(id)
         case .failing: failingWaiting.append(id)
@@ -61,8 +61,8 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     }
 
     /// A look-up that waits has waited long enough: always the one that has waited longest of its kind.
-    mutating func gaveUp(_ id: ID, standing: Standing) {
-        switch standing {
+    mutating func gaveUp(_ id: ID, history: History) {
+        switch history {
         case .proven: if provenWaiting.first == id { _ = provenWaiting.popFirst() }
         case .unknown: if unknownWaiting.first == id { _ = unknownWaiting.popFirst() }
         case .failing: if failingWaiting.first == id { _ = failingWaiting.popFirst() }
@@ -74,39 +74,39 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// Of unknown names the latest goes first: when more of them are dead than we can try, this gives some a
     /// good answer instead of all a late one.
     mutating func next() -> (id: ID, place: Place)? {
-        for standing in [Standing.proven, .unknown, .failing] where mayRun(standing) {
-            guard let id = take(standing) else { continue }
-            return (id, occupy(standing))
+        for history in [History.proven, .unknown, .failing] where mayRun(history) {
+            guard let id = take(history) else { continue }
+            return (id, occupy(history))
         }
         return nil
     }
 
-    private func mayRun(_ standing: Standing) -> Bool {
-        switch standing {
+    private func mayRun(_ history: History) -> Bool {
+        switch history {
         case .proven: promptCount < limits.promptLookups
         case .unknown: promptCount < limits.promptLookups && slowCount < limits.slowLookups
         case .failing: failingCount < limits.failingLookups
         }
     }
 
-    private func waiting(_ standing: Standing) -> FIFO<ID> {
-        switch standing {
+    private func waiting(_ history: History) -> FIFO<ID> {
+        switch history {
         case .proven: provenWaiting
         case .unknown: unknownWaiting
         case .failing: failingWaiting
         }
     }
 
-    private mutating func take(_ standing: Standing) -> ID? {
-        switch standing {
+    private mutating func take(_ history: History) -> ID? {
+        switch history {
         case .proven: provenWaiting.popFirst()
         case .unknown: unknownWaiting.popLast()
         case .failing: failingWaiting.popFirst()
         }
     }
 
-    private mutating func occupy(_ standing: Standing) -> Place {
-        switch standing {
+    private mutating func occupy(_ history: History) -> Place {
+        switch history {
         case .proven, .unknown:
             promptCount += 1
             return .prompt

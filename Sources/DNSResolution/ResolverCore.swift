@@ -29,7 +29,7 @@ final class ResolverCore: Sendable {
     private struct Flight: Sendable {
         enum Phase: Sendable { case waiting, running(LookupGate<LookupKey>.Place) }
         let number: UInt64
-        let standing: LookupGate<LookupKey>.Standing
+        let history: LookupGate<LookupKey>.History
         /// When its askers hear "later": counted from the beginning of the wait, then anew from the beginning
         /// of the run.
         var deadline: Instant
@@ -149,12 +149,12 @@ final class ResolverCore: Sendable {
     private func admit(
         _ key: LookupKey, _ waiter: Waiter, now: Instant, in state: inout State, begin: inout Tag?
     ) -> LookupOutcome? {
-        let standing = Self.standing(of: key.name, in: state)
-        let admission = state.gate.request(key, standing: standing)
+        let history = Self.history(of: key.name, in: state)
+        let admission = state.gate.request(key, history: history)
         let tag = Tag(core: self, key: key)
         state.flightNumber += 1
         var flight = Flight(
-            number: state.flightNumber, standing: standing, deadline: now + limits.timeout, tag: tag,
+            number: state.flightNumber, history: history, deadline: now + limits.timeout, tag: tag,
             phase: .waiting,
             waiters: [waiter])
         let timer = Timer(due: flight.deadline, key: key, number: flight.number)
@@ -189,7 +189,7 @@ final class ResolverCore: Sendable {
     }
 
     /// A name counts as proven if it or the name above it has answered: `mx1.example.org` by `example.org`.
-    private static func standing(of name: String, in state: State) -> LookupGate<LookupKey>.Standing {
+    private static func history(of name: String, in state: State) -> LookupGate<LookupKey>.History {
         if let answered = state.answered.value(name) { return answered ? .proven : .failing }
         if let parent = parent(of: name), state.answered.value(parent) == true { return .proven }
         return .unknown
@@ -320,7 +320,7 @@ final class ResolverCore: Sendable {
         switch flight.phase {
         case .waiting:
             // Our own crowd, no fault of the name: nothing is remembered.
-            state.gate.gaveUp(key, standing: flight.standing)
+            state.gate.gaveUp(key, history: flight.history)
             state.flights[key] = nil
         case .running:
             state.flights[key]?.waiters = []

@@ -46,7 +46,7 @@ package struct DeliverySettings: Sendable {
     /// asks for at least two; who lists hundreds wants us to try forever.
     package var hostLimit = 20
     package var addressLimit = 10
-    /// Hosts that may put one message off for want of their own room in one attempt, before it waits: each
+    /// Hosts that may put one message off for lack of space in one attempt, before it waits: each
     /// costs a connection, and a great provider's hosts are often short of the same thing.
     package var hostsPerAttempt = 3
     /// How long all hosts of a destination must go on greeting us with 521 or 554 before its mail is returned. Between two

@@ -5,7 +5,7 @@ extension Envelope {
     /// any size. Its octets are stored at the start of piece 0, and the envelope records where they end. So every
     /// reader of the pieces gets the head, also an older release, and a scan of the envelopes does not read it.
     package struct Head: Sendable, Equatable {
-        /// Room for several signatures and a long filter report. Some servers refuse header sections over 64 KiB.
+        /// Space for several signatures and a long filter report. Some servers refuse header sections over 64 KiB.
         package static let octetsLongest = 32 * 1024
 
         /// 0 if nothing was added, or if release 0.1.0 wrote the envelope.

@@ -39,7 +39,7 @@ package struct Envelope: Sendable, Equatable {
     /// Taken over from a node that left, in that leaving.
     package var adopted: Handover?
 
-    /// The other side of a message's way from node to node, and in which of the leaver's leavings.
+    /// The other node of a handover, and the epoch of the leave.
     package struct Handover: Sendable, Hashable {
         package var node: NodeID
         package var epoch: UInt64
@@ -141,7 +141,7 @@ package enum QueueChange: Sendable {
 }
 
 package enum StoreError: Error, Sendable, Equatable {
-    /// No room for more mail; what is queued goes on. 452 4.3.1.
+    /// No space for more mail; what is queued goes on. 452 4.3.1.
     case full
     /// The store cannot write. 451 4.3.0; `detail` is for the log.
     case sick(detail: String)

@@ -18,6 +18,7 @@ enum LeavingNotes {
     private static let epochKey = prefix + "epoch".utf8
     private static let leftKey = prefix + "left".utf8
     private static let receiptPrefix = prefix + "receipt/".utf8
+    /// Receipt transfers. The key is part of the stored format.
     private static let transferPrefix = prefix + "testament/".utf8
     private static let nodesOctets = 2 * NodeID.sizeOctets
 

@@ -104,7 +104,7 @@ final class Batch {
         put(database[.content], numbered: id, number, pieces: octets)
     }
 
-    /// † Always by a single delete, never mixed with true ones: an heir fetches a message's chunks again after a
+    /// † Always by a single delete, never mixed with true ones: a receiver fetches a message's chunks again after a
     /// start swept them, and then the note is put a second time.
     func forgetChunks(of id: QueueID, in database: Database) { singleDelete(database[.state], chunksOf: id) }
 

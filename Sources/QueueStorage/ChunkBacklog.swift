@@ -6,7 +6,7 @@ import QueueEngine
 struct ChunkBacklog {
     private var chunks: [Inbox.Chunk] = []
     private var first = 0
-    /// RocksDB had no room in memory the last time.
+    /// RocksDB had no space in memory the last time.
     var isStalled = false
 
     var isEmpty: Bool { first == chunks.count }

@@ -20,14 +20,14 @@ struct ContentUse: Equatable, Sendable {
     var isWorthwhile: Bool { garbage > 0 && garbage * 3 >= stored }
 
     /// How many of the blob files, the oldest, a merge of this table may empty: what is written anew is there twice until the
-    /// old files go, and may take no more than `room`.
-    func filesToEmpty(by table: Table, room: Int) -> Int {
-        guard room > 0 else { return 0 }
+    /// old files go, and may take no more than `space`.
+    func filesToEmpty(by table: Table, space: Int) -> Int {
+        guard space > 0 else { return 0 }
         // Messages are of many sizes: a table may point at more than its share, though never at more than there is.
         let needed = stored - garbage
         let entries = tables.reduce(0) { $0 + $1.entries }
         let share = entries == 0 ? 1 : min(1, 2 * Double(table.entries) / Double(entries))
         let most = Double(max(needed, 0)) * share
-        return most <= Double(room) ? files : Int(Double(files) * Double(room) / most)
+        return most <= Double(space) ? files : Int(Double(files) * Double(space) / most)
     }
 }

@@ -181,7 +181,7 @@ final class Database: @unchecked Sendable {
         if let failure { throw DatabaseError(taking: failure) }
     }
 
-    /// Writes out what is in memory and drops what was removed, to give its room back.
+    /// Writes out what is in memory and drops what was removed, to give its space back.
     func reclaim(_ family: Family) throws(DatabaseError) {
         try flush(family)
         rocksdb_compact_range_cf(raw, self[family], nil, 0, nil, 0)

@@ -48,13 +48,13 @@ final class DiskSpace: Sendable {
     ///
     /// † On a disk without any free block, the library's own log ends the process by an assertion as soon as it has a
     /// second line (seen with 7.8.3 as Debian builds it).
-    static func makeRoomToOpen(_ directory: String) throws(StoreOpenError) {
+    static func freeSpaceToOpen(_ directory: String) throws(StoreOpenError) {
         var free = freeOctets(of: directory)
         if free < DiskSpacePolicy.octetsToOpen, dropBallast(of: directory) {
             free = freeOctets(of: directory)
         }
         guard free < DiskSpacePolicy.octetsToOpen else { return }
-        throw .noRoom(
+        throw .noSpace(
             directory: directory,
             detail:
                 "\(free >> 10) KiB are free, and \(DiskSpacePolicy.octetsToOpen >> 10) are needed at least")

@@ -88,7 +88,7 @@ final class Inbox: Sendable {
         if mustSleep { sleep(atMost: limit) }
     }
 
-    /// Everything that waits, in exchange for an empty `waiting` whose arrays keep their room.
+    /// Everything that waits, in exchange for an empty `waiting` whose arrays keep their capacity.
     ///
     /// Sleeps while there is nothing; `patience` bounds the sleep where the writer has something else to come
     /// back to. `forCommits`: only they end it early.

@@ -7,7 +7,7 @@ import Synchronization
 /// space if it is low.
 final class Keeper: Sendable {
     private let database: OpenDatabase
-    private let room: DiskSpace
+    private let space: DiskSpace
     private let health: StoreHealth
     private let directory: StoreDirectory
     private let witness: Witness
@@ -16,13 +16,13 @@ final class Keeper: Sendable {
     private let isClosing = Atomic<Bool>(false)
 
     init(
-        database: OpenDatabase, room: DiskSpace, health: StoreHealth, directory: StoreDirectory,
+        database: OpenDatabase, space: DiskSpace, health: StoreHealth, directory: StoreDirectory,
         witness: Witness
     ) {
         self.directory = directory
         self.witness = witness
         self.database = database
-        self.room = room
+        self.space = space
         self.health = health
     }
 
@@ -33,9 +33,9 @@ final class Keeper: Sendable {
             guard !isClosing.load(ordering: .acquiring) else { return }
             look()
             witnessManifest()
-            // Short of room: what was removed since the last time still lies in the tables.
+            // Short of space: what was removed since the last time still lies in the tables.
             let waiting = health.statistics.waitingMessages
-            if room.mayTakeMail {
+            if space.mayTakeMail {
                 waitingWhenReclaimed = .max
             } else if health.isWell, waiting < waitingWhenReclaimed, reclaim() {
                 waitingWhenReclaimed = waiting
@@ -49,7 +49,7 @@ final class Keeper: Sendable {
         wake.signal()
     }
 
-    /// Counts, and decides about room anew.
+    /// Counts, and decides about space anew.
     func look() {
         var usage = DiskSpacePolicy.Usage(waitingMessages: health.statistics.waitingMessages)
         _ = try? database.read { (database) throws(DatabaseError) in
@@ -60,7 +60,7 @@ final class Keeper: Sendable {
                 usage.tableOctets += database.property("rocksdb.total-sst-files-size", family)
             }
         }
-        room.look(usage)
+        space.look(usage)
     }
 
     /// Notes how long the manifest is, once that much of it is on the disk for certain.
@@ -81,7 +81,7 @@ final class Keeper: Sendable {
         }
     }
 
-    /// False: room is being given back already.
+    /// False: space is being given back already.
     private func reclaim() -> Bool {
         database.merging.withLockIfAvailable { _ in
             _ = try? database.read { (database) throws(DatabaseError) in

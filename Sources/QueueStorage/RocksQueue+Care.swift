@@ -6,9 +6,9 @@ extension RocksQueue {
     /// What it has done and holds; cheap enough to be asked every second.
     package var statistics: StoreStatistics {
         var statistics = health.statistics
-        statistics.freeOctets = room.freeOctets
-        statistics.holdsBallast = room.holdsBallast
-        statistics.reserveOctets = room.reserveOctets
+        statistics.freeOctets = space.freeOctets
+        statistics.holdsBallast = space.holdsBallast
+        statistics.reserveOctets = space.reserveOctets
         statistics.format = format
         _ = try? database.read { (database) throws(DatabaseError) in
             for family in Family.allCases {

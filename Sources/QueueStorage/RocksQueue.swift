@@ -11,7 +11,7 @@ package final class RocksQueue: QueueStore {
     let options: StoreOptions
     let database: OpenDatabase
     let health = StoreHealth()
-    let room: DiskSpace
+    let space: DiskSpace
     let epoch: Epoch
     private let lock: DirectoryLock
     private let witness: Witness
@@ -36,18 +36,18 @@ package final class RocksQueue: QueueStore {
         self.database = OpenDatabase(database)
         epoch = state.epoch
         format = state.format
-        room = DiskSpace(directory: folder.path, options: options)
+        space = DiskSpace(directory: folder.path, options: options)
         health.counted(database.property("rocksdb.estimate-num-keys", .envelope), before: 0)
         witness = Witness(folder.path)
         witness.forgetLog()
         keeper = Keeper(
-            database: self.database, room: room, health: health, directory: folder, witness: witness)
+            database: self.database, space: space, health: health, directory: folder, witness: witness)
         keeper.look()
         keeper.witnessManifest()
-        shrinker = Shrinker(database: self.database, room: room, health: health, options: options)
+        shrinker = Shrinker(database: self.database, space: space, health: health, options: options)
         examiner = Examiner(directory: folder, database: self.database, health: health, options: options)
         let writer = Writer(
-            inbox: inbox, database: self.database, room: room, health: health, options: options,
+            inbox: inbox, database: self.database, space: space, health: health, options: options,
             witness: witness, directory: folder, epoch: state.epoch.number, openedAt: now
         ) { () throws(DatabaseError) in
             do throws(StoreOpenError) { try folder.inspect(mayCreate: false) } catch {
@@ -76,7 +76,7 @@ package final class RocksQueue: QueueStore {
         if let manifest = try directory.inspect(mayCreate: wished.createIfMissing) {
             try directory.checkTables(of: manifest, patience: options.startExamination)
         }
-        try DiskSpace.makeRoomToOpen(directory.path)
+        try DiskSpace.freeSpaceToOpen(directory.path)
         do {
             let (database, state) = try load(directory, options, now: now)
             directory.removeMarker()
@@ -92,7 +92,7 @@ package final class RocksQueue: QueueStore {
         }
     }
 
-    /// Opens the database and reads what it knows about itself; in need with the room that was set aside.
+    /// Opens the database and reads what it knows about itself; in need with the space that was set aside.
     private static func load(
         _ directory: StoreDirectory, _ options: StoreOptions, now: Timestamp
     ) throws -> (Database, StoredState) {
@@ -124,12 +124,12 @@ package final class RocksQueue: QueueStore {
 
     package var intakeRefusal: StoreError? {
         guard health.isWell else { return health.refusal }
-        return room.mayTakeMail ? nil : .full
+        return space.mayTakeMail ? nil : .full
     }
 
     package var deliveryRefusal: StoreError? {
         guard health.isWell else { return health.refusal }
-        return room.mayDeliver ? nil : .full
+        return space.mayDeliver ? nil : .full
     }
 
     package var isCertain: Bool { health.isWell }

@@ -10,15 +10,15 @@ import Synchronization
 /// live content is rewritten, one table at a time.
 final class Shrinker: Sendable {
     private let database: OpenDatabase
-    private let room: DiskSpace
+    private let space: DiskSpace
     private let health: StoreHealth
     private let options: StoreOptions
     private let wake = Semaphore()
     private let isClosing = Atomic<Bool>(false)
 
-    init(database: OpenDatabase, room: DiskSpace, health: StoreHealth, options: StoreOptions) {
+    init(database: OpenDatabase, space: DiskSpace, health: StoreHealth, options: StoreOptions) {
         self.database = database
-        self.room = room
+        self.space = space
         self.health = health
         self.options = options
     }
@@ -60,19 +60,19 @@ final class Shrinker: Sendable {
         return !isClosing.load(ordering: .acquiring)
     }
 
-    /// While no mail is taken for want of room nobody is disturbed either.
+    /// While no mail is taken for lack of space nobody is disturbed either.
     private func isQuiet(_ pace: inout ShrinkPace) -> Bool {
-        pace.isQuiet(written: health.statistics.batchOctets, at: .now) || !room.mayTakeMail
+        pace.isQuiet(written: health.statistics.batchOctets, at: .now) || !space.mayTakeMail
     }
 
-    /// False: it was broken off, or had room for a part only, and is to be gone on with.
+    /// False: it was broken off, or had space for a part only, and is to be gone on with.
     private func shrink(_ pace: inout ShrinkPace) -> Bool {
         guard let use = measure() else { return false }
         guard use.isWorthwhile else { return true }
         for table in use.tables where pace.isLeft(table) {
-            room.look()
+            space.look()
             let count = use.filesToEmpty(
-                by: table, room: room.freeOctets - 4 * options.contentBufferOctets)
+                by: table, space: space.freeOctets - 4 * options.contentBufferOctets)
             guard count > 0 else { return true }
             let begun = ContinuousClock.now
             guard rewrite(table, emptying: count, of: use.files) else { return false }
@@ -159,7 +159,7 @@ struct ShrinkPace: Equatable {
         isWhole = isWhole && wholly
     }
 
-    /// False: there was room for a part only, and it is to be done once more.
+    /// False: there was space for a part only, and it is to be done once more.
     @discardableResult
     mutating func rewroteAll() -> Bool {
         defer { (rewritten, isWhole) = (nil, true) }

@@ -186,7 +186,7 @@ extension StoreOpenError {
         case .other(let detail) where detail.contains("No such file"):
             self = .damaged(file: error.fileName ?? "the database", detail: detail)
         case .noSpace(let detail):
-            self = .noRoom(directory: directory, detail: detail)
+            self = .noSpace(directory: directory, detail: detail)
         case .busy(let detail), .other(let detail):
             self = .failed(detail: detail)
         }

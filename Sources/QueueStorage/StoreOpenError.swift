@@ -11,7 +11,7 @@ package enum StoreOpenError: Error, Sendable, Equatable {
     /// There is no store here, and none was to be made.
     case missing(directory: String)
     /// The disk is too full to open the store: this changes nothing in it, and may be tried again.
-    case noRoom(directory: String, detail: String)
+    case noSpace(directory: String, detail: String)
     /// The disk or the system said no.
     case failed(detail: String)
 }
@@ -29,7 +29,7 @@ extension StoreOpenError: CustomStringConvertible {
                 + "`chappe store repair` recovers the readable messages and lists the lost ones"
         case .missing(let directory):
             "there is no store in \(directory)"
-        case .noRoom(let directory, let detail):
+        case .noSpace(let directory, let detail):
             "not enough disk space to open the store in \(directory): \(detail). Free some space on this file system"
         case .failed(let detail):
             "the store could not be opened: \(detail)"
@@ -43,6 +43,6 @@ extension StoreOpenError {
         let code = errno
         let detail = "\(path): \(String(cString: strerror(code)))"
         return code == ENOSPC || code == EDQUOT
-            ? .noRoom(directory: directory, detail: detail) : .failed(detail: detail)
+            ? .noSpace(directory: directory, detail: detail) : .failed(detail: detail)
     }
 }

@@ -29,7 +29,7 @@ package struct StoreOptions: Sendable, Equatable {
     package var examinationRate = 64 << 20
     /// From the end of one examination to the beginning of the next.
     package var examinationPause: Duration = .seconds(24 * 3600)
-    /// How often to look whether removed messages left much room behind …
+    /// How often to look whether removed messages left much space behind …
     package var shrinkPause: Duration = .seconds(10)
     /// … in contents of so many octets at least, while no more than this is written in a second.
     package var quietOctetsPerSecond = 1 << 20
@@ -38,7 +38,7 @@ package struct StoreOptions: Sendable, Equatable {
     package init() {}
 
     /// The same for a file system of `octets`: log and buffers are an eighth of it at most, so that a full
-    /// disk still has room to empty them.
+    /// disk still has space to empty them.
     package func fitted(to octets: Int) -> StoreOptions {
         var fitted = self
         fitted.logOctetsLargest = min(logOctetsLargest, max(octets / 8, 2 << 20))

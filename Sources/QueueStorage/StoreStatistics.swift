@@ -22,7 +22,7 @@ package struct StoreStatistics: Sendable, Equatable {
     package var memoryOctets = 0
     package var freeOctets = 0
     package var holdsBallast = false
-    /// Kept back so that a full file system still has room for the progress of what is queued.
+    /// Kept back so that a full file system still has space for the progress of what is queued.
     package var reserveOctets = 0
     package var format: UInt32 = 0
     /// Places where octets are not what was written, met since the store was opened …

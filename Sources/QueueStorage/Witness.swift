@@ -21,7 +21,7 @@ final class Witness: Sendable {
 
     private let file: Int32
 
-    /// Where there is no room for it, there is none, and nothing is noticed by it.
+    /// Where there is no space for it, there is none, and nothing is noticed by it.
     init(_ directory: String) {
         file = open("\(directory)/\(Self.fileName)", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
         if file >= 0 { _ = posix_fallocate(file, 0, off_t(Self.fileOctets)) }

@@ -7,11 +7,11 @@ import Threads
 ///
 /// While a batch is being synced the next one gathers by itself: the slower the disk, the larger the batch.
 final class Writer: @unchecked Sendable {
-    // Everything below belongs to the writer's thread, but for `inbox`, `database`, `room` and `health`,
+    // Everything below belongs to the writer's thread, but for `inbox`, `database`, `space` and `health`,
     // which lock for themselves.
     private let inbox: Inbox
     private let database: OpenDatabase
-    private let room: DiskSpace
+    private let space: DiskSpace
     private let health: StoreHealth
     private let options: StoreOptions
     private let witness: Witness
@@ -42,13 +42,13 @@ final class Writer: @unchecked Sendable {
     private var hasSmall = false
 
     init(
-        inbox: Inbox, database: OpenDatabase, room: DiskSpace, health: StoreHealth, options: StoreOptions,
+        inbox: Inbox, database: OpenDatabase, space: DiskSpace, health: StoreHealth, options: StoreOptions,
         witness: Witness, directory: StoreDirectory, epoch: UInt64,
         openedAt: Timestamp, reopen: @escaping @Sendable () throws(DatabaseError) -> Database
     ) {
         self.inbox = inbox
         self.database = database
-        self.room = room
+        self.space = space
         self.health = health
         self.options = options
         pace = ChunkPace(rate: options.chunkRateBesideSmall)
@@ -208,7 +208,7 @@ final class Writer: @unchecked Sendable {
 
     /// Why a commit is not written, where the store as such can write.
     private func refusal(of changes: [QueueChange], _ database: Database) -> StoreError? {
-        if !room.mayTakeMail, isIntake(changes) { return .full }
+        if !space.mayTakeMail, isIntake(changes) { return .full }
         guard mayLackChunks else { return nil }
         for case .accept(let message) in changes where !hasChunks(of: message, database) {
             return .sick(detail: "the first parts of \(message.envelope.id) were lost when the disk failed")
@@ -227,7 +227,7 @@ final class Writer: @unchecked Sendable {
         }
     }
 
-    /// New mail, and nothing else: a bounce comes together with the progress that causes it, and has its room
+    /// New mail, and nothing else: a bounce comes together with the progress that causes it, and has its space
     /// set aside.
     private func isIntake(_ changes: [QueueChange]) -> Bool {
         var accepts = false
@@ -290,7 +290,7 @@ final class Writer: @unchecked Sendable {
 
     private func writeChunks(_ database: Database) {
         guard !backlog.isEmpty, health.isWell, pace.wait(at: .now) == .zero else { return }
-        guard room.mayTakeMail else {
+        guard space.mayTakeMail else {
             backlog.refuse(.full, into: &completions)
             return completions.deliver()
         }
@@ -331,13 +331,13 @@ final class Writer: @unchecked Sendable {
         completions.deliver()
     }
 
-    // MARK: Room and sickness
+    // MARK: Space and sickness
 
     private func wrote(_ octets: Int) {
         octetsSinceLook += octets
-        guard octetsSinceLook >= room.lookEveryOctets else { return }
+        guard octetsSinceLook >= space.lookEveryOctets else { return }
         octetsSinceLook = 0
-        room.look()
+        space.look()
     }
 
     /// From now on nothing is written until the store was opened again. Whoever is refused hears it once the logs hold
@@ -356,7 +356,7 @@ final class Writer: @unchecked Sendable {
     /// What clients hear; at the end of the disk, what was set aside goes.
     private func refusal(for error: DatabaseError) -> StoreError {
         guard case .noSpace = error else { return .sick(detail: error.detail) }
-        room.giveUpBallast()
+        space.giveUpBallast()
         return .full
     }
 
@@ -373,9 +373,9 @@ final class Writer: @unchecked Sendable {
             // Closed, it neither goes on by itself nor touches its log, which it makes as long again as it was.
             if database.ofWriter != nil { try database.replace { () throws(DatabaseError) in nil } }
             try cut.run()
-            guard room.mayOpen else {
+            guard space.mayOpen else {
                 throw .noSpace(
-                    "not enough disk space to open the store again: \(room.freeOctets) octets are free")
+                    "not enough disk space to open the store again: \(space.freeOctets) octets are free")
             }
             try database.replace { () throws(DatabaseError) in
                 let database = try reopen()
@@ -384,7 +384,7 @@ final class Writer: @unchecked Sendable {
             }
             mayLackChunks = true
             health.recover()
-            room.look()
+            space.look()
             pause = .zero
         } catch {
             if error.isDamage { health.found(error.finding) }

@@ -70,7 +70,7 @@ package struct LogRecords {
             if let found = LogRecord(log, at: next), found.length > 0, found.isIntact(log) { break }
             next += 1
         }
-        // Zeros are room that was set aside and never used.
+        // Zeros are space that was set aside and never used.
         if !log[record.offset..<min(next, end)].allSatisfy({ $0 == 0 }) {
             unreadableOctets += min(next, end) - record.offset
         }

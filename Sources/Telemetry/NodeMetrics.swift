@@ -56,7 +56,7 @@ package final class NodeMetrics: Sendable {
 
     // MARK: Cluster
 
-    package let clusterMembers: GaugeTable<MemberStanding>
+    package let clusterMembers: GaugeTable<MemberStateLabel>
     package let clusterOrders: Gauge
     package let clusterQuarantined: Gauge
     package let clusterCloneSeen: Gauge
@@ -99,7 +99,7 @@ package final class NodeMetrics: Sendable {
         case delivered, deferred, bounced, expired
     }
 
-    package enum MemberStanding: String, CaseIterable, Sendable {
+    package enum MemberStateLabel: String, CaseIterable, Sendable {
         case joining, alive, draining, parked, suspect, dead, left
     }
     package enum LinkChannel: String, CaseIterable, Sendable { case control, bulk }

@@ -83,8 +83,8 @@ struct ValueTests {
         #expect(leave.reason.isEmpty)
         let task: StoreTaskRequest = try read("{}")
         #expect(task.directory == nil)
-        let door: DoorRequest = try read(#"{"seconds":60}"#)
-        #expect(door.seconds == 60)
+        let joinPort: DoorRequest = try read(#"{"seconds":60}"#)
+        #expect(joinPort.seconds == 60)
         #expect(throws: DecodingError.self) { let _: DoorRequest = try read("{}") }
     }
 

@@ -56,7 +56,8 @@ struct ClusterRouteTests {
         }
         #expect(
             cluster.deeds == [
-                "init n - by \(me)", "door 60 by \(me)", "join 192.0.2.1 7948 - - by \(me)", "order by \(me)",
+                "init n - by \(me)", "join port 60 by \(me)", "join 192.0.2.1 7948 - - by \(me)",
+                "order by \(me)",
                 "link key by \(me)", "leave by \(me): old machine", "stay by \(me): no",
             ])
     }
@@ -90,7 +91,7 @@ struct ClusterRouteTests {
                 codeOf {
                     _ =
                         try client.send(
-                            DoorRequest(seconds: AdminAPI.doorSecondsLongest + 1), to: "cluster/door")
+                            DoorRequest(seconds: AdminAPI.joinPortSecondsLongest + 1), to: "cluster/door")
                         as DoorAnswer
                 },
                 codeOf { _ = try client.send(LeaveRequest(reason: " "), to: "leave") as LeaveProgress },

@@ -7,7 +7,7 @@ package final class FakeCluster: ClusterBackend {
     package struct State: Sendable {
         package var facts: ClusterFacts
         package var list: MemberList
-        package var door = DoorAnswer(
+        package var joinPort = DoorAnswer(
             host: "192.0.2.1", port: 7948, until: Moment(Timestamp(seconds: 1_800_003_600)))
         package var answer = OrderAnswer(number: 0, told: [], notReached: [], messages: 0)
         package var rotation = RotationAnswer(serial: 2, waiting: [])
@@ -83,8 +83,8 @@ package final class FakeCluster: ClusterBackend {
     package func openDoor(_ request: DoorRequest, by caller: Caller) async throws(AdminProblem) -> DoorAnswer
     {
         try read { state in
-            state.deeds.append("door \(request.seconds) by \(caller.recordName)")
-            return state.door
+            state.deeds.append("join port \(request.seconds) by \(caller.recordName)")
+            return state.joinPort
         }
     }
 

@@ -179,7 +179,7 @@ struct QueueCommandTests {
             ("hold", "held none of 2 messages: 2 are held already\n"),
             ("release", "released 2 messages\n"),
         ])
-    func standing(_ action: String, _ words: String) async throws {
+    func unchanged(_ action: String, _ words: String) async throws {
         let run = try await CommandRun.of(
             ["queue", action, "--all", "--reason", "x"], .holding(2, state: .held))
         #expect(run.output == words)

@@ -16,12 +16,12 @@ import Testing
     func provenPasses() {
         var gate = LookupGate<Int>(limits: Self.limits)
         for id in 0..<2 {
-            #expect(gate.request(id, standing: .unknown) == .run(.prompt))
+            #expect(gate.request(id, history: .unknown) == .run(.prompt))
             #expect(gate.slowed(.prompt) == .slow)
         }
-        #expect(gate.request(10, standing: .unknown) == .wait)
-        for id in 20..<24 { #expect(gate.request(id, standing: .proven) == .run(.prompt)) }
-        #expect(gate.request(24, standing: .proven) == .wait)
+        #expect(gate.request(10, history: .unknown) == .wait)
+        for id in 20..<24 { #expect(gate.request(id, history: .proven) == .run(.prompt)) }
+        #expect(gate.request(24, history: .proven) == .wait)
         #expect(gate.runningCount == 6)
         #expect(gate.next() == nil)
         gate.finished(.prompt)
@@ -35,38 +35,38 @@ import Testing
     @Test("names that failed share what is theirs, and leave the rest to others")
     func failingShare() {
         var gate = LookupGate<Int>(limits: Self.limits)
-        #expect(gate.request(0, standing: .failing) == .run(.failing))
-        #expect(gate.request(1, standing: .failing) == .wait)
+        #expect(gate.request(0, history: .failing) == .run(.failing))
+        #expect(gate.request(1, history: .failing) == .wait)
         #expect(gate.slowed(.failing) == .failing)
-        #expect(gate.request(2, standing: .unknown) == .run(.prompt))
+        #expect(gate.request(2, history: .unknown) == .run(.prompt))
         gate.finished(.failing)
         let next = gate.next()
         #expect(next?.id == 1)
         #expect(next?.place == .failing)
     }
 
-    @Test("the waiting room is bounded, and keeps room for names that have answered")
-    func waitingRoom() {
+    @Test("the wait queue is bounded, and keeps space for names that have answered")
+    func waitQueue() {
         var gate = LookupGate<Int>(limits: Self.limits)
-        _ = gate.request(0, standing: .failing)
-        for id in 1...3 { #expect(gate.request(id, standing: .failing) == .wait) }
-        #expect(gate.request(4, standing: .failing) == .refuse)
-        for id in 10..<14 { #expect(gate.request(id, standing: .proven) == .run(.prompt)) }
-        for id in 14..<17 { #expect(gate.request(id, standing: .proven) == .wait) }
-        #expect(gate.request(17, standing: .proven) == .refuse)
+        _ = gate.request(0, history: .failing)
+        for id in 1...3 { #expect(gate.request(id, history: .failing) == .wait) }
+        #expect(gate.request(4, history: .failing) == .refuse)
+        for id in 10..<14 { #expect(gate.request(id, history: .proven) == .run(.prompt)) }
+        for id in 14..<17 { #expect(gate.request(id, history: .proven) == .wait) }
+        #expect(gate.request(17, history: .proven) == .refuse)
         #expect(gate.waitingCount == 6)
     }
 
     @Test("of the unknown the latest goes first, and the one that waited longest gives up first")
     func unknownOrder() {
         var gate = LookupGate<Int>(limits: Self.limits)
-        for id in 0..<4 { #expect(gate.request(id, standing: .unknown) == .run(.prompt)) }
-        for id in 4..<7 { #expect(gate.request(id, standing: .unknown) == .wait) }
-        gate.gaveUp(4, standing: .unknown)
+        for id in 0..<4 { #expect(gate.request(id, history: .unknown) == .run(.prompt)) }
+        for id in 4..<7 { #expect(gate.request(id, history: .unknown) == .wait) }
+        gate.gaveUp(4, history: .unknown)
         #expect(gate.waitingCount == 2)
         gate.finished(.prompt)
         #expect(gate.next()?.id == 6)
-        gate.gaveUp(5, standing: .unknown)
+        gate.gaveUp(5, history: .unknown)
         gate.finished(.prompt)
         #expect(gate.next() == nil)
     }

@@ -87,7 +87,7 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("what a receiver has no room for goes to another")
+    @Test("what a receiver has no space for goes to another")
     func goesToAnother() async throws {
         let world = try LeavingWorldOfNodes(3)
         let leavingNode = world.nodes[0]

@@ -12,7 +12,7 @@ final class LeavingLink: Sendable {
         var lost = 0
         /// Each frame is late by up to so much, and may be overtaken.
         var delayMost: Duration = .zero
-        /// Of a thousand frames, how many find no room.
+        /// Of a thousand frames, how many find no space.
         var refused = 0
     }
 

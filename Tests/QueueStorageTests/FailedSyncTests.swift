@@ -61,12 +61,12 @@ import Testing
             left += [UInt8](repeating: 7, count: octets)
             var isFirst = true
             repeat {
-                let room = LogRecord.blockOctets - log.count % LogRecord.blockOctets
-                guard room >= LogRecord.headerOctets else {
-                    log += [UInt8](repeating: 0, count: room)
+                let space = LogRecord.blockOctets - log.count % LogRecord.blockOctets
+                guard space >= LogRecord.headerOctets else {
+                    log += [UInt8](repeating: 0, count: space)
                     continue
                 }
-                let part = Array(left.prefix(room - LogRecord.headerOctets))
+                let part = Array(left.prefix(space - LogRecord.headerOctets))
                 left.removeFirst(part.count)
                 let kind: LogRecord.Kind =
                     left.isEmpty ? (isFirst ? .full : .last) : (isFirst ? .first : .middle)

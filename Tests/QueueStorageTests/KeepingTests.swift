@@ -213,7 +213,7 @@ import Testing
 
     @Test("chunks that were swept and come again stay, however often the store is opened")
     func keepsWhatComesAgain() throws {
-        // An heir that fetches a large message, ends, and fetches it in its next life.
+        // A receiver that fetches a large message, ends, and fetches it in its next life.
         for sweeps in 1...3 {
             let scratch = ScratchDirectory()
             for _ in 0..<sweeps {

@@ -21,7 +21,7 @@ import Testing
         }
     }
 
-    @Test("room is looked for after an opening, and then when a quarter of the messages was removed")
+    @Test("space is looked for after an opening, and then when a quarter of the messages was removed")
     func knowsWhenDue() {
         var pace = ShrinkPace(quietOctets: 100)
         #expect(pace.isDue(removed: 0, waiting: 1_000))
@@ -34,13 +34,13 @@ import Testing
         }
     }
 
-    @Test("what is written anew at once has room beside the old files, however full the disk is")
-    func fitsRoom() {
+    @Test("what is written anew at once has space beside the old files, however full the disk is")
+    func fitsSpace() {
         func table(_ key: UInt8, _ entries: Int) -> ContentUse.Table {
             ContentUse.Table(first: [key], last: [key], entries: entries)
         }
         // Of 350 octets in 11 files, 112 are needed.
-        let cases: [(entries: [Int], room: Int, files: Int)] = [
+        let cases: [(entries: [Int], space: Int, files: Int)] = [
             ([10], 112, 11), ([10], 200, 11), ([10], 111, 10), ([10], 16, 1), ([10], 5, 0), ([10], 0, 0),
             ([10], -7, 0), ([10, 10], 112, 11), ([10, 10], 56, 5), ([10, 10, 10, 10], 56, 11),
             ([10, 10, 10, 10], 28, 5), ([1, 99], 3, 11), ([0], 112, 11), ([0], 56, 5),
@@ -48,10 +48,10 @@ import Testing
         for each in cases {
             let tables = each.entries.enumerated().map { table(UInt8($0.offset), $0.element) }
             let use = ContentUse(stored: 350, garbage: 238, files: 11, tables: tables)
-            #expect(use.filesToEmpty(by: tables[0], room: each.room) == each.files, "\(each)")
+            #expect(use.filesToEmpty(by: tables[0], space: each.space) == each.files, "\(each)")
         }
         let unneeded = ContentUse(stored: 350, garbage: 350, files: 11, tables: [table(1, 1)])
-        #expect(unneeded.filesToEmpty(by: unneeded.tables[0], room: 1) == 11)
+        #expect(unneeded.filesToEmpty(by: unneeded.tables[0], space: 1) == 11)
     }
 
     @Test("what was written anew before an interruption is not written once more after it")
@@ -64,7 +64,7 @@ import Testing
         #expect(tables.filter(pace.isLeft) == Array(tables[2...]))
         pace.rewrote(tables[3], wholly: true)
         let isWhole = pace.rewroteAll()
-        #expect(!isWhole, "one table had room for a part only")
+        #expect(!isWhole, "one table had space for a part only")
         #expect(tables.filter(pace.isLeft).count == 4)
         pace.rewrote(tables[3], wholly: true)
         let isWholeNow = pace.rewroteAll()
@@ -93,7 +93,7 @@ import Testing
     }
 
     @Test(
-        "the room of removed messages comes back by itself, and the others stay whole",
+        "the space of removed messages comes back by itself, and the others stay whole",
         arguments: [false, true])
     func givesBack(_ reopened: Bool) throws {
         let scratch = ScratchDirectory()

@@ -41,7 +41,7 @@ struct AuthorRuleTests {
     func rules(_ sample: Case) {
         let named = NamedAuthors(authors: sample.authors?.map(mailbox), senders: sample.senders.map(mailbox))
         func passes(_ rule: AuthorRule) -> Bool {
-            House.policy.authorDecision(account: sample.account, rule, named) == nil
+            RelayFixture.policy.authorDecision(account: sample.account, rule, named) == nil
         }
         #expect(passes(.own) == sample.passes.own)
         #expect(passes(.sender) == sample.passes.sender)

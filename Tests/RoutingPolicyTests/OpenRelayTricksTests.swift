@@ -26,8 +26,9 @@ import Testing
         for parties in [Self.closed, Self.open] {
             let sender = ReversePath.mailbox(recipient(unwrapped(trick.senderArgument(parties))).mailbox)
             let command = recipient(unwrapped(trick.recipientArgument(parties)))
-            for client in [House.stranger, House.cloud] where client == House.stranger || !isListed(sender) {
-                let decision = House.policy.recipientDecision(command, sender: sender, client: client)
+            for client in [RelayFixture.stranger, RelayFixture.cloud]
+            where client == RelayFixture.stranger || !isListed(sender) {
+                let decision = RelayFixture.policy.recipientDecision(command, sender: sender, client: client)
                 guard case .refuse(let reply) = decision else {
                     Issue.record("\(trick.name): \(decision)")
                     continue
@@ -39,11 +40,12 @@ import Testing
 
     @Test("a policy that trusts everybody is seen through by the plain trick")
     func openRelayIsFound() throws {
-        var settings = House.settings()
+        var settings = RelayFixture.settings()
         settings.networks = NetworkSet([Network("0.0.0.0/0")!])
         let plain = try #require(OpenRelayTricks.all.first)
         let command = recipient(unwrapped(plain.recipientArgument(Self.closed)))
-        let decision = RelayPolicy(settings).recipientDecision(command, sender: .null, client: House.stranger)
+        let decision = RelayPolicy(settings).recipientDecision(
+            command, sender: .null, client: RelayFixture.stranger)
         guard case .accept = decision else {
             Issue.record("an open relay went unseen")
             return

@@ -3,8 +3,8 @@ import RoutingPolicy
 import SMTPProtocol
 import Testing
 
-/// A small house: two relay domains with lists, one without, a trusted network, a shared one.
-enum House {
+/// A small configuration: two relay domains with lists, one without, a trusted network, a shared one.
+enum RelayFixture {
     static let postmaster = Mailbox(localPart: "boss", domain: Domain("example.com"))
 
     static func settings() -> RelaySettings {
@@ -83,7 +83,8 @@ struct RecipientCase: Sendable, CustomTestStringConvertible {
 }
 
 private func check(_ sample: RecipientCase, client: ClientIdentity, sender: ReversePath = someone) {
-    let decision = House.policy.recipientDecision(recipient(sample.path), sender: sender, client: client)
+    let decision = RelayFixture.policy.recipientDecision(
+        recipient(sample.path), sender: sender, client: client)
     switch (decision, sample.expected) {
     case (.accept(let right, let target), .taken(let expected)):
         #expect(right == expected)
@@ -104,10 +105,10 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
         "a final dot, which the parser has dropped, keeps nobody out of our domains and lets nobody through")
     func finalDot() {
         func decision(_ address: String) -> RecipientDecision {
-            House.policy.recipientDecision(
+            RelayFixture.policy.recipientDecision(
                 RecipientCommand(mailbox: mailbox(address), rawPath: Array("\(address).".utf8)),
                 sender: someone,
-                client: House.stranger)
+                client: RelayFixture.stranger)
         }
         #expect(decision("kate@open.example") == .accept(.destination, mailbox: mailbox("kate@open.example")))
         #expect(decision("kate@elsewhere.example") == .refuse(RelayPolicy.Replies.relayDenied))
@@ -115,9 +116,9 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
 
     @Test(
         "a typo at our host's own name is refused at RCPT where the name is a relay domain with a list, whoever asks",
-        arguments: [House.stranger, House.inside, House.cloud, House.account])
+        arguments: [RelayFixture.stranger, RelayFixture.inside, RelayFixture.cloud, RelayFixture.account])
     func hostIsRelayDomain(_ client: ClientIdentity) {
-        var settings = House.settings()
+        var settings = RelayFixture.settings()
         settings.relayDomains.append(
             RelayDomain("mx.example.com", recipients: .listed(RecipientSet(["root"]))))
         let policy = RelayPolicy(settings)
@@ -164,7 +165,7 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             RecipientCase("user@localhost", .refused(550, "5.7.1")),
         ]
     )
-    func stranger(_ sample: RecipientCase) { check(sample, client: House.stranger) }
+    func stranger(_ sample: RecipientCase) { check(sample, client: RelayFixture.stranger) }
 
     @Test(
         "postmaster and abuse are always taken",
@@ -183,7 +184,7 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             RecipientCase("alice", .refused(553, "5.1.3")),
         ]
     )
-    func roles(_ sample: RecipientCase) { check(sample, client: House.stranger) }
+    func roles(_ sample: RecipientCase) { check(sample, client: RelayFixture.stranger) }
 
     @Test(
         "a name that plainly exists is taken however strange, and its kin are not",
@@ -196,7 +197,7 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             RecipientCase("user%elsewhere.example@open.example", .refused(550, "5.7.1")),
         ]
     )
-    func plainMatch(_ sample: RecipientCase) { check(sample, client: House.stranger) }
+    func plainMatch(_ sample: RecipientCase) { check(sample, client: RelayFixture.stranger) }
 
     @Test(
         "who has a right sends anywhere that exists, in any form",
@@ -214,7 +215,7 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             RecipientCase("us\u{7}er@elsewhere.example", .refused(553, "5.1.3")),
         ]
     )
-    func insider(_ sample: RecipientCase) { check(sample, client: House.inside) }
+    func insider(_ sample: RecipientCase) { check(sample, client: RelayFixture.inside) }
 
     @Test(
         "an account, a fingerprint and a name under the authority give a right; their likes do not",
@@ -246,7 +247,7 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
         ]
     )
     func rights(_ client: ClientIdentity, _ expected: Right?) {
-        #expect(House.policy.right(of: client) == expected)
+        #expect(RelayFixture.policy.right(of: client) == expected)
     }
 }
 
@@ -281,16 +282,16 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             Case(submitting("carol@example.com"), "dave@example.com", 553),
             Case(submitting("unlisted"), "unlisted@example.com", 553),
             Case(submitting(nil), "alice@example.com", 530),
-            Case(House.inside, "whoever@example.com", nil),
+            Case(RelayFixture.inside, "whoever@example.com", nil),
             Case(ClientIdentity(address: .v4(0xC633_6401), listener: .inside), "alice@example.com", 550),
             Case(ClientIdentity(address: .v4(0xCB00_7105), listener: .inside), "alice@example.com", nil),
-            Case(House.stranger, "alice@example.com", nil),
-            Case(House.stranger, "SRS0=x=y=z=q%odd@example.com", nil),
+            Case(RelayFixture.stranger, "alice@example.com", nil),
+            Case(RelayFixture.stranger, "SRS0=x=y=z=q%odd@example.com", nil),
         ]
     )
     func senders(_ sample: Case) {
         let sender = sample.sender.map { ReversePath.mailbox(mailbox($0)) } ?? .null
-        #expect(House.policy.senderDecision(sender, client: sample.client)?.code == sample.code)
+        #expect(RelayFixture.policy.senderDecision(sender, client: sample.client)?.code == sample.code)
     }
 
     @Test(
@@ -306,7 +307,8 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
 @Suite("Shared networks") struct SharedNetworkTests {
     private func decide(_ path: String, from sender: String?) -> RecipientDecision {
         let sender = sender.map { ReversePath.mailbox(mailbox($0)) } ?? .null
-        return House.policy.recipientDecision(recipient(path), sender: sender, client: House.cloud)
+        return RelayFixture.policy.recipientDecision(
+            recipient(path), sender: sender, client: RelayFixture.cloud)
     }
 
     @Test("a listed sender gets a provisional right, and nobody else any")
@@ -368,7 +370,9 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
             Issue.record("not provisional")
             return
         }
-        let reply = House.policy.contentDecision(right, authorDomains: sample.authors.map { Domain($0) }) {
+        let reply = RelayFixture.policy.contentDecision(
+            right, authorDomains: sample.authors.map { Domain($0) }
+        ) {
             name in
             name == "X-OriginatorOrg" ? sample.headers : []
         }
@@ -378,14 +382,14 @@ private func check(_ sample: RecipientCase, client: ClientIdentity, sender: Reve
 
 @Test("submission refuses a domain without a dot also behind a smarthost, unless it has a route")
 func unqualifiedDomain() {
-    var settings = House.settings()
+    var settings = RelayFixture.settings()
     settings.routes.defaultRoute = .smarthost(SmarthostRoute(hosts: [HostPort(host: "::1", port: 25)]))
     func refusal(_ path: String, _ client: ClientIdentity) -> Reply? {
         let decision = RelayPolicy(settings).recipientDecision(
             recipient(path), sender: someone, client: client)
         if case .refuse(let reply) = decision { return reply } else { return nil }
     }
-    #expect(refusal("bob@pc7", House.account) == RelayPolicy.Replies.badDomain)
-    #expect(refusal("bob@localbox", House.account) == nil)
-    #expect(refusal("bob@pc7", House.inside) == nil)
+    #expect(refusal("bob@pc7", RelayFixture.account) == RelayPolicy.Replies.badDomain)
+    #expect(refusal("bob@localbox", RelayFixture.account) == nil)
+    #expect(refusal("bob@pc7", RelayFixture.inside) == nil)
 }

@@ -17,6 +17,7 @@ package struct ClusterFacts: Codable, Hashable, Sendable {
     package var controlPort: Int
     package var bulkPort: Int
     /// Where strangers may knock while a token is alive.
+    /// The join port. The field name is part of the released API.
     package var doorPort: Int
     /// The highest number of an order or an admission that the node knows: what the operator says next must be above it.
     package var newestOrder: UInt64?

@@ -29,6 +29,7 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
     package var bounced: Int
     /// Still without another owner.
     package var waiting: Int
+    /// The receivers. The field name is part of the released API.
     package var heirs: [Heir]
     /// Why it does not go on; nil: it does.
     package var obstacle: String?

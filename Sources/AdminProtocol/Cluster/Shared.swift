@@ -16,7 +16,7 @@ package struct BlockRow: Codable, Hashable, Sendable {
     package var origins: [String]
     package var since: Moment?
     package var evidence: [String]
-    /// The operator's word, where there is one.
+    /// The operator's order, if there is one.
     package var order: OrderRow?
 
     package init(

@@ -20,10 +20,10 @@ struct ClusterRoutes {
         }
         cluster.post("door") { request, context in
             let body = try await request.body(DoorRequest.self)
-            guard (1...AdminAPI.doorSecondsLongest).contains(body.seconds) else {
+            guard (1...AdminAPI.joinPortSecondsLongest).contains(body.seconds) else {
                 throw AdminProblem(
                     .badRequest, "the join port cannot be open for \(body.seconds) s",
-                    advice: "from 1 to \(AdminAPI.doorSecondsLongest)")
+                    advice: "from 1 to \(AdminAPI.joinPortSecondsLongest)")
             }
             return .json(try await backend.openDoor(body, by: try context.knownCaller)) as Response
         }

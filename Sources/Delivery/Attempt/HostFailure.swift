@@ -6,5 +6,5 @@ struct HostFailure: Equatable, Sendable {
     /// With whom it happened; nil: nobody was reached, or no attempt was made.
     var host: String?
     /// The host said nothing of the kind: `reply` is ours, about it.
-    var isOurWord: Bool
+    var isLocalReply: Bool
 }

@@ -10,13 +10,13 @@ struct OutcomeReading: Equatable {
         case newConnection
         /// This host will not have the rest now: the next one is asked. If all say so, the site rests.
         case nextHost(HostFailure)
-        /// This host takes mail, but has no room for this message now: the next one is asked, within
+        /// This host takes mail, but has no space for this message now: the next one is asked, within
         /// `DeliverySettings.hostsPerAttempt`.
         case otherHost(HostFailure)
     }
 
     var results: [RecipientResult] = []
-    /// Not tried for want of room in the transaction: they go in another one at once (RFC 5321 §4.5.3.1.10).
+    /// Not tried for lack of space in the transaction: they go in another one at once (RFC 5321 §4.5.3.1.10).
     var again: [Int] = []
     /// Not settled: they go where `next` says.
     var unsettled: [Int] = []
@@ -38,7 +38,8 @@ struct OutcomeReading: Equatable {
             switch self {
             case .on: return nil
             case .off:
-                return reply.demandsEncryption ? HostFailure(reply: reply, host: host, isOurWord: false) : nil
+                return reply.demandsEncryption
+                    ? HostFailure(reply: reply, host: host, isLocalReply: false) : nil
             case .failed(let detail):
                 guard reply.code == 530 || reply.demandsEncryption || reply.mentionsEncryption else {
                     return nil
@@ -47,7 +48,7 @@ struct OutcomeReading: Equatable {
                     "TLS failed (\(detail.printable(limit: 200))), and without TLS the host replied: \(reply)"
                 return HostFailure(
                     reply: Reply(451, EnhancedStatus(4, 7, 5), words.printable(limit: 500)), host: host,
-                    isOurWord: true)
+                    isLocalReply: true)
             }
         }
     }
@@ -78,12 +79,12 @@ struct OutcomeReading: Equatable {
                 unsettled.append(index)
                 next =
                     isReused
-                    ? .newConnection : .nextHost(HostFailure(reply: reply, host: host, isOurWord: false))
+                    ? .newConnection : .nextHost(HostFailure(reply: reply, host: host, isLocalReply: false))
             case .refused where recipient.isTooMany(besideAccepted: someoneWasAccepted) && someoneWasTaken:
                 again.append(index)
             case .refused(let reply, _) where recipient.isAboutHost:
                 unsettled.append(index)
-                next = .otherHost(HostFailure(reply: reply, host: host, isOurWord: false))
+                next = .otherHost(HostFailure(reply: reply, host: host, isLocalReply: false))
             case .refused(let reply, _):
                 if let failure = encryption.failure(reply, host: host) {
                     unsettled.append(index)
@@ -108,12 +109,13 @@ struct OutcomeReading: Equatable {
                     possibleDuplicates += 1
                     results.append(
                         RecipientResult(
-                            index: index, kind: .deferred, reply: reply, host: host, isOurWord: true))
+                            index: index, kind: .deferred, reply: reply, host: host, isLocalReply: true))
                 } else {
                     unsettled.append(index)
                     next =
                         isReused
-                        ? .newConnection : .nextHost(HostFailure(reply: reply, host: host, isOurWord: true))
+                        ? .newConnection
+                        : .nextHost(HostFailure(reply: reply, host: host, isLocalReply: true))
                 }
             }
         }

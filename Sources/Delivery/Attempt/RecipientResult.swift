@@ -21,27 +21,28 @@ struct RecipientResult: Equatable, Sendable {
     /// With whom it happened; nil: no host took part.
     var host: String?
     /// The reply is our own about that host, which gave none.
-    var isOurWord = false
+    var isLocalReply = false
     /// The peer reports about success itself, as far as it was asked to (RFC 3461 §5.2.1).
     var peerReports = false
 
     init(
-        index: Int, kind: Kind, reply: Reply, host: String? = nil, isOurWord: Bool = false,
+        index: Int, kind: Kind, reply: Reply, host: String? = nil, isLocalReply: Bool = false,
         peerReports: Bool = false
     ) {
         self.index = index
         self.kind = kind
         self.reply = reply
         self.host = host
-        self.isOurWord = isOurWord
+        self.isLocalReply = isLocalReply
         self.peerReports = peerReports
     }
 
     init(index: Int, kind: Kind, _ failure: HostFailure) {
         self.init(
-            index: index, kind: kind, reply: failure.reply, host: failure.host, isOurWord: failure.isOurWord)
+            index: index, kind: kind, reply: failure.reply, host: failure.host,
+            isLocalReply: failure.isLocalReply)
     }
 
     /// A host of the site answered.
-    var isAnswer: Bool { host != nil && !isOurWord }
+    var isAnswer: Bool { host != nil && !isLocalReply }
 }

@@ -37,7 +37,7 @@ extension DispatchState {
     private mutating func resolve(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
         guard !domains[Int(domain.rawValue)].isResolving else { return }
         domains[Int(domain.rawValue)].isResolving = true
-        guard resolving.hasRoom else {
+        guard resolving.hasCapacity else {
             resolveQueue.append(domain)
             return
         }
@@ -50,7 +50,9 @@ extension DispatchState {
     }
 
     mutating func startLookUps(now: Timestamp, _ effects: inout Effects) {
-        while resolving.hasRoom, let next = resolveQueue.popFirst() { startLookUp(next, now: now, &effects) }
+        while resolving.hasCapacity, let next = resolveQueue.popFirst() {
+            startLookUp(next, now: now, &effects)
+        }
     }
 
     /// A lookup has finished.
@@ -103,7 +105,8 @@ extension DispatchState {
         leaveSite(domain)
         domains[place].kind = .resting(until: until)
         if let slot = scheduler.take(from: domain) {
-            settle(slot, .failed(HostFailure(reply: reply, host: nil, isOurWord: true)), now: now, &effects)
+            settle(
+                slot, .failed(HostFailure(reply: reply, host: nil, isLocalReply: true)), now: now, &effects)
         }
     }
 

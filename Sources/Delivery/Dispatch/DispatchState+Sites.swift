@@ -42,7 +42,7 @@ extension DispatchState {
         }
         while ready > sites[site].concurrency.opening {
             guard case .open(let share) = sites[site].concurrency.permission(now: now) else { return }
-            guard hasRoom(share, site) else {
+            guard hasCapacity(share, site) else {
                 wait(site, for: share)
                 return
             }
@@ -57,10 +57,10 @@ extension DispatchState {
         openMore(site, now: now, &effects)
     }
 
-    private func hasRoom(_ share: SiteConcurrency.Share, _ site: Int) -> Bool {
+    private func hasCapacity(_ share: SiteConcurrency.Share, _ site: Int) -> Bool {
         switch share {
-        case .unknown: return openingUnknown.hasRoomForNewest
-        case .probe: return openingProbes.hasRoom
+        case .unknown: return openingUnknown.hasCapacityForNewest
+        case .probe: return openingProbes.hasCapacity
         case .reachable:
             if let provider = sites[site].provider,
                 providerCounts[provider, default: 0] >= settings.limits.connectionsPerProvider
@@ -103,13 +103,13 @@ extension DispatchState {
             guard let site = waitingReachable.popFirst() else { break }
             openWaiting(site, now: now, &effects)
         }
-        while openingUnknown.hasRoom, let site = nextUnknown() {
+        while openingUnknown.hasCapacity, let site = nextUnknown() {
             openWaiting(site, now: now, &effects)
         }
-        while openingUnknown.hasRoomForNewest, let site = waitingUnknown.popLast() {
+        while openingUnknown.hasCapacityForNewest, let site = waitingUnknown.popLast() {
             openWaiting(site, now: now, &effects)
         }
-        while openingProbes.hasRoom, let site = waitingProbes.popFirst() {
+        while openingProbes.hasCapacity, let site = waitingProbes.popFirst() {
             openWaiting(site, now: now, &effects)
         }
     }
@@ -178,7 +178,7 @@ extension DispatchState {
             sites[site].isWaiting = true
             waitingPreempted.append(site)
         } else if sites[site].concurrency.openingFailed(
-            spoke: !failure.isOurWord, now: now, limits: settings.limits, using: &random)
+            spoke: !failure.isLocalReply, now: now, limits: settings.limits, using: &random)
         {
             counters.sitesFailed += 1
             sites[site].lastFailure = failure

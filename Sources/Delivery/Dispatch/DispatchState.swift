@@ -177,7 +177,7 @@ struct DispatchState: ~Copyable, Sendable {
     /// Caches the content for the first attempt. Mail for sites that are not known to be reachable is cached
     /// only while at most a quarter of the cache is in use.
     private mutating func keep(_ envelope: Envelope, _ content: [[UInt8]]?, slots: [Slot]) {
-        guard let content, !content.isEmpty, envelope.hold == nil, fresh.hasRoom(for: envelope.sizeOctets)
+        guard let content, !content.isEmpty, envelope.hold == nil, fresh.hasCapacity(for: envelope.sizeOctets)
         else { return }
         let message = FreshMessage(envelope: envelope, content: content)
         for slot in slots {

@@ -153,7 +153,7 @@ extension Dispatcher {
                     DeliveryReport.Recipient(
                         mailbox: envelope.recipients[result.index].mailbox, action: .failed,
                         status: result.reply.enhanced ?? EnhancedStatus(5, 0, 0), remoteHost: result.host,
-                        reply: result.reply, isOurWord: result.isOurWord, lastAttempt: now)
+                        reply: result.reply, isLocalReply: result.isLocalReply, lastAttempt: now)
                 }
                 // A failed report to the postmaster causes no further report.
                 let readers = settings.readers(recipient)

@@ -125,7 +125,8 @@ extension Dispatcher {
     func open(_ session: inout SiteSession) async -> OpenFailure? {
         var failure = OpenFailure(
             failure: HostFailure(
-                reply: Reply(451, EnhancedStatus(4, 4, 1), "No host left to try"), host: nil, isOurWord: true),
+                reply: Reply(451, EnhancedStatus(4, 4, 1), "No host left to try"), host: nil,
+                isLocalReply: true),
             isRefusalByAll: false)
         var isRefusalByAll = true
         while session.position < session.plan.targets.count {
@@ -158,7 +159,7 @@ extension Dispatcher {
             case .failure(let error):
                 isRefusalByAll = isRefusalByAll && error.refusesAllMail
                 failure.failure = HostFailure(
-                    reply: error.reply, host: target.hostName, isOurWord: !error.isAnswer)
+                    reply: error.reply, host: target.hostName, isLocalReply: !error.isAnswer)
                 if state.withLock({ $0.isOpeningCancelled(session.worker) }) { return failure }
             }
         }

@@ -46,14 +46,14 @@ extension Dispatcher {
 
     private func result(of outcome: PendingOutcome) -> (RecipientResult.Kind, HostFailure) {
         switch outcome.cause {
-        case .never(let reply): return (.bounced, HostFailure(reply: reply, host: nil, isOurWord: true))
+        case .never(let reply): return (.bounced, HostFailure(reply: reply, host: nil, isLocalReply: true))
         case .failed(let failure): return (.deferred, failure)
         case .returned(let failure): return (.bounced, failure)
         case .answered: preconditionFailure("an attempt's results are settled as they are")
         case .overdue:
             let silence = HostFailure(
                 reply: Reply(451, EnhancedStatus(4, 4, 1), "No host of the destination answers"), host: nil,
-                isOurWord: true)
+                isLocalReply: true)
             return (.deferred, state.withLock { $0.lastFailure(of: outcome.work.slot) } ?? silence)
         }
     }

@@ -13,7 +13,7 @@ struct FreshCache: Sendable {
 
     init(octetLimit: Int) { self.octetLimit = octetLimit }
 
-    func hasRoom(for octets: Int) -> Bool { self.octets + octets + Self.overheadOctets <= octetLimit }
+    func hasCapacity(for octets: Int) -> Bool { self.octets + octets + Self.overheadOctets <= octetLimit }
 
     /// - Parameter entryCount: how many entries share the message: each carries its part of the cost.
     mutating func insert(_ message: FreshMessage, for slot: Slot, entryCount: Int) {

@@ -177,7 +177,7 @@ extension Dispatcher {
                     Record.Part(
                         work: work,
                         results: envelope.waitingIndices(for: work.domain).map {
-                            RecipientResult(index: $0, kind: .bounced, reply: reply, isOurWord: true)
+                            RecipientResult(index: $0, kind: .bounced, reply: reply, isLocalReply: true)
                         }, place: AttemptPlace())
                 }
                 await settle(makeRecord(envelope, parts[0], more: Array(parts.dropFirst()), worker: nil))

@@ -58,11 +58,11 @@ extension DeliveryReport {
             text.indented(
                 FailureExplanation.sentence(
                     for: recipient.status, domain: recipient.mailbox.domain.name,
-                    isOurWord: recipient.isOurWord))
+                    isLocalReply: recipient.isLocalReply))
         }
         guard let reply = recipient.reply else { return }
         let said = reply.description.printable(limit: limits.replyOctets)
-        if let host = recipient.remoteHost, !recipient.isOurWord {
+        if let host = recipient.remoteHost, !recipient.isLocalReply {
             text.indented("\(host.printable(limit: 255)) said: \(said)")
         } else if let host = recipient.remoteHost {
             text.indented("Details, at \(host.printable(limit: 255)): \(said)")

@@ -22,14 +22,14 @@ package struct DeliveryReport: Sendable {
         /// The reply of the remote host, or what we ourselves say of the failure.
         package var reply: Reply?
         /// `reply` is ours: no host took part, or it said nothing of the kind.
-        package var isOurWord: Bool
+        package var isLocalReply: Bool
         package var lastAttempt: Timestamp?
         /// For delays: when we give up.
         package var retriedUntil: Timestamp?
 
         package init(
             mailbox: Mailbox, originalRecipient: String? = nil, action: Action, status: EnhancedStatus,
-            remoteHost: String? = nil, reply: Reply? = nil, isOurWord: Bool = false,
+            remoteHost: String? = nil, reply: Reply? = nil, isLocalReply: Bool = false,
             lastAttempt: Timestamp? = nil, retriedUntil: Timestamp? = nil
         ) {
             self.mailbox = mailbox
@@ -38,7 +38,7 @@ package struct DeliveryReport: Sendable {
             self.status = status
             self.remoteHost = remoteHost
             self.reply = reply
-            self.isOurWord = isOurWord || remoteHost == nil
+            self.isLocalReply = isLocalReply || remoteHost == nil
             self.lastAttempt = lastAttempt
             self.retriedUntil = retriedUntil
         }

@@ -2,10 +2,10 @@ import MailValues
 
 /// What an enhanced status means, in words for the sender of a message (RFC 3463 §3).
 enum FailureExplanation {
-    /// - Parameter isOurWord: no host of the domain said it.
-    static func sentence(for status: EnhancedStatus, domain: String, isOurWord: Bool = false) -> String {
+    /// - Parameter isLocalReply: no host of the domain said it.
+    static func sentence(for status: EnhancedStatus, domain: String, isLocalReply: Bool = false) -> String {
         let isTemporary = status.statusClass == 4
-        if isOurWord, let sentence = ourSentence(for: status) { return sentence }
+        if isLocalReply, let sentence = ourSentence(for: status) { return sentence }
         switch (status.subject, status.detail) {
         case (1, 1), (1, 0), (1, 6): return "There is no such mailbox at \(domain)."
         case (1, 2): return "The domain \(domain) does not exist, or does not accept mail."

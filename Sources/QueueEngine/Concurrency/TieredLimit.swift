@@ -22,12 +22,12 @@ package struct TieredLimit: Sendable, Equatable {
         self.reservedLimit = reservedLimit
     }
 
-    package var hasRoom: Bool { quickCount < quickLimit }
-    package var hasRoomForNewest: Bool { hasRoom || reservedCount < reservedLimit }
+    package var hasCapacity: Bool { quickCount < quickLimit }
+    package var hasCapacityForNewest: Bool { hasCapacity || reservedCount < reservedLimit }
     package var isCrowded: Bool { slowCount >= slowLimit }
 
     package mutating func enter() -> Tier {
-        let tier: Tier = hasRoom || reservedLimit == 0 ? .quick : .reserved
+        let tier: Tier = hasCapacity || reservedLimit == 0 ? .quick : .reserved
         self[tier] += 1
         return tier
     }

@@ -390,7 +390,7 @@ nonisolated struct Chappe_Queue_StoredHandover: Sendable {
   /// The other node's key, 32 octets.
   var node: Data = Data()
 
-  /// Which of the leaver's leavings.
+  /// The epoch of the leave.
   var epoch: UInt64 = 0
 
   /// By what the message was held before it was offered.

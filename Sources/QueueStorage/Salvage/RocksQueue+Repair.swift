@@ -7,7 +7,7 @@ extension RocksQueue {
     /// Puts what reads of a damaged store into a new one, in its place; says what is gone, and leaves it to
     /// start held.
     ///
-    /// The damaged store is moved aside as it is. The new one needs as much room again: `into` names another
+    /// The damaged store is moved aside as it is. The new one needs as much space again: `into` names another
     /// place for it, and then the damaged one stays where it is.
     package static func repair(
         directory path: String, into other: String? = nil, options wished: StoreOptions = StoreOptions(),
@@ -18,7 +18,7 @@ extension RocksQueue {
         defer { lock.release() }
         let place = try RepairPlace(of: directory, into: other, now: now)
         let sources = try SalvageSources(directory)
-        try place.checkRoom(for: sources.octets)
+        try place.checkSpace(for: sources.octets)
         try place.prepare()
         var options = wished.fitted(to: DiskSpace.capacity(of: place.path) ?? .max)
         options.createIfMissing = true
@@ -81,7 +81,7 @@ struct RepairPlace {
         }
     }
 
-    func checkRoom(for octets: Int) throws(StoreOpenError) {
+    func checkSpace(for octets: Int) throws(StoreOpenError) {
         var information = statvfs()
         let above = path + "/.."
         guard statvfs(access(above, F_OK) == 0 ? above : damaged, &information) == 0 else { return }

@@ -9,7 +9,7 @@ struct SalvageSources {
     private(set) var tables: [(name: String, family: Family)] = []
     private(set) var log = LogEntries()
     private(set) var damages: [String] = []
-    /// What one octet of is read needs about one octet of room in the new store.
+    /// What one octet of is read needs about one octet of space in the new store.
     private(set) var octets = 0
     private var families: [UInt32: Family]
 

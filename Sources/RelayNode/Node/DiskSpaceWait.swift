@@ -8,7 +8,7 @@ import QueueStorage
 struct DiskSpaceWait {
     /// From one try to the next.
     static let pause: Duration = .seconds(2)
-    /// The service manager waits so long after each try: once there is room, the store has as much time to open as in any
+    /// The service manager waits so long after each try: once there is space, the store has as much time to open as in any
     /// other start (`TimeoutStartSec` of the unit).
     static let patience: Duration = .seconds(300)
     /// The log gets a line at the first try, and one whenever so many more have passed: each half an hour.

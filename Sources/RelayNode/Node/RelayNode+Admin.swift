@@ -39,21 +39,21 @@ extension RelayNode: AdminBackend, HealthSource {
         }
     }
 
-    /// Opens the doors for operators and orchestrators; the task serves them until it is cancelled.
+    /// Starts the admin and metrics servers. The task runs them until it is cancelled.
     ///
-    /// Nobody could look at a node without them, so one that has none does not begin to take mail.
-    func openDoors() async throws(NodeError) -> Task<Void, any Error> {
+    /// A node cannot be monitored without them, so it does not start if they fail.
+    func startAdminServers() async throws(NodeError) -> Task<Void, any Error> {
         let (openings, opened) = AsyncStream.makeStream(of: Void.self)
-        let doors = Task {
+        let adminServers = Task {
             defer { opened.finish() }
             try await serveAdmin { opened.yield() }
         }
         var missing = inForce.withLock { $0.plan.configuration.admin.metrics == nil ? 1 : 2 }
         for await _ in openings {
             missing -= 1
-            if missing == 0 { return doors }
+            if missing == 0 { return adminServers }
         }
-        switch await doors.result {
+        switch await adminServers.result {
         case .success: throw NodeError("admin: the server stopped before it was listening")
         case .failure(let error): throw .part("admin", error)
         }

@@ -76,11 +76,12 @@ enum Patience {
         within limit: Duration, on executor: (any TaskExecutor)? = nil,
         _ ask: @escaping @Sendable () async -> Answer
     ) async -> Answer? {
-        let (answers, door) = AsyncStream.makeStream(of: Answer?.self, bufferingPolicy: .bufferingOldest(1))
-        Task(executorPreference: executor) { door.yield(await ask()) }
+        let (answers, continuation) = AsyncStream.makeStream(
+            of: Answer?.self, bufferingPolicy: .bufferingOldest(1))
+        Task(executorPreference: executor) { continuation.yield(await ask()) }
         let timer = Task {
             try? await Task.sleep(for: limit)
-            door.yield(nil)
+            continuation.yield(nil)
         }
         defer { timer.cancel() }
         for await answer in answers { return answer }

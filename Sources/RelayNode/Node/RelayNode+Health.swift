@@ -37,7 +37,7 @@ extension RelayNode {
         return intakeObstacle
     }
 
-    /// Why no mail is taken although the doors stand open; nil: it is.
+    /// Why mail is refused although the listeners are open; nil if it is accepted.
     var intakeObstacle: String? { intake.bar.why ?? store.intakeRefusal?.description }
 }
 

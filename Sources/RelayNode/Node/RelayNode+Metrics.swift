@@ -88,8 +88,8 @@ extension RelayNode {
             defer { (reported.refusals, reported.links) = (now.refusals, now.links) }
             return (reported.refusals, reported.links)
         }
-        for standing in NodeMetrics.MemberStanding.allCases {
-            metrics.clusterMembers[standing].set(now.members[MemberState(standing)] ?? 0)
+        for label in NodeMetrics.MemberStateLabel.allCases {
+            metrics.clusterMembers[label].set(now.members[MemberState(label)] ?? 0)
         }
         metrics.clusterOrders.set(now.orderCount)
         metrics.clusterQuarantined.set(now.mayDeliver ? 0 : 1)
@@ -145,9 +145,9 @@ extension Counter {
 }
 
 extension MemberState {
-    fileprivate init(_ standing: NodeMetrics.MemberStanding) {
+    fileprivate init(_ label: NodeMetrics.MemberStateLabel) {
         self =
-            switch standing {
+            switch label {
             case .joining: .joining
             case .alive: .alive
             case .draining: .draining

@@ -56,12 +56,12 @@ extension RelayNode {
         _ action: QueueAction, _ request: QueueChangeRequest, by caller: Caller
     ) async throws(AdminProblem) -> QueueChangeAnswer {
         let now = WallClock.now()
-        // Whoever lets a message go has looked at it: what condemns it now does not hold it again.
-        let condemned =
+        // The operator has reviewed a released message, so the campaigns blocked now do not hold it again.
+        let blocked =
             action == .release ? knowledge.verdicts().filter { $0.decision != .none }.map(\.fingerprint) : []
         let order = OperationOrder(
             Self.operation(action), by: caller.recordName, reason: request.reason, isDryRun: request.dryRun,
-            overruling: Set(condemned))
+            overruling: Set(blocked))
         // A whole id needs no walk through the queue.
         let selection: QueueSelection = request.filter.id.flatMap { QueueID($0) }.map { .ids([$0]) } ?? .all
         do throws(OperationError) {

@@ -44,7 +44,7 @@ extension RelayNode {
                     directory: configuration.dataDirectory + "/queue",
                     options: NodePlan.store(configuration.queue), now: now)
             } catch {
-                guard case .noRoom = error else { throw .part("store", error) }
+                guard case .noSpace = error else { throw .part("store", error) }
                 if !wait.hasBegun { sockets.rest() }
                 wait.go(on: error)
                 continue

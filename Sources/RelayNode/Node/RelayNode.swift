@@ -201,7 +201,7 @@ package final class RelayNode: Sendable {
         try obeyLocalOrders()
         await resumeDrain()
         try await cluster.start(clusterContent)
-        let doors = try await openAll(sockets)
+        let adminServers = try await openAll(sockets)
         await closeListenersIfDraining()
         let delivery = Task { await dispatcher.run() }
         let loading = Task { await load() }
@@ -214,7 +214,7 @@ package final class RelayNode: Sendable {
 
         var failure: NodeError?
         let failed = Task {
-            do { try await doors.value } catch {
+            do { try await adminServers.value } catch {
                 NodeLog.say("error: admin: \(error)")
                 stop(because: "admin: \(error)")
             }
@@ -235,19 +235,19 @@ package final class RelayNode: Sendable {
         await delivery.value
         watchdog.cancel()
         reminding.cancel()
-        doors.cancel()
+        adminServers.cancel()
         await failed.value
         await closeGround()
         if failure == nil, let why = endReason.withLock({ $0 }) { failure = why }
         if let failure { throw failure }
     }
 
-    /// Doors for operators first: who cannot look at a node is not to find it taking mail.
+    /// Starts the admin servers first, so that a node never accepts mail while it cannot be monitored.
     private func openAll(_ sockets: NodeSockets) async throws(NodeError) -> Task<Void, any Error> {
         do throws(NodeError) {
-            let doors = try await openDoors()
+            let adminServers = try await startAdminServers()
             openListeners(sockets.all)
-            return doors
+            return adminServers
         } catch {
             await closeListeners(forGood: true)
             await closeGround()
@@ -255,7 +255,7 @@ package final class RelayNode: Sendable {
         }
     }
 
-    /// Ends what stands below the doors.
+    /// Stops the parts that the servers depend on.
     private func closeGround() async {
         await endLeaving()
         await cluster.stop()

@@ -36,9 +36,9 @@ package struct ServiceManager: Sendable {
         address.sun_family = sa_family_t(AF_UNIX)
         let path = Array(socketPath.utf8)
         guard path.count < MemoryLayout.size(ofValue: address.sun_path) else { return }
-        withUnsafeMutableBytes(of: &address.sun_path) { room in
-            room.copyBytes(from: path)
-            if first == UInt8(ascii: "@") { room[0] = 0 }  // an abstract name begins with NUL
+        withUnsafeMutableBytes(of: &address.sun_path) { buffer in
+            buffer.copyBytes(from: path)
+            if first == UInt8(ascii: "@") { buffer[0] = 0 }  // an abstract name begins with NUL
         }
         let handle = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard handle >= 0 else { return }

@@ -97,8 +97,8 @@ enum CampaignPage {
                 wide ? row.fingerprint : brief(row.fingerprint),
                 row.consequence == .none ? "-" : row.consequence.rawValue, Wording.count(row.heldMessages),
                 Wording.count(row.seen), row.first.map { Wording.age(of: $0, now: now) } ?? "-",
-                row.revocation.map { "revoked by \(OrderWords.person($0.by))" }
-                    ?? OrderWords.by(row.order, lifted: "withdrawn", origins: row.origins.map(\.name)),
+                row.revocation.map { "revoked by \(OrderAuthor.person($0.by))" }
+                    ?? OrderAuthor.by(row.order, lifted: "withdrawn", origins: row.origins.map(\.name)),
                 Wording.wait(until: order?.expires, now: now), order?.reason ?? "",
             ])
         }
@@ -135,6 +135,6 @@ enum CampaignPage {
 
     private static func words(_ order: OrderRow, _ verb: String, _ now: Timestamp) -> String {
         let end = order.expires.map { ", expires \(Wording.wait(until: $0, now: now))" } ?? ""
-        return "  \(verb) by \(OrderWords.person(order.by)): \(order.reason)\(end)"
+        return "  \(verb) by \(OrderAuthor.person(order.by)): \(order.reason)\(end)"
     }
 }

@@ -79,7 +79,7 @@ struct HostListCommand: NodeCommand {
         for row in rows {
             table.add([
                 row.subject, row.consequence == .none ? "-" : row.consequence.rawValue,
-                OrderWords.by(row.order, lifted: "released", origins: row.origins),
+                OrderAuthor.by(row.order, lifted: "released", origins: row.origins),
                 row.since.map { Wording.age(of: $0, now: now) } ?? "-",
                 Wording.wait(until: row.order?.expires, now: now),
                 row.order?.reason ?? row.evidence.joined(separator: " "),
@@ -201,7 +201,7 @@ struct HostReleaseCommand: NodeCommand {
 }
 
 /// Names the source of a block or campaign: the operator, or the members that reported it.
-enum OrderWords {
+enum OrderAuthor {
     static func by(_ order: OrderRow?, lifted: String, origins: [String]) -> String {
         if let order { return "\(order.isLifted ? lifted : "ordered") by \(person(order.by))" }
         return origins.isEmpty ? "-" : origins.joined(separator: ",")

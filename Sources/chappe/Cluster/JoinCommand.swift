@@ -13,8 +13,11 @@ struct JoinCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var identity: MemberOptions
 
-    @Argument(help: "Join port of an existing member: HOST:PORT, or [ADDRESS]:PORT.")
-    var door: Endpoint
+    // The value name is part of the released command line.
+    @Argument(
+        help: ArgumentHelp(
+            "Join port of an existing member: HOST:PORT, or [ADDRESS]:PORT.", valueName: "door"))
+    var joinPort: Endpoint
 
     @Option(name: .long, help: "One-time token that `chappe join-cmd` printed.")
     var token: String
@@ -36,12 +39,12 @@ struct JoinCommand: NodeCommand {
 
     /// Tries each address of the host until one answers.
     private func join(_ client: AdminClient) throws -> MemberList {
-        var failure = Complaint("\(door) has no address", .unreachable)
-        for address in try door.addresses {
+        var failure = Complaint("\(joinPort) has no address", .unreachable)
+        for address in try joinPort.addresses {
             do throws(AdminClient.Failure) {
                 return try client.send(
                     JoinRequestBody(
-                        host: address, port: door.port, token: token, name: identity.name,
+                        host: address, port: joinPort.port, token: token, name: identity.name,
                         address: identity.address), to: "cluster/join")
             } catch {
                 failure = Complaint(error)

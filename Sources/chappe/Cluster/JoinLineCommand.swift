@@ -22,21 +22,21 @@ struct JoinLineCommand: NodeCommand {
     var expires = Span(seconds: Int(Permit.lifetimeDefault.components.seconds))
 
     func validate() throws {
-        guard (1...AdminAPI.doorSecondsLongest).contains(expires.seconds) else {
-            let longest = Span(seconds: AdminAPI.doorSecondsLongest)
+        guard (1...AdminAPI.joinPortSecondsLongest).contains(expires.seconds) else {
+            let longest = Span(seconds: AdminAPI.joinPortSecondsLongest)
             throw ValidationError("--expires must be at least 1s and at most \(longest)")
         }
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
-        let door: DoorAnswer = try client.send(DoorRequest(seconds: expires.seconds), to: "cluster/door")
+        let joinPort: DoorAnswer = try client.send(DoorRequest(seconds: expires.seconds), to: "cluster/door")
         var random = SecureRandom()
         let until = screen.now + .seconds(expires.seconds)
         let token = Token(
             cluster: keyHolder.cluster, signer: keyHolder.signer, doorkeeper: try keyHolder.facts.identity,
             linkKey: try keyHolder.facts.link, number: try keyHolder.number, expires: until, using: &random)
-        let place = Endpoint(host: door.host, port: door.port)
+        let place = Endpoint(host: joinPort.host, port: joinPort.port)
         screen.say(Table.harmless("chappe join \(place) --token \(token.text)"))
         screen.warn(
             Table.harmless(

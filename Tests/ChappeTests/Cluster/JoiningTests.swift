@@ -65,7 +65,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("join-cmd prints the line alone, with a token for that door, and the rest elsewhere")
+    @Test("join-cmd prints the line alone, with a token for that join port, and the rest elsewhere")
     func line() async throws {
         try await ClusterOfTwo.with { two in
             let run = try await two.run(["join-cmd", "--expires", "30m"])
@@ -77,15 +77,15 @@ struct JoiningTests {
             #expect(token.permit.cluster == ClusterOfTwo.id)
             #expect(token.permit.doorkeeper == ClusterOfTwo.first)
             #expect(token.permit.expires == CommandRun.now + .seconds(1800))
-            #expect(two.cluster.deeds == ["door 1800 by operator:\(getuid())"])
+            #expect(two.cluster.deeds == ["join port 1800 by operator:\(getuid())"])
             #expect(run.errors.contains("once") && !run.errors.contains(token.text))
         }
     }
 
-    @Test("a door at an IPv6 address is printed so that join understands it")
+    @Test("a join port at an IPv6 address is printed so that join understands it")
     func lineV6() async throws {
         try await ClusterOfTwo.with { two in
-            two.cluster.with { $0.door.host = "2001:db8::1" }
+            two.cluster.with { $0.joinPort.host = "2001:db8::1" }
             let run = try await two.run(["join-cmd"])
             let text = run.output.split(separator: " ")[2]
             #expect(text == "[2001:db8::1]:7948")
@@ -136,7 +136,9 @@ struct JoiningTests {
         }
     }
 
-    @Test("join passes on why the door says no, and never repeats the token", arguments: JoinRefusal.allCases)
+    @Test(
+        "join passes on why the join port says no, and never repeats the token",
+        arguments: JoinRefusal.allCases)
     func refused(_ refusal: JoinRefusal) async throws {
         try await ClusterOfTwo.with { two in
             two.cluster.with { $0.failure = AdminProblem(.refused, refusal.sentence) }

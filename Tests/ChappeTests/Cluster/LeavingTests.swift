@@ -24,8 +24,8 @@ struct LeavingTests {
         try await ClusterOfTwo.with { two in
             two.cluster.with {
                 $0.leaving = [
-                    Self.progress(.stoppingIntake), Self.progress(.giving, obstacle: "no heir is up"),
-                    Self.progress(.giving, obstacle: "no heir is up"), Self.progress(.left),
+                    Self.progress(.stoppingIntake), Self.progress(.giving, obstacle: "no receiver is up"),
+                    Self.progress(.giving, obstacle: "no receiver is up"), Self.progress(.left),
                 ]
             }
             let run = try await CommandRun.of(
@@ -37,7 +37,7 @@ struct LeavingTests {
                       relay-2 received 84,000 messages
 
                     """)
-            #expect(run.errors == "chappe: the handover is stalled: no heir is up\n")
+            #expect(run.errors == "chappe: the handover is stalled: no receiver is up\n")
             #expect(two.cluster.deeds == ["leave by operator:\(getuid()): old machine"])
         }
     }

@@ -103,7 +103,7 @@ struct OrderCommandTests {
     }
 
     @Test(
-        "a message in a file is condemned by its text and each of its files, and looked at without an order")
+        "a message in a file is blocked by its text and each of its files, and looked at without an order")
     func file() async throws {
         let path = "/tmp/chappe-message-\(UInt64.random(in: 0 ... .max))"
         defer { unlink(path) }

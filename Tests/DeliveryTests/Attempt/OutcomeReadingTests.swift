@@ -20,7 +20,7 @@ struct OutcomeReadingTests {
 
     static let lost = HostFailure(
         reply: Reply(451, EnhancedStatus(4, 4, 2), "Connection lost: reset"), host: "mx.example",
-        isOurWord: true)
+        isLocalReply: true)
     static let closing = said(Reply(421, nil, "closing"))
 
     static let full = Reply(452, nil, "full")
@@ -39,7 +39,7 @@ struct OutcomeReadingTests {
     }
 
     static func said(_ reply: Reply) -> HostFailure {
-        HostFailure(reply: reply, host: "mx.example", isOurWord: false)
+        HostFailure(reply: reply, host: "mx.example", isLocalReply: false)
     }
 
     @Test(
@@ -112,7 +112,7 @@ struct OutcomeReadingTests {
                         reply: Reply(
                             451, EnhancedStatus(4, 7, 5),
                             "TLS failed (no cipher), and without TLS the host replied: \(starttls)"),
-                        host: "mx.example", isOurWord: true))),
+                        host: "mx.example", isLocalReply: true))),
             Case(
                 name: "an unknown user is one without TLS too",
                 outcome: .refused(Reply(550, EnhancedStatus(5, 1, 1), "who"), command: "RCPT"),
@@ -156,7 +156,11 @@ struct OutcomeReadingTests {
         // Whatever happened, it happened there; and only what the host said is put into its mouth.
         for result in reading.results {
             #expect(result.host == "mx.example")
-            if case .lost = sample.outcome { #expect(result.isOurWord) } else { #expect(!result.isOurWord) }
+            if case .lost = sample.outcome {
+                #expect(result.isLocalReply)
+            } else {
+                #expect(!result.isLocalReply)
+            }
         }
     }
 

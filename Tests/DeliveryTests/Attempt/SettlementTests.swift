@@ -56,15 +56,15 @@ struct SettlementTests {
             Case(
                 name: "deferred, null path, too old", kind: .deferred, age: .seconds(172_800), isNull: true,
                 state: .bounced),
-            Case(name: "bounced, no room for a report", kind: .bounced, mayReport: false, state: .waiting),
+            Case(name: "bounced, no space for a report", kind: .bounced, mayReport: false, state: .waiting),
             Case(
-                name: "bounced, nobody to tell, no room", kind: .bounced, notify: .never, mayReport: false,
+                name: "bounced, nobody to tell, no space", kind: .bounced, notify: .never, mayReport: false,
                 state: .bounced),
             Case(
-                name: "too old, no room for a report", kind: .deferred, age: .seconds(500_000),
+                name: "too old, no space for a report", kind: .deferred, age: .seconds(500_000),
                 mayReport: false, state: .waiting),
             Case(
-                name: "delivered, success asked, no room", kind: .delivered, notify: .success,
+                name: "delivered, success asked, no space", kind: .delivered, notify: .success,
                 mayReport: false, state: .delivered),
         ]
     )

@@ -20,44 +20,45 @@ struct ClockJumpTests {
         arguments: [Duration.seconds(3600), .seconds(30 * 86_400)])
     func wasAhead(ahead: Duration) async {
         let isBack = Flag()
-        let house = DeliveryFixture(dialer: Self.dialer(isBack))
-        house.clock.setWall(ahead: ahead)
-        let begun = house.clock.now
-        await house.run {
-            let first = house.accept(to: ["a@single.example"])
-            await house.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            house.clock.setWall(ahead: .zero)
+        let fixture = DeliveryFixture(dialer: Self.dialer(isBack))
+        fixture.clock.setWall(ahead: ahead)
+        let begun = fixture.clock.now
+        await fixture.run {
+            let first = fixture.accept(to: ["a@single.example"])
+            await fixture.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            fixture.clock.setWall(ahead: .zero)
             isBack.raise()
-            let second = house.accept(to: ["b@single.example"])
-            await house.wait(upTo: .seconds(7200)) {
-                house.store.contents.removed.contains(first) && house.store.contents.removed.contains(second)
+            let second = fixture.accept(to: ["b@single.example"])
+            await fixture.wait(upTo: .seconds(7200)) {
+                fixture.store.contents.removed.contains(first)
+                    && fixture.store.contents.removed.contains(second)
             }
-            #expect(house.store.contents.removed.count == 2)
+            #expect(fixture.store.contents.removed.count == 2)
         }
-        #expect(house.clock.now - begun <= .seconds(600))
+        #expect(fixture.clock.now - begun <= .seconds(600))
     }
 
     @Test("mail that came while the clock was years behind has its whole lifetime")
     func wasBehind() async {
-        let house = DeliveryFixture(dialer: Self.dialer(Flag()))
-        house.clock.setWall(ahead: .seconds(-6 * 365 * 86_400))
-        await house.run {
-            let id = house.accept(to: ["a@single.example"])
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            house.clock.setWall(ahead: .zero)
-            await house.wait(upTo: .seconds(3 * 3600)) {
-                (house.store.contents.envelopes[id]?.recipients[0].progress.attempts ?? 0) > 1
+        let fixture = DeliveryFixture(dialer: Self.dialer(Flag()))
+        fixture.clock.setWall(ahead: .seconds(-6 * 365 * 86_400))
+        await fixture.run {
+            let id = fixture.accept(to: ["a@single.example"])
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            fixture.clock.setWall(ahead: .zero)
+            await fixture.wait(upTo: .seconds(3 * 3600)) {
+                (fixture.store.contents.envelopes[id]?.recipients[0].progress.attempts ?? 0) > 1
             }
-            let envelope = house.store.contents.envelopes[id]
+            let envelope = fixture.store.contents.envelopes[id]
             #expect(envelope?.recipients[0].progress.state == .waiting)
             // The next start finds an age that is right.
-            let age = envelope.map { house.clock.now - $0.acceptedAt } ?? .zero
+            let age = envelope.map { fixture.clock.now - $0.acceptedAt } ?? .zero
             #expect(age < .seconds(4 * 3600))
             #expect(envelope?.delayNotifiedAt == nil)
         }
-        #expect(house.dispatcher.status.counters.expired == 0)
+        #expect(fixture.dispatcher.status.counters.expired == 0)
     }
 
     @Test(
@@ -65,69 +66,69 @@ struct ClockJumpTests {
         arguments: [(days: 5, untried: 0), (days: 11, untried: 7), (days: 6 * 365, untried: 6 * 365)])
     func untriedBeforeStart(days: Int, untried: Int) async {
         let isReturned = untried < 365
-        let house = DeliveryFixture(dialer: Self.dialer(Flag()))
+        let fixture = DeliveryFixture(dialer: Self.dialer(Flag()))
         let content = "x: y\r\n\r\n"
-        var envelope = house.envelope(to: ["a@single.example"], content: content)
-        let accepted = house.clock.now - .seconds(days * 86_400)
+        var envelope = fixture.envelope(to: ["a@single.example"], content: content)
+        let accepted = fixture.clock.now - .seconds(days * 86_400)
         envelope.acceptedAt = accepted
         envelope.recipients[0].progress.attempts = 3
         envelope.recipients[0].progress.lastAttempt =
-            max(accepted, house.clock.now - .seconds(untried * 86_400)) + .seconds(untried > 0 ? 60 : -60)
-        house.store.plant(envelope, content: Array(content.utf8))
+            max(accepted, fixture.clock.now - .seconds(untried * 86_400)) + .seconds(untried > 0 ? 60 : -60)
+        fixture.store.plant(envelope, content: Array(content.utf8))
         let id = envelope.id
-        await house.run {
-            _ = await Task.detached { try? house.dispatcher.rebuild() }.value
-            await house.wait(upTo: .seconds(3600)) {
-                house.store.contents.removed.contains(id)
-                    || house.store.contents.envelopes[id]?.recipients[0].progress.attempts == 4
+        await fixture.run {
+            _ = await Task.detached { try? fixture.dispatcher.rebuild() }.value
+            await fixture.wait(upTo: .seconds(3600)) {
+                fixture.store.contents.removed.contains(id)
+                    || fixture.store.contents.envelopes[id]?.recipients[0].progress.attempts == 4
             }
-            await house.idle()
-            #expect(house.store.contents.removed.contains(id) == isReturned)
+            await fixture.idle()
+            #expect(fixture.store.contents.removed.contains(id) == isReturned)
         }
     }
 
     @Test("if the clock is years behind at boot and then corrected, deferred mail is retried on time")
     func behindAtBoot() async throws {
-        let house = DeliveryFixture()
+        let fixture = DeliveryFixture()
         let behind = Duration.seconds(6 * 365 * 86_400)
         let content = "x: y\r\n\r\n"
-        let boot = house.clock.now
+        let boot = fixture.clock.now
         // More entries than one step scans. Only the last one is due soon.
         for number in 0...DispatchState.scanBatch {
-            var envelope = house.envelope(to: ["a@single.example"], content: content)
+            var envelope = fixture.envelope(to: ["a@single.example"], content: content)
             envelope.acceptedAt = boot + behind - .seconds(7200)
             envelope.recipients[0].progress.attempts = 5
             envelope.recipients[0].progress.nextAttempt =
                 boot + behind + .seconds(number == DispatchState.scanBatch ? 120 : 1800)
-            house.store.plant(envelope, content: Array(content.utf8))
+            fixture.store.plant(envelope, content: Array(content.utf8))
         }
-        _ = try house.dispatcher.rebuild()
-        await house.run {
-            await house.pass(.seconds(30))
-            house.clock.setWall(ahead: behind)
-            await house.pass(.seconds(89))
-            #expect(house.dispatcher.status.waiting == DispatchState.scanBatch + 1)
-            await house.pass(.seconds(1))
-            let waiting = house.dispatcher.status.waiting
+        _ = try fixture.dispatcher.rebuild()
+        await fixture.run {
+            await fixture.pass(.seconds(30))
+            fixture.clock.setWall(ahead: behind)
+            await fixture.pass(.seconds(89))
+            #expect(fixture.dispatcher.status.waiting == DispatchState.scanBatch + 1)
+            await fixture.pass(.seconds(1))
+            let waiting = fixture.dispatcher.status.waiting
             #expect(waiting == DispatchState.scanBatch)
-            if waiting == DispatchState.scanBatch { await house.store.until { $0.removed.count == 1 } }
+            if waiting == DispatchState.scanBatch { await fixture.store.until { $0.removed.count == 1 } }
         }
-        #expect(house.dialer.deliveries.count == 1)
+        #expect(fixture.dialer.deliveries.count == 1)
     }
 
     @Test("a stored due time that is further away than any wait is cut to the longest")
     func dueTooLate() async {
-        let house = DeliveryFixture()
+        let fixture = DeliveryFixture()
         let content = "x: y\r\n\r\n"
-        var envelope = house.envelope(to: ["a@single.example"], content: content)
+        var envelope = fixture.envelope(to: ["a@single.example"], content: content)
         envelope.recipients[0].progress.attempts = 1
-        envelope.recipients[0].progress.nextAttempt = house.clock.now + .seconds(30 * 86_400)
-        house.store.plant(envelope, content: Array(content.utf8))
-        let (id, begun) = (envelope.id, house.clock.now)
-        await house.run {
-            _ = await Task.detached { try? house.dispatcher.rebuild() }.value
-            await house.wait(upTo: .seconds(2 * 86_400)) { house.store.contents.removed.contains(id) }
+        envelope.recipients[0].progress.nextAttempt = fixture.clock.now + .seconds(30 * 86_400)
+        fixture.store.plant(envelope, content: Array(content.utf8))
+        let (id, begun) = (envelope.id, fixture.clock.now)
+        await fixture.run {
+            _ = await Task.detached { try? fixture.dispatcher.rebuild() }.value
+            await fixture.wait(upTo: .seconds(2 * 86_400)) { fixture.store.contents.removed.contains(id) }
         }
-        #expect(house.clock.now - begun <= .seconds(3600 + 300))
+        #expect(fixture.clock.now - begun <= .seconds(3600 + 300))
     }
 }

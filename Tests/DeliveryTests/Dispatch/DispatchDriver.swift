@@ -21,7 +21,7 @@ final class DispatchDriver {
 
     static let start = Timestamp(seconds: 1_800_000_000)
     private static let failure = HostFailure(
-        reply: Reply(451, EnhancedStatus(4, 4, 1), "No answer"), host: nil, isOurWord: true)
+        reply: Reply(451, EnhancedStatus(4, 4, 1), "No answer"), host: nil, isLocalReply: true)
 
     var state: DispatchState
     var log: [String] = []

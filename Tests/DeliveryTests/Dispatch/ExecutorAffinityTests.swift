@@ -38,30 +38,31 @@ struct ExecutorAffinityTests {
             await (transaction.recipients[0].mailbox.localPart == "held" ? held : gate).pass()
             return .allTaken(transaction)
         })
-        let house = DeliveryFixture(dialer: dialer, executors: loops) { $0.limits.connectionsPerSite = 2 }
-        await house.run {
-            for number in 1...3 { house.accept(to: ["user\(number)@single.example"]) }
+        let fixture = DeliveryFixture(dialer: dialer, executors: loops) { $0.limits.connectionsPerSite = 2 }
+        await fixture.run {
+            for number in 1...3 { fixture.accept(to: ["user\(number)@single.example"]) }
             await dialer.until { dials, _ in dials == 2 }
             gate.open()
             var count = 3
             for lane in [0, 0, 1, 0, 1, 1, 1, 0] {
-                while house.dialer.deliveries.count < count || house.dispatcher.status.connectionsIdle < 2 {
+                while fixture.dialer.deliveries.count < count || fixture.dispatcher.status.connectionsIdle < 2
+                {
                     await Task.yield()
                 }
-                house.accept(to: ["user\(count)@single.example"], on: loops[lane])
+                fixture.accept(to: ["user\(count)@single.example"], on: loops[lane])
                 count += 1
             }
-            while house.dialer.deliveries.count < count || house.dispatcher.status.connectionsIdle < 2 {
+            while fixture.dialer.deliveries.count < count || fixture.dispatcher.status.connectionsIdle < 2 {
                 await Task.yield()
             }
             // The one at home is busy now.
-            house.accept(to: ["held@single.example"], on: loops[0])
+            fixture.accept(to: ["held@single.example"], on: loops[0])
             await held.untilSomebodyWaits()
-            house.accept(to: ["user\(count)@single.example"], on: loops[0])
+            fixture.accept(to: ["user\(count)@single.example"], on: loops[0])
             let all = count + 1
             await dialer.until { _, transactions in transactions == all }
             held.open()
-            await house.idle()
+            await fixture.idle()
         }
         let wanted = [0, 0, 1, 0, 1, 1, 1, 0, 0, 1].map { ObjectIdentifier(loops[$0]) }
         #expect(seen.withLock { Array($0.dropFirst(3)) } == wanted)

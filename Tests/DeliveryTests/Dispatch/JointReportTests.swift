@@ -21,8 +21,8 @@ struct JointReportTests {
 
     private static let recipients = (0..<6).map { "u@d\($0).example" }
 
-    private func reports(_ house: DeliveryFixture) -> [String] {
-        house.dialer.deliveries.filter { $0.transaction.reversePath == .null }.map {
+    private func reports(_ fixture: DeliveryFixture) -> [String] {
+        fixture.dialer.deliveries.filter { $0.transaction.reversePath == .null }.map {
             String(decoding: $0.content, as: UTF8.self)
         }
     }
@@ -37,20 +37,20 @@ struct JointReportTests {
             transaction.reversePath == .null
                 ? .allTaken(transaction) : .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
-        await house.run {
-            let id = house.accept(to: Self.recipients)
-            await house.store.until { $0.removed.contains(id) }
-            await house.dialer.until { $1 == 7 }
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        await fixture.run {
+            let id = fixture.accept(to: Self.recipients)
+            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.dialer.until { $1 == 7 }
             // Each destination has its own line, with the host that said so.
             let lines =
-                house.store.contents.ledger[id]?.map { String(decoding: $0.line, as: UTF8.self) } ?? []
+                fixture.store.contents.ledger[id]?.map { String(decoding: $0.line, as: UTF8.self) } ?? []
             let bounces = lines.filter { $0.contains("\"bounce\"") }
             #expect(bounces.count == 6)
             #expect(bounces.allSatisfy { $0.contains("\"address\"") })
         }
-        #expect(reports(house).map(named) == [[0, 1, 2, 3, 4, 5]])
-        #expect(house.dispatcher.status.counters.bounced == 6)
+        #expect(reports(fixture).map(named) == [[0, 1, 2, 3, 4, 5]])
+        #expect(fixture.dispatcher.status.counters.bounced == 6)
     }
 
     @Test("who is served is recorded at once; the report does not wait long for a slow one")
@@ -63,28 +63,28 @@ struct JointReportTests {
             if target.address == address("192.0.2.6") { await gate.pass() }
             return .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
-        await house.run {
-            let id = house.accept(to: Self.recipients)
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        await fixture.run {
+            let id = fixture.accept(to: Self.recipients)
             await gate.untilSomebodyWaits()
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.state == .delivered }
-            while house.dispatcher.state.withLock({ $0.failureGroups[id]?.count ?? 0 }) < 4 {
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.state == .delivered }
+            while fixture.dispatcher.state.withLock({ $0.failureGroups[id]?.count ?? 0 }) < 4 {
                 await Task.yield()
             }
             // Nobody of the others is called refused while the report of it may still grow.
             #expect(
-                house.store.contents.envelopes[id]?.recipients.dropFirst().allSatisfy {
+                fixture.store.contents.envelopes[id]?.recipients.dropFirst().allSatisfy {
                     $0.progress.state == .waiting
                 } == true)
-            await house.pass(.seconds(6))
-            await house.store.until {
+            await fixture.pass(.seconds(6))
+            await fixture.store.until {
                 $0.envelopes[id]?.recipients[1...4].allSatisfy { $0.progress.state == .bounced } == true
             }
             gate.open()
-            await house.store.until { $0.removed.contains(id) }
-            await house.dialer.until { $1 == 8 }
+            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.dialer.until { $1 == 8 }
         }
-        #expect(Set(reports(house).map(named)) == [[1, 2, 3, 4], [5]])
+        #expect(Set(reports(fixture).map(named)) == [[1, 2, 3, 4], [5]])
     }
 
     @Test("who waits for a later attempt keeps nobody's report back")
@@ -94,16 +94,16 @@ struct JointReportTests {
             let isLater = target.address == address("192.0.2.1")
             return .allRefused(transaction, isLater ? Reply(450, nil, "later") : Self.no, command: "RCPT")
         })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
-        await house.run {
-            let id = house.accept(to: Array(Self.recipients.prefix(2)))
-            await house.store.until { contents in
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        await fixture.run {
+            let id = fixture.accept(to: Array(Self.recipients.prefix(2)))
+            await fixture.store.until { contents in
                 contents.envelopes[id]?.recipients.map(\.progress.state) == [.waiting, .bounced]
                     && contents.envelopes[id]?.recipients[0].progress.attempts == 1
             }
-            await house.idle()
+            await fixture.idle()
         }
-        #expect(house.dispatcher.status.counters.reports == 1)
+        #expect(fixture.dispatcher.status.counters.reports == 1)
     }
 
     @Test("destinations whose time is up together are told of together")
@@ -113,17 +113,17 @@ struct JointReportTests {
                 if target.address != address("192.0.2.99") { throw .notConnected(detail: "refused") }
                 return .everything
             })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
-        await house.run {
-            let id = house.accept(to: Self.recipients) { $0.deadline = house.clock.now + .seconds(600) }
-            while !house.store.contents.removed.contains(id) {
-                await house.pass(.seconds(1))
-                await house.idle()
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        await fixture.run {
+            let id = fixture.accept(to: Self.recipients) { $0.deadline = fixture.clock.now + .seconds(600) }
+            while !fixture.store.contents.removed.contains(id) {
+                await fixture.pass(.seconds(1))
+                await fixture.idle()
             }
-            await house.store.until { $0.envelopes.isEmpty }
+            await fixture.store.until { $0.envelopes.isEmpty }
         }
-        #expect(reports(house).map(named) == [[0, 1, 2, 3, 4, 5]])
-        #expect(house.dispatcher.status.counters.expired == 6)
+        #expect(reports(fixture).map(named) == [[0, 1, 2, 3, 4, 5]])
+        #expect(fixture.dispatcher.status.counters.expired == 6)
     }
 
     @Test("a stop does not forget what hosts have said")
@@ -137,56 +137,56 @@ struct JointReportTests {
             }
             return .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         var id: QueueID?
-        await house.run {
-            let accepted = house.accept(to: Array(Self.recipients.prefix(3)))
+        await fixture.run {
+            let accepted = fixture.accept(to: Array(Self.recipients.prefix(3)))
             id = accepted
-            while house.dispatcher.state.withLock({ $0.failureGroups[accepted]?.count ?? 0 }) < 2 {
+            while fixture.dispatcher.state.withLock({ $0.failureGroups[accepted]?.count ?? 0 }) < 2 {
                 await Task.yield()
             }
             // After the stop, no transaction begins.
             while !isAtGate.isRaised { await Task.yield() }
-            house.dispatcher.stop(grace: .seconds(1))
-            await house.store.until {
+            fixture.dispatcher.stop(grace: .seconds(1))
+            await fixture.store.until {
                 $0.envelopes[accepted]?.recipients.dropFirst().allSatisfy {
                     $0.progress.state == .bounced
                 } == true
             }
             gate.open()
-            await house.store.until { $0.removed.contains(accepted) }
+            await fixture.store.until { $0.removed.contains(accepted) }
         }
         // One for those two, one for the third, which ended alone.
-        #expect(house.store.contents.envelopes.values.filter { $0.reversePath == .null }.count == 2)
-        #expect(id.map { house.store.contents.removed.contains($0) } == true)
+        #expect(fixture.store.contents.envelopes.values.filter { $0.reversePath == .null }.count == 2)
+        #expect(id.map { fixture.store.contents.removed.contains($0) } == true)
     }
 
     @Test("where the store takes no report, nothing of the joint outcome is recorded as over")
-    func noRoom() async {
+    func noSpace() async {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in
             transaction.reversePath == .null
                 ? .allTaken(transaction) : .allRefused(transaction, Self.no, command: "RCPT")
         })
-        let house = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
-        await house.run {
-            let envelope = house.envelope(to: Self.recipients, content: "A: b\r\n\r\n")
-            house.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))
-            house.store.intakeRefusal = .full
-            house.dispatcher.arrived(envelope, content: [])
-            await house.store.until { contents in
+        let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
+        await fixture.run {
+            let envelope = fixture.envelope(to: Self.recipients, content: "A: b\r\n\r\n")
+            fixture.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))
+            fixture.store.intakeRefusal = .full
+            fixture.dispatcher.arrived(envelope, content: [])
+            await fixture.store.until { contents in
                 contents.envelopes[envelope.id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
             }
-            await house.idle()
+            await fixture.idle()
             #expect(
-                house.store.contents.envelopes[envelope.id]?.recipients.allSatisfy {
+                fixture.store.contents.envelopes[envelope.id]?.recipients.allSatisfy {
                     $0.progress.state == .waiting && $0.progress.nextAttempt != nil
                 } == true)
-            #expect(house.dispatcher.status.waiting == 6)
-            house.store.intakeRefusal = nil
-            while !house.store.contents.removed.contains(envelope.id) { await house.pass(.seconds(60)) }
-            await house.store.until { $0.envelopes.isEmpty }
+            #expect(fixture.dispatcher.status.waiting == 6)
+            fixture.store.intakeRefusal = nil
+            while !fixture.store.contents.removed.contains(envelope.id) { await fixture.pass(.seconds(60)) }
+            await fixture.store.until { $0.envelopes.isEmpty }
         }
-        #expect(reports(house).flatMap(named).sorted() == [0, 1, 2, 3, 4, 5])
-        #expect(house.dispatcher.status.counters.bounced == 6)
+        #expect(reports(fixture).flatMap(named).sorted() == [0, 1, 2, 3, 4, 5])
+        #expect(fixture.dispatcher.status.counters.bounced == 6)
     }
 }

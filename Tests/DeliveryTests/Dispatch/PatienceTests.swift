@@ -23,21 +23,21 @@ struct PatienceTests {
             if Task.isCancelled { throw .timedOut(detail: "no greeting, our own time limit") }
             return .everything
         })
-        let house = DeliveryFixture(dialer: dialer, clock: clock)
+        let fixture = DeliveryFixture(dialer: dialer, clock: clock)
         func pass(_ condition: () -> Bool) async {
             while !condition() {
-                await house.pass(.seconds(1))
+                await fixture.pass(.seconds(1))
                 await Task.yield()
             }
         }
-        await house.run {
-            let id = house.accept(to: ["a@single.example"])
-            await pass { house.store.contents.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            let reply = house.store.contents.envelopes[id]?.recipients[0].progress.lastReply
+        await fixture.run {
+            let id = fixture.accept(to: ["a@single.example"])
+            await pass { fixture.store.contents.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            let reply = fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply
             #expect(reply?.text.contains("our own time limit") == true)
-            await pass { house.store.contents.removed.contains(id) }
+            await pass { fixture.store.contents.removed.contains(id) }
         }
-        #expect(house.dialer.dials.count == 2)
+        #expect(fixture.dialer.dials.count == 2)
     }
 
     @Test("gets the five minutes of the standard as a probe")

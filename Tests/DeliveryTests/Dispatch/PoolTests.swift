@@ -11,20 +11,20 @@ struct PoolTests {
     @Test("each message leaves from the address of its pool, over a reused connection")
     func sources() async {
         let (standard, bulk) = (address("203.0.113.1"), address("203.0.113.2"))
-        let house = DeliveryFixture { settings in
+        let fixture = DeliveryFixture { settings in
             settings.sourceV4 = standard
             settings.limits.connectionsPerSite = 1
             settings.pool = { $0.origin.listener == "bulk" ? PoolID(rawValue: 1) : .standard }
             settings.poolAddresses = [PoolID(rawValue: 1): bulk]
         }
-        await house.run {
+        await fixture.run {
             for listener in ["mx", "bulk", "mx", "bulk"] {
-                let id = house.accept(to: ["a@single.example"]) { $0.origin.listener = listener }
-                await house.store.until { $0.removed.contains(id) }
+                let id = fixture.accept(to: ["a@single.example"]) { $0.origin.listener = listener }
+                await fixture.store.until { $0.removed.contains(id) }
             }
         }
-        #expect(house.dialer.deliveries.map(\.target.source) == [standard, bulk, standard, bulk])
-        #expect(house.dialer.dials.count == 2)
+        #expect(fixture.dialer.deliveries.map(\.target.source) == [standard, bulk, standard, bulk])
+        #expect(fixture.dialer.dials.count == 2)
     }
 
     @Test("a fixed source address dials only hosts of its address family")

@@ -16,8 +16,8 @@ struct RefusedLoginTests {
         settings.credentials = ["hub": DialTarget.Credentials(user: "us", password: "secret")]
     }
 
-    /// A house whose smarthost answers AUTH with `reply` until the flag is raised.
-    private static func house(_ reply: Reply, until isMended: Flag) -> DeliveryFixture {
+    /// A fixture whose smarthost answers AUTH with `reply` until the flag is raised.
+    private static func fixture(_ reply: Reply, until isMended: Flag) -> DeliveryFixture {
         let dialer = ScriptedDialer(greeting: { target throws(DialError) in
             if target.credentials != nil, !isMended.isRaised { throw .refused(reply, during: "AUTH") }
             return .everything
@@ -33,42 +33,42 @@ struct RefusedLoginTests {
     @Test("is in the status until one succeeds")
     func untilSuccess() async {
         let isMended = Flag()
-        let house = Self.house(Self.refusal, until: isMended)
-        await house.run {
-            let id = house.accept(to: ["a@to.example"])
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            #expect(house.dispatcher.status.refusedLogins == [Self.expected])
+        let fixture = Self.fixture(Self.refusal, until: isMended)
+        await fixture.run {
+            let id = fixture.accept(to: ["a@to.example"])
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            #expect(fixture.dispatcher.status.refusedLogins == [Self.expected])
             isMended.raise()
-            await house.wait(upTo: .seconds(86_400)) { house.store.contents.removed.contains(id) }
-            #expect(house.dispatcher.status.refusedLogins == [])
+            await fixture.wait(upTo: .seconds(86_400)) { fixture.store.contents.removed.contains(id) }
+            #expect(fixture.dispatcher.status.refusedLogins == [])
         }
-        #expect(house.dispatcher.status.counters.delivered == 1)
+        #expect(fixture.dispatcher.status.counters.delivered == 1)
     }
 
     @Test("is forgotten when the configuration is loaded again")
     func untilReload() async {
-        let house = Self.house(Self.refusal, until: Flag())
-        await house.run {
-            let id = house.accept(to: ["a@to.example"])
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            #expect(house.dispatcher.status.refusedLogins == [Self.expected])
+        let fixture = Self.fixture(Self.refusal, until: Flag())
+        await fixture.run {
+            let id = fixture.accept(to: ["a@to.example"])
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            #expect(fixture.dispatcher.status.refusedLogins == [Self.expected])
             var settings = DeliverySettings.example
             Self.adjust(&settings)
-            house.dispatcher.apply(settings)
-            #expect(house.dispatcher.status.refusedLogins == [])
+            fixture.dispatcher.apply(settings)
+            #expect(fixture.dispatcher.status.refusedLogins == [])
         }
     }
 
     @Test("is no fault of the password if the host says that it is temporary")
     func temporary() async {
-        let house = Self.house(Reply(454, EnhancedStatus(4, 7, 0), "later"), until: Flag())
-        await house.run {
-            let id = house.accept(to: ["a@to.example"])
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            #expect(house.dispatcher.status.refusedLogins == [])
+        let fixture = Self.fixture(Reply(454, EnhancedStatus(4, 7, 0), "later"), until: Flag())
+        await fixture.run {
+            let id = fixture.accept(to: ["a@to.example"])
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            #expect(fixture.dispatcher.status.refusedLogins == [])
         }
     }
 }

@@ -19,14 +19,14 @@ struct ReportReaderTests {
 
     @Test("a report for a sender at this host goes to the readers of its alias")
     func alias() async {
-        let house = DeliveryFixture(dialer: Self.refusing("gone")) {
+        let fixture = DeliveryFixture(dialer: Self.refusing("gone")) {
             $0.readers = { _ in [mailbox("ops@single.example"), mailbox("b@single.example")] }
         }
-        await house.run {
-            house.accept(to: ["gone@to.example"])
-            await house.store.until { $0.removed.count == 2 }
+        await fixture.run {
+            fixture.accept(to: ["gone@to.example"])
+            await fixture.store.until { $0.removed.count == 2 }
         }
-        let report = house.dialer.deliveries.first { $0.transaction.reversePath == ReversePath.null }
+        let report = fixture.dialer.deliveries.first { $0.transaction.reversePath == ReversePath.null }
         #expect(
             report?.transaction.recipients.map(\.mailbox.description) == [
                 "ops@single.example", "b@single.example",
@@ -35,15 +35,15 @@ struct ReportReaderTests {
 
     @Test("a reader who refuses a report gets no report about that")
     func noCircle() async {
-        let house = DeliveryFixture(dialer: Self.refusing("*")) {
+        let fixture = DeliveryFixture(dialer: Self.refusing("*")) {
             $0.doubleBounceRecipient = mailbox("root@mx.example")
             $0.readers = { _ in [mailbox("ops@single.example")] }
         }
-        await house.run {
-            house.accept(to: ["gone@to.example"])
-            await house.store.until { $0.removed.count == 2 }
-            await house.idle()
+        await fixture.run {
+            fixture.accept(to: ["gone@to.example"])
+            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.idle()
         }
-        #expect(house.dialer.deliveries.count == 2)
+        #expect(fixture.dialer.deliveries.count == 2)
     }
 }

@@ -8,38 +8,38 @@ import Testing
 @Suite("A message with holds of two owners")
 struct HoldOwnerTests {
     private static let owners = ["operator:0", "verdict:x"]
-    private let house = DeliveryFixture()
+    private let fixture = DeliveryFixture()
 
     private func run(_ operation: QueueOperation, by owner: String) async throws -> OperationReport {
-        try await house.dispatcher.carryOut(OperationOrder(operation, by: owner, reason: "test"), on: .all)
+        try await fixture.dispatcher.carryOut(OperationOrder(operation, by: owner, reason: "test"), on: .all)
     }
 
     @Test("stays held until both are released, in any order", arguments: [0, 1], [0, 1])
     func separate(holdsFirst: Int, releasesFirst: Int) async throws {
-        let id = house.accept(to: ["a@single.example"])
+        let id = fixture.accept(to: ["a@single.example"])
         #expect(try await run(.hold, by: Self.owners[holdsFirst]).changed == 1)
         #expect(try await run(.hold, by: Self.owners[1 - holdsFirst]).changed == 1)
         for owner in Self.owners { #expect(try await run(.hold, by: owner).inapplicable == 1) }
         #expect(try await run(.release, by: Self.owners[releasesFirst]).stillHeld == 1)
-        #expect(house.store.contents.envelopes[id]?.holds.map(\.by) == [Self.owners[1 - releasesFirst]])
-        #expect(house.dispatcher.status.held == 1)
+        #expect(fixture.store.contents.envelopes[id]?.holds.map(\.by) == [Self.owners[1 - releasesFirst]])
+        #expect(fixture.dispatcher.status.held == 1)
         #expect(try await run(.release, by: "operator:0").stillHeld == 0)
-        #expect(house.store.contents.envelopes[id]?.holds == [])
-        #expect(house.dispatcher.status.held == 0)
+        #expect(fixture.store.contents.envelopes[id]?.holds == [])
+        #expect(fixture.dispatcher.status.held == 0)
     }
 
     @Test("keeps a hold that was added after the release selected the message")
     func addedMeanwhile() async throws {
-        let id = house.accept(to: ["a@single.example"])
+        let id = fixture.accept(to: ["a@single.example"])
         #expect(try await run(.hold, by: "operator:0").changed == 1)
         let release = OperationOrder(.release, by: "operator:0", reason: "test")
-        let report = try await house.dispatcher.carryOut(release, on: .all) { item in
+        let report = try await fixture.dispatcher.carryOut(release, on: .all) { item in
             var envelope = item.envelope
             envelope.add(Envelope.Hold(by: "verdict:x", reason: "spam", since: envelope.acceptedAt))
-            house.store.plant(envelope, content: [1])
+            fixture.store.plant(envelope, content: [1])
             return true
         }
-        #expect(report.stillHeld == 1 && house.dispatcher.status.held == 1)
-        #expect(house.store.contents.envelopes[id]?.holds.map(\.by) == ["verdict:x"])
+        #expect(report.stillHeld == 1 && fixture.dispatcher.status.held == 1)
+        #expect(fixture.store.contents.envelopes[id]?.holds.map(\.by) == ["verdict:x"])
     }
 }

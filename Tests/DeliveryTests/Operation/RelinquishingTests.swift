@@ -13,77 +13,77 @@ struct RelinquishingTests {
     })
 
     /// Deferred once.
-    private func deferred(_ house: DeliveryFixture, count: Int) async -> [QueueID] {
-        let ids = (0..<count).map { house.accept(to: ["u\($0)@single.example", "v\($0)@to.example"]) }
-        await house.store.until { contents in
+    private func deferred(_ fixture: DeliveryFixture, count: Int) async -> [QueueID] {
+        let ids = (0..<count).map { fixture.accept(to: ["u\($0)@single.example", "v\($0)@to.example"]) }
+        await fixture.store.until { contents in
             ids.allSatisfy { id in
                 contents.envelopes[id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
             }
         }
-        await house.idle()
+        await fixture.idle()
         return ids
     }
 
     @Test("what is given out of the schedule is attempted no more, and again once it arrives")
     func isLeftAlone() async throws {
-        let house = DeliveryFixture(dialer: Self.later)
-        await house.run {
-            let ids = await deferred(house, count: 4)
-            let answer = house.dispatcher.relinquish([ids[0], ids[1]])
+        let fixture = DeliveryFixture(dialer: Self.later)
+        await fixture.run {
+            let ids = await deferred(fixture, count: 4)
+            let answer = fixture.dispatcher.relinquish([ids[0], ids[1]])
             #expect(answer == Dispatcher.Relinquished(fit: [ids[0], ids[1]]))
-            #expect(house.dispatcher.status.messages == 2)
-            #expect(house.dispatcher.relinquish([ids[0]]).gone == [ids[0]])
-            let before = house.dialer.deliveries.count
-            for _ in 0..<30 { await house.pass(.seconds(60)) }
-            await house.dialer.until { $1 >= before + 4 }
-            await house.idle()
-            #expect(house.store.contents.envelopes[ids[0]]?.recipients[0].progress.attempts == 1)
-            if let envelope = house.store.contents.envelopes[ids[0]] {
-                house.dispatcher.arrived(envelope, content: [])
+            #expect(fixture.dispatcher.status.messages == 2)
+            #expect(fixture.dispatcher.relinquish([ids[0]]).gone == [ids[0]])
+            let before = fixture.dialer.deliveries.count
+            for _ in 0..<30 { await fixture.pass(.seconds(60)) }
+            await fixture.dialer.until { $1 >= before + 4 }
+            await fixture.idle()
+            #expect(fixture.store.contents.envelopes[ids[0]]?.recipients[0].progress.attempts == 1)
+            if let envelope = fixture.store.contents.envelopes[ids[0]] {
+                fixture.dispatcher.arrived(envelope, content: [])
             }
-            #expect(house.dispatcher.status.messages == 3)
+            #expect(fixture.dispatcher.status.messages == 3)
         }
     }
 
     @Test("an attempt in hand is left alone; so is what an order is rewriting")
     func answersBusy() async throws {
         let gate = Gate()
-        let house = DeliveryFixture(
+        let fixture = DeliveryFixture(
             dialer: ScriptedDialer(answering: { transaction, _, _ in
                 await gate.pass()
                 return .allRefused(transaction, Reply(450, nil, "later"), command: "RCPT")
             }))
-        await house.run {
-            let id = house.accept(to: ["u@single.example"])
+        await fixture.run {
+            let id = fixture.accept(to: ["u@single.example"])
             await gate.untilSomebodyWaits()
-            #expect(house.dispatcher.relinquish([id]).busy == [id])
+            #expect(fixture.dispatcher.relinquish([id]).busy == [id])
             gate.open()
-            await house.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
-            await house.idle()
-            house.store.stall()
-            async let held = house.dispatcher.carryOut(
+            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.idle()
+            fixture.store.stall()
+            async let held = fixture.dispatcher.carryOut(
                 OperationOrder(.hold, by: "operator:0", reason: "test"), on: .ids([id]))
-            while house.dispatcher.status.held == 0 { await Task.yield() }
-            #expect(house.dispatcher.relinquish([id]).busy == [id])
-            house.store.proceed()
+            while fixture.dispatcher.status.held == 0 { await Task.yield() }
+            #expect(fixture.dispatcher.relinquish([id]).busy == [id])
+            fixture.store.proceed()
             #expect((try? await held)?.changed == 1)
             // Held, it may go: the hold goes with it.
-            #expect(house.dispatcher.relinquish([id]).fit == [id])
+            #expect(fixture.dispatcher.relinquish([id]).fit == [id])
         }
     }
 
     @Test("a message under a mark is not scheduled, whoever brings it")
     func schedulesNoMarked() throws {
-        let house = DeliveryFixture(dialer: Self.later)
+        let fixture = DeliveryFixture(dialer: Self.later)
         let node = try #require(NodeID(octets: [UInt8](repeating: 1, count: 32)))
-        let envelope = house.envelope(to: ["u@single.example"], content: "x") {
+        let envelope = fixture.envelope(to: ["u@single.example"], content: "x") {
             $0.offered = Envelope.Handover(node, epoch: 1)
         }
-        house.store.plant(envelope, content: [])
-        #expect(!house.dispatcher.isRebuilt)
-        _ = try house.dispatcher.rebuild()
-        #expect(house.dispatcher.isRebuilt && house.dispatcher.status.messages == 0)
-        house.dispatcher.arrived(envelope, content: [])
-        #expect(house.dispatcher.status.messages == 0)
+        fixture.store.plant(envelope, content: [])
+        #expect(!fixture.dispatcher.isRebuilt)
+        _ = try fixture.dispatcher.rebuild()
+        #expect(fixture.dispatcher.isRebuilt && fixture.dispatcher.status.messages == 0)
+        fixture.dispatcher.arrived(envelope, content: [])
+        #expect(fixture.dispatcher.status.messages == 0)
     }
 }

@@ -135,7 +135,7 @@ struct DeliveryReportTests {
         var recipient = Self.failure
         recipient.status = EnhancedStatus(5, 4, 7)
         recipient.reply = Reply(451, EnhancedStatus(4, 4, 2), "Connection lost: reset")
-        recipient.isOurWord = true
+        recipient.isLocalReply = true
         let text = text(report([recipient]))
         #expect(text.contains("Remote-MTA: dns; mx.there.example\r\n"))
         #expect(text.contains("Diagnostic-Code: x-chappe; 451 4.4.2 Connection lost: reset\r\n"))
@@ -169,10 +169,10 @@ struct DeliveryReportTests {
                 "The domain there.example does not exist, or does not accept mail."
             ),
         ])
-    func blame(_ status: EnhancedStatus, _ isOurWord: Bool, _ sentence: String) {
+    func blame(_ status: EnhancedStatus, _ isLocalReply: Bool, _ sentence: String) {
         var recipient = Self.failure
         recipient.status = status
-        recipient.isOurWord = isOurWord
+        recipient.isLocalReply = isLocalReply
         #expect(text(report([recipient])).contains(sentence))
     }
 

@@ -79,29 +79,29 @@ struct SiteConcurrencyTests {
     func patience() {
         var share = TieredLimit(quickLimit: 2, slowLimit: 1)
         var places = [share.enter(), share.enter()]
-        #expect(places == [.quick, .quick] && !share.hasRoomForNewest)
+        #expect(places == [.quick, .quick] && !share.hasCapacityForNewest)
         let first = share.becameSlow(.quick)
-        #expect(first && share.hasRoom && share.isCrowded)
+        #expect(first && share.hasCapacity && share.isCrowded)
         places = [share.enter()]
         let second = share.becameSlow(.quick)
-        #expect(places == [.quick] && !second && !share.hasRoom)
+        #expect(places == [.quick] && !second && !share.hasCapacity)
         share.leave(.slow)
         let third = share.becameSlow(.quick)
-        #expect(third && share.hasRoom)
+        #expect(third && share.hasCapacity)
     }
 
     @Test("who comes last finds a kept place where all others are taken, and the ordinary ones first")
     func reserved() {
         var share = TieredLimit(quickLimit: 1, slowLimit: 1, reservedLimit: 1)
         let places = [share.enter(), share.enter()]
-        #expect(places == [.quick, .reserved] && !share.hasRoomForNewest)
+        #expect(places == [.quick, .reserved] && !share.hasCapacityForNewest)
         let moved = share.becameSlow(.reserved)
-        #expect(moved && !share.hasRoom && share.hasRoomForNewest && share.isCrowded)
+        #expect(moved && !share.hasCapacity && share.hasCapacityForNewest && share.isCrowded)
         let again = share.enter()
         let stays = !share.becameSlow(again)
-        #expect(again == .reserved && stays && !share.hasRoomForNewest)
+        #expect(again == .reserved && stays && !share.hasCapacityForNewest)
         share.leave(.reserved)
-        #expect(share.hasRoomForNewest && !share.hasRoom)
+        #expect(share.hasCapacityForNewest && !share.hasCapacity)
         share.leave(.quick)
         let last = share.enter()
         #expect(last == .quick)

@@ -9,7 +9,7 @@ import Testing
         var said: [String] = []
         var told: [String] = []
         var slept: [Duration] = []
-        let error = StoreOpenError.noRoom(directory: "/var/lib/chappe/queue", detail: "4 KiB are free")
+        let error = StoreOpenError.noSpace(directory: "/var/lib/chappe/queue", detail: "4 KiB are free")
         var wait = DiskSpaceWait(
             tell: { told.append("\($0) \($1)") }, say: { said.append($0) }, sleep: { slept.append($0) })
         wait.end()

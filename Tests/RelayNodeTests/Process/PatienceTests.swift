@@ -10,12 +10,12 @@ struct PatienceTests {
         #expect(await Patience.answer(within: .seconds(600)) { 7 } == 7)
         #expect(await Patience.answer(within: .seconds(600), on: DiskExecutor.shared) { 8 } == 8)
         // Like a part of the node that waits for a stalled disk: it ends only when the test does.
-        let (silence, door) = AsyncStream.makeStream(of: Void.self)
+        let (silence, continuation) = AsyncStream.makeStream(of: Void.self)
         let answer = await Patience.answer(within: .milliseconds(1)) {
             for await _ in silence {}
             return 9
         }
         #expect(answer == nil)
-        door.finish()
+        continuation.finish()
     }
 }
