@@ -1,11 +1,12 @@
 import DNSRecords
 import Glibc
 package import MailValues
+import SmallFiles
 import Synchronization
 
 /// The machine's `/etc/hosts`, reloaded when it changes.
 package final class SystemHostsFile: Sendable {
-    /// A longer file is no list of hosts.
+    /// A longer file is ignored.
     private static let sizeLimit = 16 << 20
 
     private struct Stamp: Equatable, Sendable {
@@ -41,15 +42,6 @@ package final class SystemHostsFile: Sendable {
     }
 
     private func read() -> [UInt8] {
-        guard let file = fopen(path, "re") else { return [] }
-        defer { fclose(file) }
-        var text: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 65_536)
-        while text.count < Self.sizeLimit {
-            let count = fread(&piece, 1, piece.count, file)
-            guard count > 0 else { break }
-            text += piece[..<count]
-        }
-        return text
+        (try? SmallFile(path).read(limitOctets: Self.sizeLimit)) ?? []
     }
 }

@@ -1,6 +1,7 @@
 import Glibc
 import Intake
 import MailValues
+import SmallFiles
 
 /// Reads a message from a file or from standard input.
 enum MessageFile {
@@ -56,26 +57,13 @@ enum MessageFile {
     }
 
     private static func read(_ path: String) throws -> [UInt8] {
-        let descriptor = path == "-" ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw problem(path) }
-        defer { if path != "-" { close(descriptor) } }
-        var octets: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = Glibc.read(descriptor, &chunk, chunk.count)
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw problem(path) }
-            guard count > 0 else { return octets }
-            guard octets.count + count <= MessageFingerprints.fileOctetsLongest else {
-                throw Complaint(
-                    "\(Table.harmless(path)): longer than \(MessageFingerprints.fileOctetsLongest >> 20) MiB",
-                    .usage)
-            }
-            octets += chunk[..<count]
+        let limit = MessageFingerprints.fileOctetsLongest
+        do throws(SmallFileError) {
+            if path == "-" { return try SmallFile.read(STDIN_FILENO, limitOctets: limit) }
+            return try SmallFile(path).read(limitOctets: limit)
+        } catch {
+            let cause = error == .tooLong(limitOctets: limit) ? "longer than \(limit >> 20) MiB" : "\(error)"
+            throw Complaint("\(Table.harmless(path)): \(cause)", .usage)
         }
-    }
-
-    private static func problem(_ path: String) -> Complaint {
-        Complaint("\(Table.harmless(path)): \(String(cString: strerror(errno)))", .usage)
     }
 }
