@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 
 /// One mail host of a domain, with the addresses that the node may connect to.
@@ -16,7 +17,7 @@ final class Destination: Sendable {
     /// Best rank first; the order within a rank is drawn for each connection.
     let ranks: [[NextHop]]
     let language: DialTarget.Language
-    let tls: TLSRule
+    let tls: RouteTLS
     let implicitTLS: Bool
     let credentials: DialTarget.Credentials?
     /// Their name in the configuration.
@@ -29,7 +30,7 @@ final class Destination: Sendable {
     let key: SiteKey
 
     init(
-        ranks: [[NextHop]], language: DialTarget.Language = .smtp, tls: TLSRule, implicitTLS: Bool = false,
+        ranks: [[NextHop]], language: DialTarget.Language = .smtp, tls: RouteTLS, implicitTLS: Bool = false,
         credentials: DialTarget.Credentials? = nil, credentialsName: String? = nil,
         allowsClearCredentials: Bool = false, isFromDNS: Bool, provider: String? = nil, key: SiteKey
     ) {
@@ -44,8 +45,6 @@ final class Destination: Sendable {
         self.provider = provider
         self.key = key
     }
-
-    enum TLSRule: String, Sendable { case none, may, require, verify }
 
     func mode(for host: NextHop) -> DialTarget.TLSMode {
         switch tls {

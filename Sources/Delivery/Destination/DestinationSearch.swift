@@ -93,7 +93,7 @@ struct DestinationSearch: Sendable {
             return .never(
                 Reply(550, EnhancedStatus(5, 4, 4), "\(domain) has no mail host with a permitted address"))
         }
-        let tls = Destination.TLSRule(settings.routes.tls(for: domain))
+        let tls = settings.routes.tls(for: domain)
         let hosts = ranks.map(\.hosts)
         return .found(
             Destination(
@@ -182,7 +182,7 @@ struct DestinationSearch: Sendable {
             return .never(
                 Reply(550, EnhancedStatus(5, 4, 4), "\(domain) is not a permitted destination address"))
         }
-        let tls = Destination.TLSRule(settings.routes.tls(for: domain))
+        let tls = settings.routes.tls(for: domain)
         let hop = NextHop(name: domain.name, port: settings.port, addresses: [address])
         return .found(
             Destination(
@@ -253,7 +253,7 @@ struct DestinationSearch: Sendable {
                 Reply(451, EnhancedStatus(4, 3, 5), "Credentials \(name) of the route are missing"))
         }
         let ranks = route.isShuffled ? [hops] : hops.map { [$0] }
-        let tls = Destination.TLSRule(route.tls)
+        let tls = route.tls
         let clear = route.allowsClearCredentials ? ":clear" : ""
         let manner = "\(language):\(tls.rawValue):\(route.implicitTLS):\(route.credentials ?? "")\(clear)"
         return .found(
@@ -263,17 +263,5 @@ struct DestinationSearch: Sendable {
                 allowsClearCredentials: route.allowsClearCredentials, isFromDNS: false,
                 key: SiteKey(ranks: ranks.map { $0.map { "\($0.name):\($0.port)" } }, manner: manner)),
             timeToLive: min(max(life, Self.shortestLife), Self.longestLife))
-    }
-}
-
-extension Destination.TLSRule {
-    init(_ route: RouteTLS) {
-        self =
-            switch route {
-            case .none: .none
-            case .may: .may
-            case .require: .require
-            case .verify: .verify
-            }
     }
 }

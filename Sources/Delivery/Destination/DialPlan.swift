@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 
 /// The addresses to dial, one after another, for one connection to a site.

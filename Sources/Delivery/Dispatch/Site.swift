@@ -1,6 +1,7 @@
 import DequeModule
 import MailValues
 import QueueEngine
+import RoutingPolicy
 
 /// One set of hosts as seen from one source address, with its health, waiting domains and idle connections.
 struct Site: Sendable {

@@ -138,12 +138,14 @@ extension RelayNode {
 }
 
 extension Counter {
-    /// Of what somebody else counts: less than before, he began anew.
+    /// Follows an external counter. A smaller value means that it was reset.
     fileprivate func grow(from before: UInt64, to now: UInt64) {
         increment(by: Int(clamping: now >= before ? now - before : now))
     }
 }
 
+/// The label enums mirror the cluster's on purpose: their raw values are released metric labels, and
+/// `Telemetry` cannot import the cluster's modules.
 extension MemberState {
     fileprivate init(_ label: NodeMetrics.MemberStateLabel) {
         self =

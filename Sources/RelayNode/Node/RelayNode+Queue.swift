@@ -144,6 +144,8 @@ extension RelayNode {
     }
 }
 
+/// The API's states and actions mirror the queue's on purpose: their raw values are a released wire format,
+/// which must not change when an internal case is renamed or added.
 extension QueueEntry {
     init(_ item: QueueItem) {
         let envelope = item.envelope

@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import TestSupport
 import Testing
