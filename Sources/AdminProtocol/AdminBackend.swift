@@ -29,6 +29,9 @@ package protocol AdminBackend: AnyObject, Sendable {
     /// The messages that were received with this Message-ID (brackets or none), oldest first.
     func receptions(of messageID: String) async throws(AdminProblem) -> [QueueID]
 
+    /// Whether the loaded account file has this account.
+    func hasAccount(_ name: String) async -> Bool
+
     func checkConfiguration() async throws(AdminProblem) -> ConfigurationReport
     func reloadConfiguration(by caller: Caller) async throws(AdminProblem) -> ConfigurationReport
 

@@ -14,6 +14,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
         package var report = ConfigurationReport(path: "/etc/chappe/chappe.yaml", findings: [])
         package var facts = SelftestFacts(
             hostname: "mx.example.org", listeners: [], relayDomains: [], sharedNetworks: [])
+        package var accounts: Set<String> = ["anna"]
         package var failure: AdminProblem?
         package var unreadiness: String?
         /// What changed something, in words.
@@ -128,6 +129,8 @@ package final class FakeBackend: AdminBackend, HealthSource {
             .keys.sorted().compactMap { QueueID($0) }
         }
     }
+
+    package func hasAccount(_ name: String) async -> Bool { state.withLock { $0.accounts.contains(name) } }
 
     package func checkConfiguration() async throws(AdminProblem) -> ConfigurationReport {
         try read { $0.report }

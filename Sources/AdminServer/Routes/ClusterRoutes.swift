@@ -79,7 +79,7 @@ struct ClusterRoutes {
 
 extension Request {
     /// A parameter of the query that must be there.
-    fileprivate func parameter(_ name: String) throws(AdminProblem) -> String {
+    func parameter(_ name: String) throws(AdminProblem) -> String {
         guard let value = queryPairs.first(where: { $0.name == name })?.value, !value.isEmpty else {
             throw AdminProblem(.badRequest, "\(name) is missing", advice: "?\(name)=…")
         }

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import AdminServer
+import Cryptography
 import DNSResolution
 import Delivery
 import EventRecording
@@ -214,6 +215,11 @@ extension RelayNode: AdminBackend, HealthSource {
     }
 
     // MARK: Configuration
+
+    package func hasAccount(_ name: String) async -> Bool {
+        guard let name = PreparedName(name) else { return false }
+        return inForce.withLock { $0.plan.accounts[name] != nil }
+    }
 
     package func checkConfiguration() async throws(AdminProblem) -> ConfigurationReport { examine().1 }
 

@@ -116,11 +116,22 @@ struct HostBlockCommand: NodeCommand {
         return try Several.order(who.subjects, form, on: screen) { text in
             let subject = try BlockSubjectOptions.subject(text)
             let answer = try orders.block(subject, reason: reason, lifetime: lifetime)
+            if case .account(let name) = subject { Self.warnIfUnknown(name, client, on: screen) }
             return (
                 Self.sentence("\(subject)", "blocked\(span)", answer.protection), answer,
                 answer.protection == nil ? OrderPage.outcome(of: answer) : .partial
             )
         }
+    }
+
+    /// Only a warning, because the account may exist on another member. An older node cannot answer.
+    private static func warnIfUnknown(_ name: String, _ client: AdminClient, on screen: Screen) {
+        let answer: AccountAnswer? = try? client.get("configuration/account", query: [("name", name)])
+        guard answer?.exists == false else { return }
+        screen.warn(
+            Table.harmless(
+                "chappe: warning: \(name) is not in this node's account file, and was blocked anyway. "
+                    + "Check the name with `chappe account ls`"))
     }
 
     /// Describes the effect on this node. Other nodes may protect other networks.
