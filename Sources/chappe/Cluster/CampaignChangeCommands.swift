@@ -28,8 +28,12 @@ struct CampaignAddCommand: NodeCommand {
     @Flag(name: .long, help: "With --file: use the message itself, not the message attached to it.")
     var outer =
         false
-    @Option(name: .long, help: "Reason, recorded in the event log.") var reason: String
-    @Option(name: .customLong("ttl"), help: "How long the campaign stays blocked: 2h, 3d.") var lifetime: Span
+    @Option(name: .long, help: "Reason, recorded in the event log. Required unless --dry-run is given.")
+    var reason: String?
+    @Option(
+        name: .customLong("ttl"),
+        help: "How long the campaign stays blocked: 2h, 3d. Required unless --dry-run is given.")
+    var lifetime: Span?
     @Flag(name: .customLong("dry-run"), help: "With --file: only print the fingerprints; change nothing.")
     var isDry = false
 
@@ -56,6 +60,18 @@ struct CampaignAddCommand: NodeCommand {
         guard !isDry || file != nil else {
             throw ValidationError("--dry-run needs --file MESSAGE")
         }
+        if !isDry { _ = try terms() }
+    }
+
+    /// The options that an order needs and a dry run does not.
+    private func terms() throws -> (reason: String, lifetime: Span) {
+        guard let reason else {
+            throw ValidationError("--reason is missing: give a reason for the event log")
+        }
+        guard let lifetime else {
+            throw ValidationError("--ttl is missing: give a duration such as 2h or 3d")
+        }
+        return (reason, lifetime)
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -69,8 +85,7 @@ struct CampaignAddCommand: NodeCommand {
                     "invalid fingerprint: use body: or attachment:, followed by 64 hexadecimal digits", .usage
                 )
             }
-            let answer = try orders.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
-            return (sentence(for: fingerprint), answer, OrderPage.outcome(of: answer))
+            return try block(fingerprint, orders)
         }
     }
 
@@ -81,9 +96,9 @@ struct CampaignAddCommand: NodeCommand {
         var added: [Added] = []
         var page = campaign.taken.map { ["using:  \($0)"] } ?? []
         for fingerprint in campaign.fingerprints {
-            let answer = try orders?.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
-            added.append(Added(fingerprint: "\(fingerprint)", order: answer))
-            page += answer.map { OrderPage.lines(sentence(for: fingerprint), $0) } ?? ["\(fingerprint)"]
+            let sent = try orders.map { try block(fingerprint, $0) }
+            added.append(Added(fingerprint: "\(fingerprint)", order: sent?.answer))
+            page += sent.map { OrderPage.lines($0.sentence, $0.answer) } ?? ["\(fingerprint)"]
         }
         try screen.answer(
             form, Answer(verdicts: added, taken: campaign.taken), rows: added,
@@ -92,8 +107,10 @@ struct CampaignAddCommand: NodeCommand {
         return added.allSatisfy { $0.order?.notReached.isEmpty ?? true } ? .ok : .partial
     }
 
-    private func sentence(for fingerprint: Fingerprint) -> String {
-        "\(fingerprint) is blocked for \(lifetime)"
+    private func block(_ fingerprint: Fingerprint, _ orders: OrderSender) throws -> Several.Sent {
+        let (reason, lifetime) = try terms()
+        let answer = try orders.addCampaign(fingerprint, reason: reason, lifetime: lifetime)
+        return ("\(fingerprint) is blocked for \(lifetime)", answer, OrderPage.outcome(of: answer))
     }
 }
 

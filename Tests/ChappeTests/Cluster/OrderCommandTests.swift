@@ -116,6 +116,12 @@ struct OrderCommandTests {
             let arguments = ["verdict", "add", "--file", path, "--reason", "x", "--ttl", "3d"]
             let look = try await two.run(arguments + ["--dry-run"])
             #expect(look.outcome == .ok, "\(look.errors)")
+            let bare = ["campaign", "add", "--file", path]
+            #expect(try await two.run(bare + ["--dry-run"]).output == look.output)
+            for (given, missing) in [("--ttl", "--reason"), ("--reason", "--ttl")] {
+                let refused = try await two.run(bare + [given, "3d"])
+                #expect(refused.outcome == .usage && refused.errors.contains("\(missing) is missing"))
+            }
             #expect(try two.orders.isEmpty)
             let found = look.output.split(separator: "\n").compactMap { Fingerprint(String($0)) }
             #expect(found.count == 2 && found[0].kind == .body && found[1].kind == .attachment)
