@@ -11,5 +11,14 @@ package struct Caller: Hashable, Sendable {
     }
 
     /// As it stands in holds, ledger lines and events: `operator:1000`.
-    package var recordName: String { "operator:\(uid)" }
+    package var recordName: String { "\(Self.recordPrefix)\(uid)" }
+    private static let recordPrefix = "operator:"
+
+    /// A recorded name for display: `operator (uid 1000)`. Names of other kinds are returned unchanged.
+    package static func displayName(of name: String) -> String {
+        guard name.hasPrefix(recordPrefix), let uid = UInt32(name.dropFirst(recordPrefix.count)) else {
+            return name
+        }
+        return uid == 0 ? "operator (root)" : "operator (uid \(uid))"
+    }
 }

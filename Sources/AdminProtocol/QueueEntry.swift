@@ -111,7 +111,8 @@ extension QueueEntry {
     /// Why it is held, as people read it: by whom, or to whom it was offered.
     package var holdText: String? {
         hold.map { first in
-            ([first] + (otherHolds ?? [])).map { "\($0.by): \($0.reason)" }.joined(separator: "; and by ")
+            ([first] + (otherHolds ?? [])).map { "\(Caller.displayName(of: $0.by)): \($0.reason)" }.joined(
+                separator: "; and by ")
         }
             ?? offeredTo.map {
                 "leaving: offered to node \($0.prefix(Self.nodeDigitsShown)), which has not answered yet"

@@ -29,7 +29,12 @@ struct VerdictCommand: ParsableCommand {
 /// `chappe campaign ls`
 struct CampaignListCommand: NodeCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ls", abstract: "List the known campaigns and this node's action for each.")
+        commandName: "ls", abstract: "List the known campaigns and this node's action for each.",
+        discussion: """
+            ACTION is `hold` if only one other member reported the campaign. It is `block` (`act` in JSON) if \
+            an operator, this node or two members did. Listeners with `verdicts: reject` refuse only blocked \
+            campaigns.
+            """)
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
@@ -95,7 +100,7 @@ enum CampaignPage {
             let order = row.revocation ?? row.order
             table.add([
                 wide ? row.fingerprint : brief(row.fingerprint),
-                row.consequence == .none ? "-" : row.consequence.rawValue, Wording.count(row.heldMessages),
+                row.consequence == .none ? "-" : action(row), Wording.count(row.heldMessages),
                 Wording.count(row.seen), row.first.map { Wording.age(of: $0, now: now) } ?? "-",
                 row.revocation.map { "revoked by \(OrderAuthor.person($0.by))" }
                     ?? OrderAuthor.by(row.order, lifted: "withdrawn", origins: row.origins.map(\.name)),
@@ -103,6 +108,11 @@ enum CampaignPage {
             ])
         }
         return table
+    }
+
+    /// JSON and `--quiet` keep the released value `act`.
+    private static func action(_ row: VerdictRow) -> String {
+        row.consequence == .act ? "block" : row.consequence.rawValue
     }
 
     /// Kind and twelve digits: enough to tell campaigns apart, and to name one.
@@ -119,7 +129,7 @@ enum CampaignPage {
     static func lines(_ row: VerdictRow, now: Timestamp) -> [String] {
         var lines = [
             row.fingerprint,
-            "action: \(row.consequence == .none ? "none" : row.consequence.rawValue); "
+            "action: \(action(row)); "
                 + "\(Wording.count(row.heldMessages, "message")) held here; received \(Wording.count(row.seen)) times"
                 + (row.first.map { ", first \(Wording.age(of: $0, now: now)) ago" } ?? ""),
         ]

@@ -80,7 +80,7 @@ struct HostListCommand: NodeCommand {
             table.add([
                 row.subject, row.consequence == .none ? "-" : row.consequence.rawValue,
                 OrderAuthor.by(row.order, lifted: "released", origins: row.origins),
-                row.since.map { Wording.age(of: $0, now: now) } ?? "-",
+                (row.since ?? row.order?.givenAt(now: now)).map { Wording.age(of: $0, now: now) } ?? "-",
                 Wording.wait(until: row.order?.expires, now: now),
                 row.order?.reason ?? row.evidence.joined(separator: " "),
             ])
@@ -208,6 +208,18 @@ struct HostReleaseCommand: NodeCommand {
             else { return nil }
             return network
         }
+    }
+}
+
+extension OrderRow {
+    /// Smaller numbers come from a clock that was not set: 2020-01-01, in milliseconds.
+    private static let timeEarliest: Int64 = 1_577_836_800_000
+
+    /// When the order was given. Its number is that time in milliseconds, unless a clock was wrong.
+    fileprivate func givenAt(now: Timestamp) -> Moment? {
+        let time = Int64(clamping: number)
+        guard time >= Self.timeEarliest, time <= now.milliseconds else { return nil }
+        return Moment(Timestamp(milliseconds: time))
     }
 }
 

@@ -67,7 +67,7 @@ enum MessageHistory {
             words.append("after \(duration(milliseconds))")
         }
         for (name, value) in rest.sorted(by: { $0.key < $1.key }) where wide || !details.contains(name) {
-            let text = value.description
+            let text = name == "by" ? Caller.displayName(of: value.description) : value.description
             words.append("\(name)=\(text.contains(" ") ? "\"\(text)\"" : text)")
         }
         return words.joined(separator: "  ")

@@ -27,7 +27,10 @@ struct QueueShowCommand: NodeCommand {
         table.add(["id", entry.id])
         table.add(["state", entry.state.rawValue])
         for hold in (entry.hold.map { [$0] } ?? []) + (entry.otherHolds ?? []) {
-            table.add(["held", "by \(hold.by), \(Wording.age(of: hold.since, now: now)) ago: \(hold.reason)"])
+            table.add([
+                "held",
+                "by \(Caller.displayName(of: hold.by)), \(Wording.age(of: hold.since, now: now)) ago: \(hold.reason)",
+            ])
         }
         if entry.hold == nil, let offered = entry.holdText { table.add(["held", offered]) }
         table.add(["accepted", "\(entry.acceptedAt) (\(Wording.age(of: entry.acceptedAt, now: now)) ago)"])
