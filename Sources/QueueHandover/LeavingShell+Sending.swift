@@ -69,10 +69,13 @@ extension LeavingShell {
     }
 
     func finalScanDone(_ messages: [LeavingNode.Message]?, _ obstacle: String?) {
-        guard phase == .finishing else { return }
+        guard phase == .finishing, !isWritingLeft else { return }
         self.obstacle = obstacle
         // † A receiver may have been evicted during the scan.
-        if messages?.isEmpty == true, isEverythingTaken { return commit([LeavingNotes.left()], .left) }
+        if messages?.isEmpty == true, isEverythingTaken {
+            isWritingLeft = true
+            return commit([LeavingNotes.left()], .left)
+        }
         // The handover continues with what the scan found, such as new delivery reports.
         handle(.leavingNode(.writeFailed))
         for message in messages ?? [] { handle(.leavingNode(.arrived(message))) }

@@ -70,6 +70,10 @@ package actor LeavingShell {
     /// The dispatcher's counters when the leave began.
     private var countersBefore: DeliveryCounters?
     package var obstacle: String?
+    /// Whether the note that the node has left is being written.
+    var isWritingLeft = false
+    /// Whether `stay` arrived during that write. It takes effect only if the write fails.
+    private var isStayDeferred = false
     /// Received messages, gathered for one commit.
     var adoptions: [HandoverReceiver.Adoption] = []
     var adoptionOctets = 0
@@ -142,6 +146,7 @@ package actor LeavingShell {
     package nonisolated func leave() { inbox.put(.event(.leavingNode(.leave))) }
 
     /// Cancels the leave. This node delivers the messages that no receiver has stored.
+    /// Once the final write has begun, this has an effect only if that write fails.
     package nonisolated func stay() { inbox.put(.event(.leavingNode(.stay))) }
 
     /// Ends `run`. The results of pending writes are ignored.
@@ -205,6 +210,9 @@ package actor LeavingShell {
 
     private func take(_ input: LeavingInbox.Input) {
         switch input {
+        // † If the node stayed now, the note would remain, and the next start would announce a leave.
+        case .event(.leavingNode(.stay)) where isWritingLeft: isStayDeferred = true
+        case .event(.leavingNode(.leave)) where isWritingLeft: isStayDeferred = false
         case .event(let event):
             if case .leavingNode(.leave) = event, machine.leavingNode.phase == .staying {
                 countersBefore = dispatcher.status.counters
@@ -303,7 +311,10 @@ package actor LeavingShell {
         let isDone = if case .success = result { true } else { false }
         switch write {
         case .epoch: handle(.leavingNode(isDone ? .epochWritten : .writeFailed))
-        case .left: handle(.leavingNode(isDone ? .leftWritten : .writeFailed))
+        case .left:
+            handle(.leavingNode(isDone ? .leftWritten : .writeFailed))
+            if isStayDeferred, !isDone { handle(.leavingNode(.stay)) }
+            (isWritingLeft, isStayDeferred) = (false, false)
         case .mark(let marking): marked(marking, isDone: isDone)
         case .unmark(let ids, let envelopes): unmarked(ids, envelopes, isDone: isDone)
         case .remove(let ids): handle(.leavingNode(isDone ? .unmarked(ids) : .unmarkFailed(ids)))
