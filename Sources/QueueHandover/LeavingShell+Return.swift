@@ -1,3 +1,4 @@
+package import MailValues
 package import QueueEngine
 
 extension LeavingShell {
@@ -7,19 +8,26 @@ extension LeavingShell {
     /// Prepares the store of a node that has left for a new membership, by deleting the messages it handed
     /// over.
     ///
+    /// † If a message's receiver is in `evicted`, this may be the last copy. It is held instead, because the
+    /// receiver may have delivered it. Its mark stays, so that the next shell takes it back.
+    ///
     /// Nothing else may use the store meanwhile. Receipts stay, because another node may still ask for them.
     /// The epoch stays, so that it is not used again. Returns nil on success.
-    package static func forgetLeaving(in store: any QueueStore) async -> StoreError? {
+    package static func forgetLeaving(
+        in store: any QueueStore, evicted: Set<NodeID> = []
+    ) async -> StoreError? {
         do throws(StoreError) {
             let found = try LeavingNotes.load(from: store)
             guard found.hasLeft else { return nil }
             var given: [QueueChange] = []
             try store.scan { envelope in
-                guard envelope.offered != nil else { return true }
+                guard let receiver = envelope.offered?.node else { return true }
                 given.append(
-                    .remove(
-                        envelope.id, chunkCount: envelope.chunkCount,
-                        recipientCount: envelope.recipients.count))
+                    evicted.contains(receiver)
+                        ? .amend(held(envelope))
+                        : .remove(
+                            envelope.id, chunkCount: envelope.chunkCount,
+                            recipientCount: envelope.recipients.count))
                 return true
             }
             for start in stride(from: 0, to: given.count, by: removedAtOnce) {
@@ -31,6 +39,13 @@ extension LeavingShell {
         } catch {
             return error
         }
+    }
+
+    private static func held(_ envelope: Envelope) -> Envelope {
+        var envelope = envelope
+        let reason = "handed over to a member that was evicted later: it may have been delivered"
+        envelope.add(Envelope.Hold(by: "handover", reason: reason, since: envelope.acceptedAt))
+        return envelope
     }
 
     /// Removes every mark without asking the receivers. Returns nil on success.
