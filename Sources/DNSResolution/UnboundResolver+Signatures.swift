@@ -3,9 +3,6 @@ import MailValues
 
 /// Detects a DNS path that strips DNSSEC signatures. All answers then fail validation, and MX routing stops.
 extension UnboundResolver {
-    /// How long `askForSignatures` waits for an answer.
-    private static let patience: Duration = .seconds(3)
-
     /// What keeps every answer from being validated, and the remedy; nil: nothing that we know of.
     package var signatureProblem: (what: String, remedy: String)? {
         guard core.statistics.lacksSignatures else { return nil }
@@ -29,12 +26,7 @@ extension UnboundResolver {
     /// is mail. Without `dns.forward` nobody is asked.
     package func askForSignatures() async {
         guard !forwarders.isEmpty else { return }
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { _ = try? await self.mx("arpa") }
-            group.addTask { try? await Task.sleep(for: Self.patience) }
-            await group.next()
-            group.cancelAll()
-        }
+        _ = await probe()
     }
 
     /// The words that a look-up fails with: where the cause is known, that and its remedy.

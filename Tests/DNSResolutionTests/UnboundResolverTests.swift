@@ -341,6 +341,20 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test("the probe reports a forwarder that fails or is silent, also after it has answered")
+    func probe() async throws {
+        try await withResolver {
+            $0.limits.timeout = .seconds(60)
+        } asking: { resolver, server in
+            #expect(await resolver.probe(timeout: .seconds(60))?.what == nil)
+            server.setAll(below: "arpa", .failure(2))
+            let failing = await resolver.probe(timeout: .seconds(60))
+            #expect(failing?.what.contains("`dns.forward` (127.0.0.1)") == true)
+            server.setAll(below: "arpa", .silence)
+            #expect(await resolver.probe(timeout: .milliseconds(1))?.what == failing?.what)
+        }
+    }
+
     @Test("without its trust anchor the resolver says so, and works")
     func missingAnchor() async throws {
         try await withResolver {

@@ -1,0 +1,38 @@
+import DNSRecords
+import MailValues
+
+extension UnboundResolver {
+    /// Shorter than the time after which `chappe` reports an idle node as frozen.
+    package static let probeTimeout: Duration = .seconds(3)
+
+    /// Makes a test lookup at the resolvers in `dns.forward`, if any, and returns the problem if it fails or times out.
+    ///
+    /// The zone `arpa` is signed, so this also updates `signatureProblem`. The name is random, so that an
+    /// earlier result is not reused.
+    package func probe(timeout: Duration = probeTimeout) async -> (what: String, remedy: String)? {
+        guard !forwarders.isEmpty else { return nil }
+        let name = "probe-\(UInt32.random(in: 0 ... .max)).arpa"
+        let isAnswered = await withTaskGroup(of: Bool.self) { group in
+            group.addTask { await self.isAnswered(name) }
+            group.addTask {
+                try? await Task.sleep(for: timeout)
+                return false
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? false
+        }
+        guard !isAnswered else { return nil }
+        let names = forwarders.map(\.address.description).joined(separator: ", ")
+        return (
+            "a test lookup at the resolver in `dns.forward` (\(names.printable(limit: 100))) failed or timed out",
+            "check that the resolver runs and accepts queries from this machine, or correct `dns.forward`"
+        )
+    }
+
+    private func isAnswered(_ name: String) async -> Bool {
+        do throws(DNSError) { _ = try await mx(name) } catch {
+            if case .temporary = error { return false }
+        }
+        return true
+    }
+}
