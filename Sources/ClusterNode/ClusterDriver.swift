@@ -9,7 +9,7 @@ package import Membership
 ///
 /// One loop takes what happens in order and carries out each of the machine's actions before it looks at the
 /// next event: what must be synced before a frame is sent is synced first.
-package actor ClusterDriver {
+package actor ClusterDriver: FactSayer {
     package struct Settings: Sendable {
         package var cluster: ClusterID
         /// This node's identity.
@@ -41,6 +41,18 @@ package actor ClusterDriver {
         }
     }
 
+    /// What the driver passes on, in order.
+    package enum Output: Sendable, Equatable {
+        /// An action that the driver does not perform itself.
+        case action(ClusterAction)
+        /// Any event of the transport except frames.
+        case link(LinkEvent)
+        /// The members' answers allow this node to accept mail. Sent once in each start.
+        case answered
+        /// A member has sent invalid input `count` times since the last report.
+        case refused(NodeID, reason: String, count: UInt64)
+    }
+
     /// What the driver needs from the rest of the node.
     package struct Seams: Sendable {
         /// Returns once the incarnation is on disk, else why it is not.
@@ -48,14 +60,14 @@ package actor ClusterDriver {
         /// The store is older than what others saw: returns once it is noted for the next life that what is queued is not to
         /// be delivered unasked, else why it is not.
         package var hold: @Sendable () async -> String?
-        package var tell: @Sendable (ClusterNews) -> Void
+        package var tell: @Sendable (Output) -> Void
         /// A frame of the bulk channel, on the transport's own thread: it is handed over and nothing more.
         package var bulk: @Sendable (LinkFrame) -> Void
 
         package init(
             persist: @escaping @Sendable (_ incarnation: UInt64) async -> String?,
             hold: @escaping @Sendable () async -> String? = { nil },
-            tell: @escaping @Sendable (ClusterNews) -> Void,
+            tell: @escaping @Sendable (Output) -> Void,
             bulk: @escaping @Sendable (LinkFrame) -> Void = { _ in }
         ) {
             self.persist = persist
@@ -79,7 +91,7 @@ package actor ClusterDriver {
 
     /// Something that the house wants said.
     private typealias Change =
-        @Sendable (inout ClusterMachine, ClockReading, inout [ClusterMachine.Action]) -> Void
+        @Sendable (inout ClusterMachine, ClockReading, inout [ClusterAction]) -> Void
 
     /// How long frames are read before time, links and the house are looked at again.
     private static let framesLongest: Duration = .milliseconds(5)
@@ -95,7 +107,7 @@ package actor ClusterDriver {
     private let began = ContinuousClock.now
     private var machine: ClusterMachine
     private var members: [NodeID: ClusterMember] = [:]
-    private var actions: [ClusterMachine.Action] = []
+    private var actions: [ClusterAction] = []
     private var random = SystemRandomNumberGenerator()
     private var timer: (wake: Uptime, task: Task<Void, Never>)?
     private var end: ClusterEnd?
@@ -216,18 +228,11 @@ package actor ClusterDriver {
     /// Sends the members a progress mark. The store must have synced `count` before.
     package nonisolated func progressed(count: UInt64) { inbox.yield(.progressed(count: count)) }
 
-    /// Says a fact of ours, here at once and elsewhere soon. One for which there is no room is not said: `isSaid`
-    /// hears false.
-    package nonisolated func say<F: Fact>(
-        _ fact: F, about subject: F.Subject, lifetime: Duration? = nil,
-        isSaid: @escaping @Sendable (Bool) -> Void = { _ in }
-    ) {
+    /// Publishes a fact of this node. It is dropped if the node has reached the limit for its kind.
+    package nonisolated func say<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration? = nil) {
         inbox.yield(
             .change { machine, now, actions in
-                do throws(FactWriteError) {
-                    try machine.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
-                    isSaid(true)
-                } catch { isSaid(false) }
+                try? machine.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
             })
     }
 
@@ -344,22 +349,13 @@ package actor ClusterDriver {
     }
 
     private func take(_ event: LinkEvent) async {
+        seams.tell(.link(event))
         switch event {
-        case .up(let node, .control):
-            seams.tell(.link(node, isUp: true))
-            await handle(.linkUp(node))
-        case .down(let node, .control):
-            seams.tell(.link(node, isUp: false))
-            await handle(.linkDown(node))
-        case .up(let node, .bulk), .rested(let node, .bulk): seams.tell(.bulk(node, isFailing: false))
-        case .down(let node, .bulk): seams.tell(.bulk(node, isFailing: true))
-        case .rested(_, .control): break
+        case .up(let node, .control): await handle(.linkUp(node))
+        case .down(let node, .control): await handle(.linkDown(node))
         case .refused(let node): await handle(.linkRefused(node))
         case .turnedAway(let node): await handle(.turnedAway(node))
-        case .frame(let frame): await take(frame)
-        case .joinRequest(let request): seams.tell(.joinRequest(request))
-        case .doorClosed: seams.tell(.doorClosed)
-        case .deaf(let endpoint, _): seams.tell(.deaf(endpoint: endpoint))
+        default: break
         }
     }
 
@@ -408,7 +404,7 @@ package actor ClusterDriver {
         await carryOut()
         guard !isKnownTold else { return }
         isKnownTold = machine.start?.isKnown ?? true
-        if isKnownTold { seams.tell(.known) }
+        if isKnownTold { seams.tell(.answered) }
     }
 
     private func carryOut() async {
@@ -425,7 +421,7 @@ package actor ClusterDriver {
         }
     }
 
-    private func perform(_ action: ClusterMachine.Action) async {
+    private func perform(_ action: ClusterAction) async {
         switch action {
         case .send(let body, let peer):
             // Without room it is lost, and counted there; the machine is made for that.
@@ -433,36 +429,27 @@ package actor ClusterDriver {
         case .broadcast(let body, let peers):
             let octets = machine.frame(body).octets
             for peer in peers { _ = transport.send(octets, to: peer, on: .control) }
-        case .facts(let changes): seams.tell(.facts(changes))
         // Who began anew leaves some of these on their way, and nobody lied.
         case .factRefused(.outdated, _): break
         case .factRefused(let refusal, let bearer):
             counted.facts += 1
             tell(refusal.words, of: bearer)
-        case .statements(let statements, let bearer): seams.tell(.statements(statements, bearer: bearer))
         case .statementRefused(let bearer):
             counted.orders += 1
             tell("an order or an admission that proves nothing", of: bearer)
-        case .moved(let node, let contact): seams.tell(.moved(node, to: contact))
-        case .copyAsks(let node, let contact): seams.tell(.copyAsks(node, at: contact))
-        case .changed(let node, let from, let to): seams.tell(.changed(node, from: from, to: to))
         case .persist(let incarnation):
             if let failure = await seams.persist(incarnation) { end = .notStored(failure) }
-        case .started(let incarnation, let storeIsOld):
-            seams.tell(.started(incarnation: incarnation, storeIsOld: storeIsOld))
-        case .storeIsOld(let seen): seams.tell(.storeIsOld(seen: seen))
-        case .overtaken(let seen): seams.tell(.overtaken(seen: seen))
         case .stopCloned: end = .cloned
-        case .cloneSeen: seams.tell(.cloneSeen)
         case .evicted: end = .evicted
         case .refused(let refusal, let peer):
             counted.count(refusal)
             tell(refusal.words, of: peer)
+        default: seams.tell(.action(action))
         }
     }
 }
 
-extension ClusterMachine.Action {
+extension ClusterAction {
     fileprivate var isOfAnOldStore: Bool {
         if case .started(_, storeIsOld: true) = self { return true }
         if case .storeIsOld = self { return true }

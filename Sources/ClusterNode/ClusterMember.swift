@@ -1,4 +1,3 @@
-package import Convergence
 package import GossipTransport
 package import MailValues
 package import Membership
@@ -19,39 +18,6 @@ package struct ClusterMember: Sendable, Hashable {
         self.linkKeys = linkKeys
         self.incarnation = incarnation
     }
-}
-
-/// Notifications from the driver to the rest of the node, delivered in order on a separate task.
-package enum ClusterNews: Sendable, Equatable {
-    /// The node has its incarnation, and speaks. `storeIsOld`: deliver nothing until ids were compared.
-    case started(incarnation: UInt64, storeIsOld: Bool)
-    case changed(NodeID, from: MemberState, to: MemberState)
-    /// Others saw a later start of ours than the store knows.
-    case storeIsOld(seen: UInt64)
-    /// A copy of this node had taken its place among the members, and is gone.
-    case overtaken(seen: UInt64)
-    /// A process with our key started after us.
-    case cloneSeen
-    /// Something is known now that was not, or no more.
-    case facts([FactChange])
-    /// A member brought orders and admissions that we did not know; each proves itself.
-    case statements([Statement], bearer: NodeID)
-    /// A member that is not where we knew it says where it is.
-    case moved(NodeID, to: LinkContact)
-    /// A member has answered, and knows of no later start than the store: told once in each start.
-    case known
-    /// A second process with a member's key asks questions; told again as long as it does.
-    case copyAsks(NodeID, at: LinkContact?)
-    case joinRequest(JoinRequest)
-    case doorClosed
-    /// This member is reached, or no more.
-    case link(NodeID, isUp: Bool)
-    /// The link for mail is made when there is some. It was wanted, and cannot be had or fell; or that is over.
-    case bulk(NodeID, isFailing: Bool)
-    /// A port could not be had back.
-    case deaf(endpoint: String)
-    /// A member said what was not acted on, so often since this was told last.
-    case refused(NodeID, reason: String, count: UInt64)
 }
 
 /// Why the driver ended.

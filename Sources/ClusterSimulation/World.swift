@@ -43,7 +43,7 @@ package final class World {
     package internal(set) var figures = Figures()
     package internal(set) var broken: BrokenPromise?
     private var promises: [any Promise]
-    private var actions: [ClusterMachine.Action] = []
+    private var actions: [ClusterAction] = []
     private var sampled = 0
     let end: Int64
 
@@ -192,7 +192,7 @@ package final class World {
     }
 
     /// Lets a machine do something, and does what it wants done.
-    func carryOut(_ index: Int, _ body: (inout ClusterMachine, inout [ClusterMachine.Action]) -> Void) {
+    func carryOut(_ index: Int, _ body: (inout ClusterMachine, inout [ClusterAction]) -> Void) {
         guard var machine = processes[index].machine else { return }
         // Taken out, so that it is changed in place and not copied.
         processes[index].machine = nil
@@ -206,7 +206,7 @@ package final class World {
         planWake(index)
     }
 
-    private func perform(_ action: ClusterMachine.Action, by index: Int) {
+    private func perform(_ action: ClusterAction, by index: Int) {
         switch action {
         case .send(let body, let member): send(body, from: index, to: member)
         case .changed(let member, let from, let to):

@@ -25,7 +25,7 @@ struct ClusterDriverTests {
             let stored: Mutex<UInt64>
             /// What the store had when it was noted that the queue is to be held.
             let held: Mutex<UInt64?> = Mutex(nil)
-            let log: Mutex<[ClusterNews]> = Mutex([])
+            let log: Mutex<[ClusterDriver.Output]> = Mutex([])
 
             init(stored: UInt64) { self.stored = Mutex(stored) }
         }
@@ -70,7 +70,7 @@ struct ClusterDriverTests {
 
         var stored: UInt64 { world.stored.withLock { $0 } }
         var heldAt: UInt64? { world.held.withLock { $0 } }
-        var log: [ClusterNews] { world.log.withLock { $0 } }
+        var log: [ClusterDriver.Output] { world.log.withLock { $0 } }
 
         var member: ClusterMember {
             let ports = driver.transport.ports
@@ -82,7 +82,7 @@ struct ClusterDriverTests {
                 linkKeys: [pair.key], incarnation: stored)
         }
 
-        func hears(_ news: ClusterNews) async {
+        func hears(_ news: ClusterDriver.Output) async {
             while !log.contains(news), !Task.isCancelled { await Task.yield() }
         }
 
@@ -138,11 +138,13 @@ struct ClusterDriverTests {
         nodes[0].driver.keep(.order(order))
         for node in nodes[1...] {
             func hasHeard() -> Bool {
-                node.log.contains { if case .statements([.order(order)], _) = $0 { true } else { false } }
+                node.log.contains {
+                    if case .action(.statements([.order(order)], _)) = $0 { true } else { false }
+                }
             }
             while !hasHeard(), !Task.isCancelled { await Task.yield() }
         }
-        #expect(nodes[0].log.allSatisfy { if case .statements = $0 { false } else { true } })
+        #expect(nodes[0].log.allSatisfy { if case .action(.statements) = $0 { false } else { true } })
         await stop(nodes)
     }
 
@@ -156,7 +158,7 @@ struct ClusterDriverTests {
             3, cluster, pair: nodes[2].pair, stored: 0, ports: nodes[2].driver.transport.ports,
             members: nodes.map(\.member), patience: .seconds(60))
         await restored.sees(Array(nodes[..<2]), as: .alive)
-        await restored.hears(.started(incarnation: seen + 1, storeIsOld: true))
+        await restored.hears(.action(.started(incarnation: seen + 1, storeIsOld: true)))
         #expect(restored.heldAt == 0, "before its start was stored, after which nobody could tell any more")
         #expect(nodes.allSatisfy { $0.heldAt == nil })
         await stop(Array(nodes[..<2]) + [restored])
@@ -177,16 +179,22 @@ struct ClusterDriverTests {
     func reached() async throws {
         let nodes = try await three()
         let (first, second) = (nodes[0], nodes[1])
-        await first.hears(.link(second.id, isUp: true))
-        await first.hears(.link(nodes[2].id, isUp: true))
-        #expect(!first.log.contains { if case .bulk = $0 { true } else { false } })
+        await first.hears(.link(.up(second.id, .control)))
+        await first.hears(.link(.up(nodes[2].id, .control)))
+        for case .link(let event) in first.log {
+            switch event {
+            case .up(_, let channel), .down(_, let channel), .rested(_, let channel):
+                #expect(channel == .control)
+            default: break
+            }
+        }
 
         #expect(first.driver.transport.send([1], to: second.id, on: .bulk))
-        await first.hears(.bulk(second.id, isFailing: false))
-        #expect(!first.log.contains(.bulk(second.id, isFailing: true)))
+        await first.hears(.link(.up(second.id, .bulk)))
+        #expect(!first.log.contains(.link(.down(second.id, .bulk))))
         await stop([second])
-        await first.hears(.bulk(second.id, isFailing: true))
-        await first.hears(.link(second.id, isUp: false))
+        await first.hears(.link(.down(second.id, .bulk)))
+        await first.hears(.link(.down(second.id, .control)))
         await stop([first, nodes[2]])
     }
 

@@ -27,8 +27,8 @@ import Testing
                 admitted: all, facts: nil, startSettings: start, now: at(0))
         }
 
-        mutating func handle(_ event: ClusterMachine.Event, at time: Int64) -> [ClusterMachine.Action] {
-            var actions: [ClusterMachine.Action] = []
+        mutating func handle(_ event: ClusterMachine.Event, at time: Int64) -> [ClusterAction] {
+            var actions: [ClusterAction] = []
             machine.handle(
                 event, now: ClockReading(uptime: at(time), wall: Timestamp(seconds: 0)), using: &dice,
                 into: &actions)
@@ -144,7 +144,7 @@ import Testing
         let place = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
         var seat = Seat(of: 3)
         _ = seat.handle(.tick, at: 6_000)
-        var told: [ClusterMachine.Action] = []
+        var told: [ClusterAction] = []
         for time in stride(from: Int64(6_100), through: 12_100, by: 500) {
             let probe = seat.frame(.probe(number: 1, view: 1, claims: []), from: 2)
             _ = seat.handle(.frame(probe, from: node(2), age: .zero), at: time)
@@ -233,7 +233,7 @@ import Testing
         let place = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
         var seat = Seat(of: 3)
         _ = seat.handle(.tick, at: 6_000)
-        func say(_ body: Frame.Body, nonce: UInt64, at time: Int64) -> [ClusterMachine.Action] {
+        func say(_ body: Frame.Body, nonce: UInt64, at time: Int64) -> [ClusterAction] {
             let sender = Sender(node: node(2), incarnation: 0, nonce: nonce, state: .joining)
             let frame = Frame(cluster: Self.cluster, sender: sender, body: body)
             return seat.handle(.frame(frame, from: node(2), age: .zero), at: time)

@@ -34,8 +34,8 @@ struct Bench {
         }
     }
 
-    mutating func handle(_ event: Detector.Event) -> [Detector.Action] {
-        var actions: [Detector.Action] = []
+    mutating func handle(_ event: Detector.Event) -> [ClusterAction] {
+        var actions: [ClusterAction] = []
         detector.handle(event, now: now, using: &dice, into: &actions)
         return actions
     }
@@ -43,7 +43,7 @@ struct Bench {
     mutating func hear(
         _ message: ProbeMessage, from number: Int, incarnation: UInt64 = 1, nonce: UInt64? = nil,
         refutation: UInt32 = 0, state: MemberState = .alive
-    ) -> [Detector.Action] {
+    ) -> [ClusterAction] {
         let sender = Sender(
             node: node(number), incarnation: incarnation, nonce: nonce ?? UInt64(number),
             refutation: refutation, state: state)
@@ -51,14 +51,14 @@ struct Bench {
     }
 
     /// Lets time pass; each probe is answered by those in `answering`.
-    mutating func run(until end: Int64, answering: Set<Int> = []) -> [Detector.Action] {
-        var all: [Detector.Action] = []
+    mutating func run(until end: Int64, answering: Set<Int> = []) -> [ClusterAction] {
+        var all: [ClusterAction] = []
         while detector.wake <= at(end) {  // ends: each tick moves the wake
             now = max(now, detector.wake)
             let actions = handle(.tick)
             all += actions
             for action in actions {
-                guard case .send(.probe(let number, let view, _), let target) = action,
+                guard case .send(.probing(.probe(let number, let view, _)), let target) = action,
                     let peer = answering.first(where: { node($0) == target })
                 else { continue }
                 all += hear(.ack(number: number, view: view, claims: []), from: peer)
@@ -73,7 +73,7 @@ struct Bench {
         for teller in [3, 4] { _ = hear(.rumours([claim]), from: teller) }
     }
 
-    mutating func suspect(_ number: Int, accuser: Int = 3) -> [Detector.Action] {
+    mutating func suspect(_ number: Int, accuser: Int = 3) -> [ClusterAction] {
         hear(
             .rumours([
                 Claim(node: node(number), incarnation: 1, state: .suspect, accuser: node(accuser))
@@ -81,7 +81,7 @@ struct Bench {
     }
 }
 
-extension [Detector.Action] {
+extension [ClusterAction] {
     var changes: [String] {
         compactMap {
             guard case .changed(let node, let from, let to) = $0 else { return nil }
@@ -91,7 +91,9 @@ extension [Detector.Action] {
 
     func sent(to number: Int) -> [ProbeMessage] {
         compactMap {
-            guard case .send(let message, let target) = $0, target == node(number) else { return nil }
+            guard case .send(.probing(let message), let target) = $0, target == node(number) else {
+                return nil
+            }
             return message
         }
     }

@@ -82,7 +82,7 @@ struct ProgressMarkTests {
         // Only the owner can replace a mark.
         _ = seat.handle(try frame(.progress(mark(9, 9, by: other)), from: node(3)), at: 2)
         let expected = [mark(2, 3, by: other), mark(3, 5, by: other)].map {
-            ClusterMachine.Action.send(.progress($0), to: other.node)
+            ClusterAction.send(.progress($0), to: other.node)
         }
         for event in [try frame(.probing(.askLastSeen), from: other.node), .linkUp(other.node)] {
             let actions = seat.handle(event, at: 3)

@@ -21,5 +21,3 @@ extension SharedKnowledge {
         }
     }
 }
-
-extension ClusterSpeaker: FactSayer {}

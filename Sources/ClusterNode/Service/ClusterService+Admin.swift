@@ -45,7 +45,7 @@ extension ClusterService {
             let isSelf = node == member.me
             var load = loads[node]
             if isSelf {
-                load = seams.load()
+                load = hostLoad
                 load?.admittedSet = member.book.number
             }
             let state =
@@ -75,7 +75,7 @@ extension ClusterService {
             node: (try? keys.identity().node.hex) ?? "", name: settings.name, isSelf: true,
             state: hasLeft ? .left : participation.isEvicted || member != nil ? .quarantined : .alive,
             address: nil,
-            load: MemberRow.Load(seams.load(), hasSections: true), incarnation: 0)
+            load: MemberRow.Load(hostLoad, hasSections: true), incarnation: 0)
     }
 
     private func ownState(_ load: MemberLoad?) -> MemberRow.State {

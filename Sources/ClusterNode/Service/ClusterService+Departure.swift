@@ -30,7 +30,7 @@ extension ClusterService {
         // No farewell: it would say that everything has another owner.
         await stop()
         // First: what is ordered twice does no harm, and what is forgotten does.
-        var failure = await seams.keepOrders(orders)
+        var failure = await host?.mailPolicy.localOrders.adopt(orders)
         if failure == nil { failure = await store.depart() }
         if let failure {
             throw AdminProblem(

@@ -9,7 +9,7 @@ extension ClusterService {
     /// how their sections are.
     func differences(_ loads: [NodeID: MemberLoad]) -> [(section: Int, members: [String])] {
         guard let member else { return [] }
-        let own = seams.load().sections
+        let own = hostLoad.sections
         return own.indices.compactMap { section in
             let others = loads.filter { node, load in
                 node != member.me && member.book.isMember(node) && section < load.sections.count

@@ -12,7 +12,7 @@ import QueueEngine
 extension ClusterService {
     /// Takes what changed among the facts: who is in, how they are reached, what was ordered. The rest is the house's.
     func learn(_ changes: [FactChange]) async {
-        seams.facts(changes)
+        host?.mailPolicy.knowledge.apply(changes)
         for change in changes {
             guard case .said(let origin, let record, _) = change, let value = record.value,
                 origin != member?.me
@@ -176,18 +176,20 @@ extension ClusterService {
             await evict(node, number: order.number)
             return row?.load?.queuedMessages ?? 0
         case .drain:
-            if node == me, isOfThisMembership(order) { seams.drain(!order.isLifted && !isOver, order) }
+            if node == me, isOfThisMembership(order) {
+                host?.setDraining(!order.isLifted && !isOver, by: order)
+            }
         case .leave:
             if node == me, isOfThisMembership(order) { obeyLeave(order) }
         case .operatorKey:
             obeyOperators()
             await takeBack(member?.orders.takeDropped() ?? [])
         case .revocation:
-            let count = seams.orders([order])
+            let count = host?.obey([order]) ?? 0
             note(order)
             applyRevocations()
             return count
-        default: return seams.orders([order])
+        default: return host?.obey([order]) ?? 0
         }
         return 0
     }
@@ -216,7 +218,7 @@ extension ClusterService {
             let isMine = NodeID(octets: order.subject.octets) == member.me
             if order.subject.kind == .revocation { note(order) }
             guard isMine, !order.isLifted, isOfThisMembership(order) else { continue }
-            if order.subject.kind == .drain { seams.drain(true, order) }
+            if order.subject.kind == .drain { host?.setDraining(true, by: order) }
             if order.subject.kind == .leave { obeyLeave(order) }
         }
         applyRevocations()
@@ -226,13 +228,13 @@ extension ClusterService {
     func obeyAgain() {
         // Those that are over too: an older one, of the time before this cluster, must not hold again.
         let orders = member.map { Array($0.orders.known) } ?? []
-        _ = seams.orders(orders.filter { ![.eviction, .drain, .leave].contains($0.subject.kind) })
+        _ = host?.obey(orders.filter { ![.eviction, .drain, .leave].contains($0.subject.kind) })
     }
 
     private func obeyLeave(_ order: Order) {
         let isOff = order.isLifted || order.isOver(at: WallClock.now())
         member?.leaveOrder = isOff ? nil : order
-        if isOff { seams.leave(false, order) } else { beginLeaving() }
+        if isOff { host?.setLeaving(false, by: order) } else { beginLeaving() }
     }
 
     /// Obeys an order to leave as soon as somebody is there to take the queue: not before, since a node that starts sees
@@ -240,7 +242,7 @@ extension ClusterService {
     func beginLeaving() {
         guard let member, let order = member.leaveOrder, member.told.values.contains(.alive) else { return }
         self.member?.leaveOrder = nil
-        seams.leave(true, order)
+        host?.setLeaving(true, by: order)
     }
 
     private func evict(_ node: NodeID, number: UInt64) async {
@@ -264,7 +266,7 @@ extension ClusterService {
         publish()
         sayLoad()
         member?.told[node] = .evicted
-        seams.standing(node, .evicted)
+        host?.member(node, is: .evicted)
         await takeFreedKeys()
         await giveUpOldKey()
     }

@@ -4,6 +4,7 @@ import HandoverProtocol
 import HostSystem
 package import MailValues
 package import Membership
+import Reputation
 
 extension ClusterService {
     /// How often time is looked at: what is due to be said, what is over.
@@ -15,12 +16,20 @@ extension ClusterService {
     /// Words that others may be about to say again after a start are not said for them before.
     private static let silenceAfterStart: Duration = .seconds(15)
 
-    func hear(_ news: AsyncStream<ClusterNews>) async {
-        for await one in news { await take(one) }
+    func hear(_ outputs: AsyncStream<ClusterDriver.Output>) async {
+        for await output in outputs {
+            switch output {
+            case .action(let action): await perform(action)
+            case .link(let event): await take(event)
+            case .answered: handle(.answered)
+            case .refused(let node, let reason, let count):
+                record("refused", node: node, fields: [("what", reason), ("count", "\(count)")])
+            }
+        }
     }
 
-    private func take(_ news: ClusterNews) async {
-        switch news {
+    private func perform(_ action: ClusterAction) async {
+        switch action {
         case .started(_, let storeIsOld):
             handle(storeIsOld ? .restoreDetected : .started)
             sayAnew()
@@ -39,25 +48,36 @@ extension ClusterService {
             record("copy-outlived", fields: [("seen", "\(seen)")])
             sayAnew()
         case .changed(let node, let from, let to): await changed(node, from, to)
-        case .known: handle(.answered)
         case .copyAsks(let node, let place): copyAsks(node, at: place)
         case .cloneSeen: cloneSeen()
         case .facts(let changes): await learn(changes)
         case .statements(let statements, let bearer): await learn(statements, from: bearer)
         case .moved(let node, let contact): await moved(node, to: contact)
+        case .send, .broadcast, .persist, .stopCloned, .evicted, .refused, .factRefused, .statementRefused:
+            break  // The driver performs these.
+        }
+    }
+
+    private func take(_ event: LinkEvent) async {
+        switch event {
+        case .up(let node, let channel):
+            if channel == .control { member?.linked.up(node) } else { member?.withoutBulk.remove(node) }
+            await tellStanding(of: node)
+        case .down(let node, .control):
+            member?.linked.down(node, now: WallClock.now())
+            await tellStanding(of: node)
+        case .down(let node, .bulk):
+            member?.withoutBulk.insert(node)
+            await tellStanding(of: node)
+        case .rested(let node, .bulk):
+            member?.withoutBulk.remove(node)
+            await tellStanding(of: node)
         case .joinRequest(let request): await answer(request)
         case .doorClosed: member?.joinPort = nil
-        case .link(let node, let isUp):
-            if isUp { member?.linked.up(node) } else { member?.linked.down(node, now: WallClock.now()) }
-            await tellStanding(of: node)
-        case .bulk(let node, let isFailing):
-            if isFailing { member?.withoutBulk.insert(node) } else { member?.withoutBulk.remove(node) }
-            await tellStanding(of: node)
-        case .deaf(let endpoint):
+        case .deaf(let endpoint, _):
             member?.deaf = endpoint
             record("deaf", fields: [("endpoint", endpoint)])
-        case .refused(let node, let reason, let count):
-            record("refused", node: node, fields: [("what", reason), ("count", "\(count)")])
+        case .rested(_, .control), .refused, .turnedAway, .frame: break
         }
     }
 
@@ -65,7 +85,7 @@ extension ClusterService {
     private func sayAnew() {
         guard let driver = member?.driver, let me = member?.me else { return }
         member?.saidAt = ContinuousClock.now
-        seams.speaks(ClusterSpeaker(driver: driver, node: me))
+        host?.mailPolicy.knowledge.join(as: me, sayer: driver)
         introduce()
         sayLoad()
         if isDrained { driver.declare(.draining) }
@@ -126,7 +146,7 @@ extension ClusterService {
             ? Self.standing(state, isReached: member.reaches(node)) : .evicted
         guard member.told[node] != standing else { return }
         self.member?.told[node] = standing
-        seams.standing(node, standing)
+        host?.member(node, is: standing)
         beginLeaving()
         // A change of keys may have waited for it alone.
         if standing == .left { await giveUpOldKey() }
@@ -172,7 +192,9 @@ extension ClusterService {
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.tick)
             guard let member, !Task.isCancelled else { return }
-            seams.dueFacts(ClusterSpeaker(driver: member.driver, node: member.me))
+            for (subject, fact) in host?.mailPolicy.knowledge.dueFacts() ?? [] {
+                member.driver.say(fact, about: subject)
+            }
             if watch.wentBack(clock()) { obeyAgain() }
             applyRevocations()
             await watchStart()
@@ -194,7 +216,7 @@ extension ClusterService {
         var recorder = ProgressRecorder(stored, store: store)
         while (try? await Task.sleep(for: ProgressRecorder.interval)) != nil {
             let marks = await driver.progressMarks
-            let activity = condition == .speaking ? seams.queueActivity() : nil
+            let activity = condition == .speaking ? host?.queueActivity : nil
             if let count = await recorder.record(activity, marks: marks) { driver.progressed(count: count) }
         }
     }
@@ -216,7 +238,7 @@ extension ClusterService {
 
     private func ownLoad() -> MemberLoad? {
         guard let member else { return nil }
-        var load = seams.load()
+        var load = hostLoad
         load.admittedSet = member.book.number
         load.isQuarantined = condition == .storeIsOld
         return load

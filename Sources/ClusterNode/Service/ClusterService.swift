@@ -103,7 +103,7 @@ package actor ClusterService {
     let settings: Settings
     package let store: ClusterStore
     let keys: ClusterKeys
-    private(set) var seams = ClusterSeams()
+    private(set) weak var host: (any ClusterHost)?
     package var member: Member?
     private(set) var participation: Participation
     /// It takes no new sessions, by an operator's word; members are told at each start.
@@ -122,7 +122,7 @@ package actor ClusterService {
     }
 
     /// Before `start`: whom to tell, and whom to ask.
-    package func attach(_ seams: ClusterSeams) { self.seams = seams }
+    package func attach(_ host: any ClusterHost) { self.host = host }
 
     // MARK: Start and end
 
@@ -181,7 +181,7 @@ package actor ClusterService {
         guard let address = address ?? own?.contact?.address else {
             throw NodeError("the node is in a cluster and knows no address of its own: set cluster.address")
         }
-        let (news, newsInbox) = AsyncStream.makeStream(of: ClusterNews.self)
+        let (news, newsInbox) = AsyncStream.makeStream(of: ClusterDriver.Output.self)
         let ports = ports(of: pair, own)
         let moved = await move(to: address, own, in: &directory)
         let formerPlace = content.formerPlace ?? (moved == nil ? nil : own?.contact)
@@ -209,9 +209,7 @@ package actor ClusterService {
         handle(.began(needsAnswer: !isAdmittedNow && !Self.isAlone(identity.node, content)))
         member?.joinPortPromised = content.joinPortUntil
         if let moved { record("moved", fields: [("to", Self.place(moved))]) }
-        await seams.entered(identity.node) { [transport = driver.transport] octets, node in
-            transport.send(octets, to: node, on: .bulk)
-        }
+        await host?.startHandover(as: identity.node, over: driver.transport)
         running = Task { [weak self] in
             async let end = driver.run()
             async let heard: Void = self?.hear(news) ?? ()
@@ -247,7 +245,7 @@ package actor ClusterService {
     private func driver(
         _ content: ClusterStore.Content, _ orders: OrderBook, _ contact: LinkContact?,
         identity: Ed25519PrivateKey, pair: LinkKeyPair, address: IPAddress, ports: BoundPorts,
-        tell: AsyncStream<ClusterNews>.Continuation
+        tell: AsyncStream<ClusterDriver.Output>.Continuation
     ) throws(NodeError) -> ClusterDriver {
         var transport = TransportSettings(bindAddress: address)
         (transport.controlPort, transport.bulkPort) = (ports.control, ports.bulk)
@@ -271,8 +269,8 @@ package actor ClusterService {
                 seams: ClusterDriver.Seams(
                     persist: { incarnation in
                         await store.persist(incarnation: incarnation).map(\.description)
-                    }, hold: { [seams] in seams.holdAtNextStart() }, tell: { tell.yield($0) },
-                    bulk: seams.bulk))
+                    }, hold: { [weak host] in host?.holdQueueAtNextStart() }, tell: { tell.yield($0) },
+                    bulk: { [weak host] in host?.receive($0) }))
         } catch {
             throw NodeError(
                 "cluster: cannot listen at \(address), ports \(ports.control) and \(ports.bulk): \(error)")
@@ -285,16 +283,17 @@ package actor ClusterService {
         handle(.ended(end))
     }
 
+    var hostLoad: MemberLoad { host?.load ?? MemberLoad() }
     var condition: Participation.Condition? { participation.condition }
     package var hasLeft: Bool { participation.hasLeft }
 
     func handle(_ event: Participation.Event) {
         for action in participation.handle(event) {
             switch action {
-            case .mayDeliver(let isAllowed): seams.mayDeliver(isAllowed)
-            case .intake(let obstacle): seams.mayTake(obstacle)
+            case .mayDeliver(let isAllowed): host?.allowDelivery(isAllowed)
+            case .intake(let obstacle): host?.refuseMail(because: obstacle)
             case .record(let condition): record("condition", fields: [("condition", "\(condition)")])
-            case .exit: seams.end(cloneWords)
+            case .exit: host?.exitAsCopy(message: cloneWords)
             }
         }
     }
@@ -376,7 +375,7 @@ package actor ClusterService {
                 event.add(name, .number(number))
             }
         }
-        seams.record(event)
+        host?.log(event)
     }
 
     package func name(of node: NodeID) -> String {

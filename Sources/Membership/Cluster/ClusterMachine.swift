@@ -26,40 +26,6 @@ package struct ClusterMachine: Sendable {
         case progressed(count: UInt64)
     }
 
-    package enum Action: Sendable, Equatable {
-        case send(Frame.Body, to: NodeID)
-        case changed(NodeID, from: MemberState, to: MemberState)
-        /// To be synced before any later action is carried out.
-        case persist(incarnation: UInt64)
-        /// The node has its incarnation and speaks. `storeIsOld`: deliver nothing until ids were compared.
-        case started(incarnation: UInt64, storeIsOld: Bool)
-        /// Found out later: the store is older than incarnation `seen` left it. The node goes on above that incarnation.
-        case storeIsOld(seen: UInt64)
-        /// A copy of this node had taken its place among the members, and is gone. The node goes on with a new incarnation.
-        case overtaken(seen: UInt64)
-        /// Another process has this node's key and was first: say so, and end.
-        case stopCloned
-        /// A process with this node's key started after this one.
-        case cloneSeen
-        /// This node was evicted: two members refuse its key, or one has sent the order. It must deliver nothing.
-        case evicted
-        case refused(FrameRefusal, from: NodeID)
-        /// The same to each, so that it needs to be written only once.
-        case broadcast(Frame.Body, to: [NodeID])
-        /// Something is known now that was not, or no more.
-        case facts([FactChange])
-        /// A member brought what its origin did not say, or may not say.
-        case factRefused(FactRefusal, bearer: NodeID)
-        /// A member brought statements that we did not know; each was seen to prove itself.
-        case statements([Statement], bearer: NodeID)
-        /// A member brought statements that prove nothing.
-        case statementRefused(bearer: NodeID)
-        /// A member that is not where we knew it says where it is.
-        case moved(NodeID, to: LinkContact)
-        /// A second process with a member's key asks us questions while the member goes on speaking. Told again as long as it asks.
-        case copyAsks(NodeID, at: LinkContact?)
-    }
-
     package let cluster: ClusterID
     package var node: NodeID { key.node }
     private let key: Ed25519PrivateKey
@@ -85,7 +51,6 @@ package struct ClusterMachine: Sendable {
     private let gossipSettings: GossipSettings
     private var arePeersNew = false
     private var revoked: [NodeID: Version] = [:]
-    private var gossipActions: [Gossip.Action] = []
     private var admitted: [NodeID: UInt64]
     private var linked: Set<NodeID> = []
     /// Where processes say they are that we do not take for the member: the last one of each member.
@@ -95,7 +60,6 @@ package struct ClusterMachine: Sendable {
     private var turnedAwaySince: Uptime?
     /// A link that is turned away once may have met its peer between two keys: it is tried again meanwhile.
     package static let turnedAwayLeast: Duration = .seconds(3)
-    private var detectorActions: [Detector.Action] = []
 
     /// `key` is the node's identity; `stored` is the incarnation that the store has, 0 if none; `nonce` is drawn
     /// anew for each start. Without a table no facts are carried: for simulations of detection alone. `statements` are what the
@@ -149,7 +113,7 @@ package struct ClusterMachine: Sendable {
 
     package mutating func handle(
         _ event: Event, now clock: ClockReading, using random: inout some RandomNumberGenerator,
-        into actions: inout [Action]
+        into actions: inout [ClusterAction]
     ) {
         let now = clock.uptime
         switch event {
@@ -189,8 +153,7 @@ package struct ClusterMachine: Sendable {
             exchange?.forget { all[$0] == nil }
             progress.forget { all[$0] == nil }
             otherPlaces = otherPlaces.filter { all[$0.key] != nil }
-            gossip?.setMembers(Set(all.keys), into: &gossipActions)
-            carryOut(&actions)
+            gossip?.setMembers(Set(all.keys), into: &actions)
             arePeersNew = true
         case .declare(let state, let within):
             link(.declare(state, within: within), inquiry: nil, now, &random, &actions)
@@ -223,7 +186,7 @@ package struct ClusterMachine: Sendable {
         return max(1, min(2, others))
     }
 
-    private mutating func judgeTurningAway(_ now: Uptime, _ actions: inout [Action]) {
+    private mutating func judgeTurningAway(_ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let since = turnedAwaySince else { return }
         guard turnedAwayBy.count >= turningAwayLeast else {
             turnedAwaySince = nil
@@ -244,17 +207,16 @@ package struct ClusterMachine: Sendable {
 
     private mutating func receive(
         _ frame: Frame, age: Duration, _ clock: ClockReading,
-        _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         let now = clock.uptime
         let peer = frame.sender.node
         if case .statements(let message) = frame.body { return hear(message, from: peer, clock, &actions) }
         if case .facts(let message) = frame.body {
             if let statements = message.statements { exchange?.hear(statements, from: peer, now: clock) }
-            gossip?.receive(message, from: peer, age: age, now: clock, into: &gossipActions)
-            let proven = provenStarts()
-            carryOut(&actions)
-            for (origin, incarnation) in proven {
+            let first = actions.count
+            gossip?.receive(message, from: peer, age: age, now: clock, into: &actions)
+            for (origin, incarnation) in provenStarts(in: actions[first...]) {
                 run(.proven(origin, incarnation: incarnation), now, &random, &actions)
             }
             return
@@ -296,7 +258,7 @@ package struct ClusterMachine: Sendable {
 
     /// † A copy that took this node's place leaves the members with links to a place where nobody is: they hear this node, and answer
     /// there. So it says again where it is, as a start does; but only if it was a member before, which no copy can say of itself.
-    private mutating func sayWhere(_ now: Uptime, _ actions: inout [Action]) {
+    private mutating func sayWhere(_ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let contact, now >= nextContact else { return }
         nextContact = now + Self.contactInterval
         guard let detector, detector.wasAcknowledged, !linked.isEmpty,
@@ -311,7 +273,7 @@ package struct ClusterMachine: Sendable {
     private static let unheardLongest: Duration = .seconds(15)
     private static let contactInterval: Duration = .seconds(2)
 
-    private func noteCopy(_ sender: Sender, _ actions: inout [Action]) {
+    private func noteCopy(_ sender: Sender, _ actions: inout [ClusterAction]) {
         guard detector?.isCopy(sender) == true, state(of: sender.node)?.isPresent == true else { return }
         let place = otherPlaces[sender.node]
         actions.append(
@@ -325,7 +287,7 @@ package struct ClusterMachine: Sendable {
     /// Hands the event to the machine of this phase.
     private mutating func link(
         _ event: Detector.Event, inquiry asked: StartInquiry.Event?, _ now: Uptime,
-        _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         if detector != nil {
             run(event, now, &random, &actions)
@@ -336,7 +298,7 @@ package struct ClusterMachine: Sendable {
 
     private mutating func inquire(
         _ event: StartInquiry.Event, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         for action in inquiry?.handle(event, now: now) ?? [] {
             switch action {
@@ -351,7 +313,7 @@ package struct ClusterMachine: Sendable {
 
     private mutating func start(
         _ incarnation: UInt64, _ storeIsOld: Bool, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         actions.append(.persist(incarnation: incarnation))
         actions.append(.started(incarnation: incarnation, storeIsOld: storeIsOld))
@@ -365,37 +327,36 @@ package struct ClusterMachine: Sendable {
 
     private mutating func run(
         _ event: Detector.Event, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
-        detector?.handle(event, now: now, using: &random, into: &detectorActions)
-        for action in detectorActions {
-            actions.append(Action(action))
-            switch action {
+        let first = actions.count
+        detector?.handle(event, now: now, using: &random, into: &actions)
+        for index in first..<actions.count {
+            switch actions[index] {
             case .changed: arePeersNew = true
             case .storeIsOld(let seen), .overtaken(let seen): speak(as: seen + 1, now, &actions)
-            case .send, .persist, .stopCloned, .cloneSeen: break
+            default: break
             }
         }
-        detectorActions.removeAll(keepingCapacity: true)
     }
 }
 
 // MARK: Progress marks
 
 extension ClusterMachine {
-    private mutating func announceProgress(_ count: UInt64, _ actions: inout [Action]) {
+    private mutating func announceProgress(_ count: UInt64, _ actions: inout [ClusterAction]) {
         guard let incarnation = detector?.incarnation else { return }
         let mark = ProgressMark(incarnation: incarnation, count: count, by: key, in: cluster)
         ownMark = mark
         if !linked.isEmpty { actions.append(.broadcast(.progress(mark), to: linked.sorted())) }
     }
 
-    private func returnMarks(to peer: NodeID, _ actions: inout [Action]) {
+    private func returnMarks(to peer: NodeID, _ actions: inout [ClusterAction]) {
         for mark in progress.marks(of: peer) { actions.append(.send(.progress(mark), to: peer)) }
     }
 
     /// One member is enough to prove a restore, because it cannot forge this node's signature.
-    private mutating func receive(_ mark: ProgressMark, from peer: NodeID, _ actions: inout [Action]) {
+    private mutating func receive(_ mark: ProgressMark, from peer: NodeID, _ actions: inout [ClusterAction]) {
         if mark.node == peer { return progress.keep(mark) }
         guard mark.node == node, mark.incarnation == storedIncarnation, mark.count > progress.storedCount,
             mark.isSigned(in: cluster)
@@ -412,26 +373,23 @@ extension ClusterMachine {
     /// Says something, here at once and elsewhere soon.
     package mutating func say<F: Fact>(
         _ fact: F, about subject: F.Subject, lifetime: Duration? = nil, now: ClockReading,
-        into actions: inout [Action]
+        into actions: inout [ClusterAction]
     ) throws(FactWriteError) {
         tellPeers(now.uptime)
-        defer { carryOut(&actions) }
-        try gossip?.say(fact, about: subject, lifetime: lifetime, now: now, into: &gossipActions)
+        try gossip?.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
     }
 
     /// Takes back what this node said.
     package mutating func withdraw<F: Fact>(
-        _ kind: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [Action]
+        _ kind: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [ClusterAction]
     ) {
         tellPeers(now.uptime)
-        gossip?.withdraw(kind, about: subject, now: now, into: &gossipActions)
-        carryOut(&actions)
+        gossip?.withdraw(kind, about: subject, now: now, into: &actions)
     }
 
     /// Asks members how far they know what this node said.
-    package mutating func ask(_ nodes: [NodeID], into actions: inout [Action]) {
-        gossip?.ask(nodes, into: &gossipActions)
-        carryOut(&actions)
+    package mutating func ask(_ nodes: [NodeID], into actions: inout [ClusterAction]) {
+        gossip?.ask(nodes, into: &actions)
     }
 
     /// Of these members those that are not known to have what this node says under a key.
@@ -442,35 +400,32 @@ extension ClusterMachine {
 
     /// Sets up to which version each origin's own judgements count for nothing, by the operator's word.
     package mutating func setRevoked(
-        _ revoked: [NodeID: Version], now: Uptime, into actions: inout [Action]
+        _ revoked: [NodeID: Version], now: Uptime, into actions: inout [ClusterAction]
     ) {
         self.revoked = revoked
-        gossip?.setRevoked(revoked, now: now, into: &gossipActions)
-        carryOut(&actions)
+        gossip?.setRevoked(revoked, now: now, into: &actions)
     }
 
     /// Begins to say facts in an incarnation. What was said in the one before is void everywhere: who said it says
     /// it again, after `started` or `storeIsOld`.
-    private mutating func speak(as incarnation: UInt64, _ now: Uptime, _ actions: inout [Action]) {
+    private mutating func speak(as incarnation: UInt64, _ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let table else { return }
         var gossip = Gossip(
             cluster: cluster, key: key, incarnation: incarnation, table: table, settings: gossipSettings,
             now: now)
-        gossip.setMembers(Set(admitted.keys), into: &gossipActions)
-        gossip.setRevoked(revoked, now: now, into: &gossipActions)
+        gossip.setMembers(Set(admitted.keys), into: &actions)
+        gossip.setRevoked(revoked, now: now, into: &actions)
         self.gossip = gossip
         arePeersNew = true
-        carryOut(&actions)
     }
 
     private mutating func gossipTick(
-        _ clock: ClockReading, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ clock: ClockReading, _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         tellPeers(clock.uptime)
         if exchange?.isInDoubt == true { gossip?.stir(now: clock.uptime) }
         gossip?.statements = exchange?.sums(now: clock)
-        gossip?.tick(now: clock, using: &random, into: &gossipActions)
-        carryOut(&actions)
+        gossip?.tick(now: clock, using: &random, into: &actions)
         for (peer, message) in exchange?.openings(now: clock) ?? [] {
             actions.append(.send(.statements(message), to: peer))
         }
@@ -482,7 +437,8 @@ extension ClusterMachine {
     }
 
     private mutating func hear(
-        _ message: StatementMessage, from peer: NodeID, _ clock: ClockReading, _ actions: inout [Action]
+        _ message: StatementMessage, from peer: NodeID, _ clock: ClockReading,
+        _ actions: inout [ClusterAction]
     ) {
         if isOwnEviction(message, clock) { return actions.append(.evicted) }
         // Who has not found its incarnation yet says nothing.
@@ -511,10 +467,10 @@ extension ClusterMachine {
     }
 
     /// Members of which something signed was just learnt in an incarnation that the detector does not know yet.
-    private func provenStarts() -> [(NodeID, UInt64)] {
+    private func provenStarts(in actions: ArraySlice<ClusterAction>) -> [(NodeID, UInt64)] {
         guard let gossip, let detector else { return [] }
         var proven: [NodeID: UInt64] = [:]
-        for case .changed(let changes) in gossipActions {
+        for case .facts(let changes) in actions {
             for case .said(let origin, _, _) in changes where proven[origin] == nil {
                 guard let incarnation = gossip.replica.log(of: origin)?.incarnation,
                     detector.incarnation(of: origin).map({ $0 < incarnation }) ?? false
@@ -523,20 +479,6 @@ extension ClusterMachine {
             }
         }
         return proven.sorted { $0.key < $1.key }
-    }
-
-    private mutating func carryOut(_ actions: inout [Action]) {
-        for action in gossipActions {
-            switch action {
-            case .send(let message, let peers):
-                actions.append(
-                    peers.count == 1
-                        ? .send(.facts(message), to: peers[0]) : .broadcast(.facts(message), to: peers))
-            case .changed(let changes): actions.append(.facts(changes))
-            case .refused(let refusal, let bearer): actions.append(.factRefused(refusal, bearer: bearer))
-            }
-        }
-        gossipActions.removeAll(keepingCapacity: true)
     }
 }
 
@@ -549,18 +491,4 @@ package enum FrameRefusal: String, Sendable, Hashable, CaseIterable {
     case stranger
     /// Under our own name.
     case ourselves
-}
-
-extension ClusterMachine.Action {
-    fileprivate init(_ action: Detector.Action) {
-        switch action {
-        case .send(let message, let peer): self = .send(.probing(message), to: peer)
-        case .changed(let member, let from, let to): self = .changed(member, from: from, to: to)
-        case .persist(let incarnation): self = .persist(incarnation: incarnation)
-        case .storeIsOld(let seen): self = .storeIsOld(seen: seen)
-        case .overtaken(let seen): self = .overtaken(seen: seen)
-        case .stopCloned: self = .stopCloned
-        case .cloneSeen: self = .cloneSeen
-        }
-    }
 }

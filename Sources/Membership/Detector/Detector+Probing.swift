@@ -15,7 +15,7 @@ extension Detector {
     }
 
     mutating func runTimers(
-        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         if waiting.contains(where: { $0.deadline <= now }) { expireProbes(now, &random, &actions) }
         if now >= nextProbe {
@@ -32,7 +32,7 @@ extension Detector {
     // MARK: Probes of ours
 
     private mutating func probeNext(
-        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         for _ in members.indices {  // at most once round
             if roundCursor >= round.count {
@@ -60,7 +60,7 @@ extension Detector {
     }
 
     /// Admitted members are never forgotten: each second one that is dead is asked whether it still is.
-    private mutating func probeDead(_ now: Uptime, _ actions: inout [Action]) {
+    private mutating func probeDead(_ now: Uptime, _ actions: inout [ClusterAction]) {
         for _ in members.indices {
             deadCursor = (deadCursor + 1) % members.count
             let claim = members[deadCursor].claim
@@ -71,10 +71,12 @@ extension Detector {
     }
 
     @discardableResult
-    mutating func sendProbe(_ target: NodeID, _ actions: inout [Action]) -> UInt32 {
+    mutating func sendProbe(_ target: NodeID, _ actions: inout [ClusterAction]) -> UInt32 {
         lastNumber &+= 1
         actions.append(
-            .send(.probe(number: lastNumber, view: view, claims: ridingClaims(to: target)), to: target))
+            .send(
+                .probing(.probe(number: lastNumber, view: view, claims: ridingClaims(to: target))), to: target
+            ))
         return lastNumber
     }
 
@@ -103,7 +105,7 @@ extension Detector {
     // MARK: Without an answer
 
     private mutating func expireProbes(
-        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         let expired = waiting.filter { $0.deadline <= now }
         waiting.removeAll { $0.deadline <= now }
@@ -125,7 +127,7 @@ extension Detector {
                 members[place].unansweredSince = members[place].unansweredSince ?? probe.sent
                 let claims = ridingClaims(to: asker)
                 actions.append(
-                    .send(.nack(number: number, target: probe.target, claims: claims), to: asker))
+                    .send(.probing(.nack(number: number, target: probe.target, claims: claims)), to: asker))
             }
         }
     }
@@ -133,7 +135,7 @@ extension Detector {
     /// Second stage: whether others reach it. Without others, the silence is ours to judge.
     private mutating func askHelpers(
         _ probe: Waiting, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         var probe = probe
         let omitted = settings.omitted.contains(.helpersAreAsked)
@@ -141,7 +143,7 @@ extension Detector {
         for helper in helpers {
             let claims = ridingClaims(to: helper)
             actions.append(
-                .send(.ask(number: probe.number, target: probe.target, claims: claims), to: helper))
+                .send(.probing(.ask(number: probe.number, target: probe.target, claims: claims)), to: helper))
         }
         probe.stage = .indirect(nacksMissing: max(helpers.count, 1))
         probe.deadline = now + own(settings.indirectWait)
@@ -165,7 +167,7 @@ extension Detector {
 
     // MARK: Links
 
-    mutating func linkUp(_ peer: NodeID, _ now: Uptime, _ actions: inout [Action]) {
+    mutating func linkUp(_ peer: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let place = places[peer] else { return }
         members[place].refusedSince = nil
         waiting.removeAll { $0.target == peer && $0.stage == .refused }
@@ -176,7 +178,8 @@ extension Detector {
 
     /// The machine is there and the process is not. If no helper reaches it within a second, it is dead.
     mutating func linkRefused(
-        _ peer: NodeID, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ peer: NodeID, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         guard let place = places[peer], members[place].claim.state.isPresent,
             members[place].refusedSince == nil, now >= members[place].refusalQuietUntil
@@ -185,7 +188,8 @@ extension Detector {
         lastNumber &+= 1
         for helper in pick(settings.helperCount, without: peer, &random) {
             let claims = ridingClaims(to: helper)
-            actions.append(.send(.ask(number: lastNumber, target: peer, claims: claims), to: helper))
+            actions.append(
+                .send(.probing(.ask(number: lastNumber, target: peer, claims: claims)), to: helper))
         }
         waiting.append(
             Waiting(

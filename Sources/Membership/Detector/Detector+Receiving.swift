@@ -3,12 +3,12 @@ import MailValues
 extension Detector {
     mutating func receive(
         _ message: ProbeMessage, from sender: Sender, age: Duration, _ now: Uptime,
-        _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         guard let place = places[sender.node] else { return }
         switch message {
         case .askLastSeen:
-            actions.append(.send(.lastSeen(lastSeen(place, now)), to: sender.node))
+            actions.append(.send(.probing(.lastSeen(lastSeen(place, now))), to: sender.node))
             hearAsker(sender, place, now, &actions)
             return  // it has no incarnation yet that would count
         case .probe, .ack, .ask, .relayedAck, .nack, .rumours, .sync, .lastSeen, .cloned: break
@@ -19,7 +19,7 @@ extension Detector {
             take(claims, from: sender, now, &random, &actions)
             compare(theirView, with: sender.node, now, &actions)
             let riding = ridingClaims(to: sender.node)
-            actions.append(.send(.ack(number: number, view: view, claims: riding), to: sender.node))
+            actions.append(.send(.probing(.ack(number: number, view: view, claims: riding)), to: sender.node))
         case .ack(let number, let theirView, let claims):
             answered(number, by: sender.node, now, &actions)
             take(claims, from: sender, now, &random, &actions)
@@ -63,7 +63,7 @@ extension Detector {
     /// Whether the frame is of the member's newest start; if so, the member was heard.
     private mutating func heed(
         _ sender: Sender, _ place: Int, _ age: Duration, _ now: Uptime,
-        _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) -> Bool {
         guard sender.incarnation <= Claim.incarnationHighest, sender.nonce != 0, !sender.state.isJudgement
         else {
@@ -97,19 +97,19 @@ extension Detector {
     }
 
     /// † A frame from a dead member is answered with its state, so that it can refute.
-    private mutating func tell(_ place: Int, _ now: Uptime, _ actions: inout [Action]) {
+    private mutating func tell(_ place: Int, _ now: Uptime, _ actions: inout [ClusterAction]) {
         guard !settings.omitted.contains(.deadAreTold) else { return }
         if let toldAt = members[place].toldAt, now - toldAt < settings.probeInterval { return }
         members[place].toldAt = now
-        actions.append(.send(.rumours([told(members[place])]), to: members[place].claim.node))
+        actions.append(.send(.probing(.rumours([told(members[place])])), to: members[place].claim.node))
     }
 
     /// A frame of an earlier start, or of another process with the same number.
     private mutating func hearElder(
-        _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [Action]
+        _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         let known = members[place]
-        actions.append(.send(.lastSeen(lastSeen(place, now)), to: sender.node))
+        actions.append(.send(.probing(.lastSeen(lastSeen(place, now))), to: sender.node))
         guard known.nonce != 0, let heard = known.heard, now - heard < cloneWindow else {
             members[place].elderSince = nil
             return
@@ -120,13 +120,13 @@ extension Detector {
         guard now - since >= settings.cloneWait else { return }
         let isSameStart = sender.incarnation == known.claim.incarnation
         let later = isSameStart ? max(sender.nonce, known.nonce) : known.nonce
-        actions.append(.send(.cloned(nonce: later), to: sender.node))
+        actions.append(.send(.probing(.cloned(nonce: later)), to: sender.node))
     }
 
     /// Who starts asks. One that asks while the member goes on speaking is a copy of it, and may not hear us: our answers go where
     /// the member is. So the member is told.
     private mutating func hearAsker(
-        _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [Action]
+        _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         let known = members[place]
         guard known.nonce != 0, sender.nonce != known.nonce, let heard = known.heard,
@@ -145,7 +145,7 @@ extension Detector {
         if !known.copies.contains(sender.nonce) {
             members[place].copies = known.copies.suffix(Self.copiesKept - 1) + [sender.nonce]
         }
-        actions.append(.send(.cloned(nonce: sender.nonce), to: sender.node))
+        actions.append(.send(.probing(.cloned(nonce: sender.nonce)), to: sender.node))
     }
 
     /// Copies of one member that are remembered, the newest.
@@ -167,7 +167,7 @@ extension Detector {
     ///
     /// † One member alone, taken over, must not make us hold our mail: two say so, where there are two.
     private mutating func hearLastSeen(
-        _ seen: LastSeen, from teller: NodeID, _ now: Uptime, _ actions: inout [Action]
+        _ seen: LastSeen, from teller: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         let isOther = seen.incarnation == incarnation && seen.nonce != 0 && seen.nonce != nonce
         guard Self.isPlausible(seen.incarnation, after: incarnation),
@@ -210,7 +210,7 @@ extension Detector {
 
     private mutating func take(
         _ claims: [Claim], from sender: Sender, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         for claim in claims.prefix(ProbeMessage.syncLimit) {
             var claim = claim
@@ -221,7 +221,7 @@ extension Detector {
     }
 
     private mutating func answered(
-        _ number: UInt32, by peer: NodeID, _ now: Uptime, _ actions: inout [Action]
+        _ number: UInt32, by peer: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         guard let index = waiting.firstIndex(where: { $0.number == number && $0.target == peer }) else {
             return
@@ -232,18 +232,19 @@ extension Detector {
         case .direct: worsenHealth(by: -1)
         case .helping(let asker, let theirs):
             let claims = ridingClaims(to: asker)
-            actions.append(.send(.relayedAck(number: theirs, target: peer, claims: claims), to: asker))
+            actions.append(
+                .send(.probing(.relayedAck(number: theirs, target: peer, claims: claims)), to: asker))
         case .indirect, .refused: break
         }
     }
 
     private mutating func help(
-        _ asker: NodeID, _ number: UInt32, _ target: NodeID, _ now: Uptime, _ actions: inout [Action]
+        _ asker: NodeID, _ number: UInt32, _ target: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         guard let place = places[target], target != asker, waiting.count < Self.waitingLimit else { return }
         if members[place].refusedSince != nil {
             let claims = ridingClaims(to: asker)
-            actions.append(.send(.nack(number: number, target: target, claims: claims), to: asker))
+            actions.append(.send(.probing(.nack(number: number, target: target, claims: claims)), to: asker))
             return
         }
         let own = sendProbe(target, &actions)
@@ -275,12 +276,12 @@ extension Detector {
 
     /// Where views differ and no rumour is under way, everything is compared, but not often.
     private mutating func compare(
-        _ theirs: UInt64, with peer: NodeID, _ now: Uptime, _ actions: inout [Action]
+        _ theirs: UInt64, with peer: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         guard theirs != view, rumours.isEmpty, now >= nextSync, !settings.omitted.contains(.viewsAreCompared)
         else { return }
         nextSync = now + settings.syncInterval + settings.syncIntervalPerMember * members.count
-        actions.append(.send(.sync(everything), to: peer))
+        actions.append(.send(.probing(.sync(everything)), to: peer))
     }
 
     private var everything: [Claim] {
@@ -289,13 +290,13 @@ extension Detector {
 
     private mutating func answerSync(
         _ claims: [Claim], from sender: Sender, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         let theirs = Dictionary(
             claims.prefix(ProbeMessage.syncLimit).map { ($0.node, $0) },
             uniquingKeysWith: { first, _ in first })
         take(claims, from: sender, now, &random, &actions)
         let newer = everything.filter { mine in theirs[mine.node].map(mine.outweighs) ?? true }
-        if !newer.isEmpty { actions.append(.send(.rumours(newer), to: sender.node)) }
+        if !newer.isEmpty { actions.append(.send(.probing(.rumours(newer)), to: sender.node)) }
     }
 }

@@ -5,7 +5,8 @@ extension Detector {
 
     /// A probe of ours failed, and nobody else had an answer.
     mutating func accuse(
-        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         doubt(place, accuser: node, now, &random, &actions)
     }
@@ -33,7 +34,7 @@ extension Detector {
     }
 
     mutating func runSuspicions(
-        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction]
     ) {
         for suspect in suspects {
             guard let place = places[suspect], let suspicion = members[place].suspicion,
@@ -55,7 +56,8 @@ extension Detector {
     }
 
     mutating func bury(
-        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         var claim = members[place].claim
         claim.state = .dead
@@ -72,7 +74,7 @@ extension Detector {
     /// Only that which the other said itself, or signed, or which two say, moves its numbers or ends it.
     mutating func hear(
         _ claim: Claim, from teller: NodeID, now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         if claim.node == node { return hearOfSelf(claim, now, &random, &actions) }
         guard let place = places[claim.node] else { return }
@@ -126,7 +128,7 @@ extension Detector {
 
     private mutating func doubt(
         _ place: Int, accuser: NodeID, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         var claim = members[place].claim
         guard claim.state.isPresent || claim.state == .parked else { return }
@@ -139,7 +141,7 @@ extension Detector {
     /// What a member has signed is as good as its own frame, but for when.
     mutating func prove(
         _ member: NodeID, _ incarnation: UInt64, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         guard let place = places[member], members[place].claim.incarnation < incarnation,
             incarnation <= Claim.incarnationHighest
@@ -148,7 +150,8 @@ extension Detector {
     }
 
     mutating func apply(
-        _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         guard let place = places[claim.node] else { return }
         let old = members[place].claim
@@ -202,7 +205,7 @@ extension Detector {
     /// One more has no answer: the suspicion is shorter.
     private mutating func addAccuser(
         _ claim: Claim, _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         guard let accuser = claim.accuser, let suspicion = members[place].suspicion,
             suspicion.accusers.count <= settings.confirmationCount, !suspicion.accusers.contains(accuser)
@@ -215,7 +218,8 @@ extension Detector {
 
     /// Who has tried in vain itself says so.
     private mutating func confirmIfSilent(
-        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         guard members[place].unansweredSince != nil,
             members[place].suspicion?.accusers.contains(node) == false
@@ -227,12 +231,12 @@ extension Detector {
 
     /// Tells a few at once; the rest hear it from them, and from what rides along.
     private mutating func push(
-        _ random: inout some RandomNumberGenerator, _ actions: inout [Action], about member: NodeID
+        _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction], about member: NodeID
     ) {
         let listeners = pick(settings.pushCount, without: member, &random)
         for listener in listeners {
             let claims = ridingClaims(to: listener)
-            if !claims.isEmpty { actions.append(.send(.rumours(claims), to: listener)) }
+            if !claims.isEmpty { actions.append(.send(.probing(.rumours(claims)), to: listener)) }
         }
     }
 
@@ -240,7 +244,8 @@ extension Detector {
 
     /// Contradicts what is wrong. What is said of a later start of ours is asked about first: it may be a clone.
     private mutating func hearOfSelf(
-        _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator, _ actions: inout [Action]
+        _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator,
+        _ actions: inout [ClusterAction]
     ) {
         // Nobody knows a higher number than we have said: who says one lies, and would drive ours to its end.
         guard claim.incarnation == incarnation, claim.refutation == refutation,

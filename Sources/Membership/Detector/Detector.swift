@@ -118,22 +118,6 @@ package struct Detector: Sendable {
         case proven(NodeID, incarnation: UInt64)
     }
 
-    package enum Action: Equatable, Sendable {
-        case send(ProbeMessage, to: NodeID)
-        case changed(NodeID, from: MemberState, to: MemberState)
-        /// Before any later action: this incarnation must survive the process.
-        case persist(incarnation: UInt64)
-        /// Others saw a later start than the store knows: it is old, and nothing may be delivered from it until
-        /// ids were compared.
-        case storeIsOld(seen: UInt64)
-        /// A copy of this node had taken its place among the members, and is gone. The node goes on above its number.
-        case overtaken(seen: UInt64)
-        /// Another process has this node's key and was there first: end.
-        case stopCloned
-        /// A process with this node's key started after this one; it was told to end.
-        case cloneSeen
-    }
-
     package init(
         node: NodeID, incarnation: UInt64, nonce: UInt64, settings: DetectorSettings = DetectorSettings(),
         now: Uptime
@@ -184,7 +168,7 @@ package struct Detector: Sendable {
 
     package mutating func handle(
         _ event: Event, now: Uptime, using random: inout some RandomNumberGenerator,
-        into actions: inout [Action]
+        into actions: inout [ClusterAction]
     ) {
         clock = now
         forgiveOwnStall(now)
@@ -209,7 +193,7 @@ package struct Detector: Sendable {
 
     private mutating func admit(
         _ all: [NodeID: UInt64], _ now: Uptime, _ random: inout some RandomNumberGenerator,
-        _ actions: inout [Action]
+        _ actions: inout [ClusterAction]
     ) {
         for member in members where all[member.claim.node] == nil {
             let gone = member.claim.node
@@ -285,7 +269,7 @@ package struct Detector: Sendable {
     }
 
     private mutating func declare(
-        _ state: MemberState, _ within: Duration?, _ now: Uptime, _ actions: inout [Action]
+        _ state: MemberState, _ within: Duration?, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
         precondition(!state.isJudgement && state != .joining, "a node says of itself what it does")
         guard state != ownState else { return }
@@ -299,7 +283,7 @@ package struct Detector: Sendable {
         rumours.add(ownClaim)
         // Rare, and said to everybody: who goes cannot repeat it.
         for member in members where member.claim.state.isPresent {
-            actions.append(.send(.rumours([ownClaim]), to: member.claim.node))
+            actions.append(.send(.probing(.rumours([ownClaim])), to: member.claim.node))
         }
     }
 

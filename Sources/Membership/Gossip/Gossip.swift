@@ -7,15 +7,6 @@ package import MailValues
 ///
 /// Nothing that a frame says is acted on before its origin's signature was seen to hold.
 package struct Gossip: Sendable {
-    package enum Action: Sendable, Equatable {
-        /// The same to each: it needs to be written only once.
-        case send(GossipMessage, to: [NodeID])
-        /// Something is known now that was not, or no more.
-        case changed([FactChange])
-        /// A bearer sent what its origin did not say, or may not say.
-        case refused(FactRefusal, bearer: NodeID)
-    }
-
     package struct Statistics: Sendable, Equatable {
         package var said = 0
         package var signed = 0
@@ -78,7 +69,7 @@ package struct Gossip: Sendable {
     // MARK: The set of members
 
     /// Sets who is admitted: what others said is forgotten with them.
-    package mutating func setMembers(_ members: Set<NodeID>, into actions: inout [Action]) {
+    package mutating func setMembers(_ members: Set<NodeID>, into actions: inout [ClusterAction]) {
         var changes: [FactChange] = []
         replica.setMembers(members, into: &changes)
         peers.removeAll { !members.contains($0) }
@@ -107,7 +98,7 @@ package struct Gossip: Sendable {
     /// Sets up to which version each origin's own judgements count for nothing, by the operator's word; while an
     /// order binds whatever the origin may yet say, that is the highest version there is.
     package mutating func setRevoked(
-        _ revoked: [NodeID: Version], now: Uptime, into actions: inout [Action]
+        _ revoked: [NodeID: Version], now: Uptime, into actions: inout [ClusterAction]
     ) {
         var changes: [FactChange] = []
         replica.setRevoked(revoked, now: now, into: &changes)
@@ -115,9 +106,11 @@ package struct Gossip: Sendable {
     }
 
     /// Asks members how far they know us; their answers come into `known`, and who lacks something gets it.
-    package func ask(_ nodes: [NodeID], into actions: inout [Action]) {
+    package func ask(_ nodes: [NodeID], into actions: inout [ClusterAction]) {
         // Who shows another sum than ours answers with its digest: so this one is nobody's.
-        if !nodes.isEmpty { actions.append(.send(.summary(~replica.digest().summary), to: nodes)) }
+        if !nodes.isEmpty {
+            actions.append(.broadcast(.facts(.summary(~replica.digest().summary)), to: nodes))
+        }
     }
 
     private mutating func note(_ digest: FactDigest, of peer: NodeID) {
@@ -130,7 +123,7 @@ package struct Gossip: Sendable {
     /// Says something: here at once, elsewhere when the batch is signed.
     package mutating func say<F: Fact>(
         _ fact: F, about subject: F.Subject, lifetime: Duration? = nil, now: ClockReading,
-        into actions: inout [Action]
+        into actions: inout [ClusterAction]
     ) throws(FactWriteError) {
         var changes: [FactChange] = []
         try replica.say(fact, about: subject, lifetime: lifetime, now: now, into: &changes)
@@ -139,7 +132,7 @@ package struct Gossip: Sendable {
 
     /// Takes back what we said.
     package mutating func withdraw<F: Fact>(
-        _: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [Action]
+        _: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [ClusterAction]
     ) {
         var changes: [FactChange] = []
         replica.withdraw(F.key(subject), now: now, into: &changes)
@@ -148,7 +141,7 @@ package struct Gossip: Sendable {
     }
 
     private mutating func said(
-        _ key: FactKey, _ changes: [FactChange], now: ClockReading, into actions: inout [Action]
+        _ key: FactKey, _ changes: [FactChange], now: ClockReading, into actions: inout [ClusterAction]
     ) {
         statistics.said += 1
         stir(now: now.uptime)
@@ -166,7 +159,7 @@ package struct Gossip: Sendable {
 
     /// To be called at `wakeUp`; earlier does no harm.
     package mutating func tick(
-        now: ClockReading, using random: inout some RandomNumberGenerator, into actions: inout [Action]
+        now: ClockReading, using random: inout some RandomNumberGenerator, into actions: inout [ClusterAction]
     ) {
         let isSealDue = sealedLast.map { now.uptime >= $0 + settings.sealInterval } ?? true
         if !urgent.isEmpty, isSealDue { push(now: now.uptime, into: &actions) }
@@ -190,7 +183,7 @@ package struct Gossip: Sendable {
             isQuiet
             ? GossipMessage.summary(summary, statements: statements)
             : .digest(digest, asks: true, statements: statements)
-        actions.append(.send(message, to: [peer]))
+        actions.append(.broadcast(.facts(message), to: [peer]))
     }
 
     private mutating func seal(now: Uptime) {
@@ -203,7 +196,7 @@ package struct Gossip: Sendable {
         }
     }
 
-    private mutating func push(now: Uptime, into actions: inout [Action]) {
+    private mutating func push(now: Uptime, into actions: inout [ClusterAction]) {
         seal(now: now)
         defer { urgent.removeAll(keepingCapacity: true) }
         guard !peers.isEmpty else { return }
@@ -214,10 +207,10 @@ package struct Gossip: Sendable {
             frame.append(fact)
             octets += fact.record.sizeOctets + (fact.record.seal?.path.count ?? 0)
             guard octets >= settings.frameOctets else { continue }
-            actions.append(.send(.push(frame), to: peers))
+            actions.append(.broadcast(.facts(.push(frame)), to: peers))
             (frame, octets) = ([], 0)
         }
-        if !frame.isEmpty { actions.append(.send(.push(frame), to: peers)) }
+        if !frame.isEmpty { actions.append(.broadcast(.facts(.push(frame)), to: peers)) }
     }
 
     // MARK: Hearing
@@ -226,7 +219,7 @@ package struct Gossip: Sendable {
     /// the frame was on its way as far as anybody knows.
     package mutating func receive(
         _ message: GossipMessage, from peer: NodeID, age: Duration = .zero, now: ClockReading,
-        into actions: inout [Action]
+        into actions: inout [ClusterAction]
     ) {
         let age = age.wholeMilliseconds
         guard replica.isMember(peer) else { return refuse(.stranger, peer, into: &actions) }
@@ -237,14 +230,16 @@ package struct Gossip: Sendable {
             let digest = replica.digest()
             guard digest.summary != sum else { return }
             stir(now: now.uptime)
-            actions.append(.send(.digest(digest, asks: true), to: [peer]))
+            actions.append(.broadcast(.facts(.digest(digest, asks: true)), to: [peer]))
         case .digest(let digest, let asks, _):
             note(digest, of: peer)
             let (deltas, isCut) = replica.deltas(
                 for: digest, octets: settings.frameOctets, turn: turn, now: now.uptime)
-            if !deltas.isEmpty { actions.append(.send(.deltas(deltas, isCut: isCut), to: [peer])) }
+            if !deltas.isEmpty {
+                actions.append(.broadcast(.facts(.deltas(deltas, isCut: isCut)), to: [peer]))
+            }
             if asks, replica.lacks(digest) {
-                actions.append(.send(.digest(replica.digest(), asks: false), to: [peer]))
+                actions.append(.broadcast(.facts(.digest(replica.digest(), asks: false)), to: [peer]))
             }
         case .deltas(let deltas, let isCut):
             let before = replica.marks
@@ -254,13 +249,14 @@ package struct Gossip: Sendable {
             }
             // Only who brought us further is asked for more: else two could ask each other for ever.
             if isCut, replica.marks != before {
-                actions.append(.send(.digest(replica.digest(), asks: false), to: [peer]))
+                actions.append(.broadcast(.facts(.digest(replica.digest(), asks: false)), to: [peer]))
             }
         }
     }
 
     private mutating func apply(
-        pushed facts: [TravellingFact], from peer: NodeID, now: ClockReading, into actions: inout [Action]
+        pushed facts: [TravellingFact], from peer: NodeID, now: ClockReading,
+        into actions: inout [ClusterAction]
     ) {
         let (proven, _) = prove(facts, from: peer, into: &actions)
         var changes: [FactChange] = []
@@ -271,7 +267,7 @@ package struct Gossip: Sendable {
     }
 
     private mutating func apply(
-        _ delta: FactDelta, from peer: NodeID, now: ClockReading, into actions: inout [Action]
+        _ delta: FactDelta, from peer: NodeID, now: ClockReading, into actions: inout [ClusterAction]
     ) {
         guard replica.isMember(delta.origin), delta.head.origin == delta.origin else {
             return refuse(.stranger, peer, into: &actions)
@@ -297,7 +293,7 @@ package struct Gossip: Sendable {
     /// What could teach nothing is left out before it is proven: that spares the proof of all that a push
     /// brought already, and what is not proven is never applied.
     private mutating func prove(
-        _ facts: [TravellingFact], from peer: NodeID, into actions: inout [Action]
+        _ facts: [TravellingFact], from peer: NodeID, into actions: inout [ClusterAction]
     ) -> (proven: [TravellingFact], isWhole: Bool) {
         var proven: [TravellingFact] = []
         var isWhole = true
@@ -325,22 +321,25 @@ package struct Gossip: Sendable {
         return (proven, isWhole)
     }
 
-    private mutating func count(_ learnt: Replica.Learnt, from peer: NodeID, into actions: inout [Action]) {
+    private mutating func count(
+        _ learnt: Replica.Learnt, from peer: NodeID, into actions: inout [ClusterAction]
+    ) {
         statistics.taken += learnt.taken
         statistics.known += learnt.known
         for _ in 0..<learnt.foreign { refuse(.outdated, peer, into: &actions) }
         for _ in 0..<learnt.overBound { refuse(.overBound, peer, into: &actions) }
     }
 
-    private mutating func refuse(_ refusal: FactRefusal, _ peer: NodeID, into actions: inout [Action]) {
+    private mutating func refuse(_ refusal: FactRefusal, _ peer: NodeID, into actions: inout [ClusterAction])
+    {
         statistics.refused += 1
-        let action = Action.refused(refusal, bearer: peer)
+        let action = ClusterAction.factRefused(refusal, bearer: peer)
         // One line for a frame is enough, however much of it was wrong.
         if actions.last != action { actions.append(action) }
     }
 
-    private func tell(_ changes: [FactChange], into actions: inout [Action]) {
-        if !changes.isEmpty { actions.append(.changed(changes)) }
+    private func tell(_ changes: [FactChange], into actions: inout [ClusterAction]) {
+        if !changes.isEmpty { actions.append(.facts(changes)) }
     }
 }
 

@@ -1,9 +1,11 @@
 package import AdminProtocol
 import ClusterNode
 import Delivery
+package import GossipTransport
 import HandoverProtocol
 import HostSystem
-import MailValues
+package import MailValues
+import Membership
 import NodeConfiguration
 import QueueEngine
 import QueueHandover
@@ -13,12 +15,13 @@ import Telemetry
 
 extension RelayNode {
     /// Starts the handover shell, so that this node can leave and can receive mail from members that do.
-    func takePart(_ me: NodeID, _ send: @escaping @Sendable ([UInt8], NodeID) -> Bool) async {
+    package func startHandover(as me: NodeID, over transport: GossipTransport) async {
         // Two shells on one store would not see each other's writes.
         await endLeaving()
         let seams = LeavingShell.Seams(
             wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
-            send: send, stopIntake: { [weak self] in await self?.endIntake() },
+            send: { transport.send($0, to: $1, on: .bulk) },
+            stopIntake: { [weak self] in await self?.endIntake() },
             resumeIntake: { [weak self] in
                 _ = try? await self?.drain(false, reason: "leave cancelled", by: "leaving")
             },

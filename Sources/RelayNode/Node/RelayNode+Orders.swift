@@ -5,7 +5,7 @@ import Delivery
 import Filtering
 import HostSystem
 import MailValues
-import Membership
+package import Membership
 import QueueEngine
 import Reputation
 import Telemetry
@@ -13,7 +13,7 @@ import Telemetry
 /// Blocks and verdicts that an operator orders: of the cluster, or of this node while it is in none.
 extension RelayNode {
     /// Obeys orders of the cluster about blocks and verdicts. How many queued messages they concern.
-    func obey(_ orders: [Order]) -> Int {
+    package func obey(_ orders: [Order]) -> Int {
         localOrders.replace(by: orders)
         return apply(orders)
     }

@@ -14,7 +14,7 @@ private let fresh: Gossip = {
         fatalError("one table")
     }
     var gossip = Gossip(cluster: cluster, key: keys[0], incarnation: 1, table: table, now: .start)
-    var actions: [Gossip.Action] = []
+    var actions: [ClusterAction] = []
     gossip.setMembers(Set(keys.map(\.node)), into: &actions)
     gossip.setPeers(Set(keys.map(\.node)), now: .start)
     try? gossip.say(MemberLoad(), about: MemberLoad.Myself(), now: now, into: &actions)
@@ -77,7 +77,7 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     if case .statements(let message) = frame.body { hear(message) }
     guard case .facts(let message) = frame.body else { return 0 }
     var gossip = fresh
-    var actions: [Gossip.Action] = []
+    var actions: [ClusterAction] = []
     gossip.receive(message, from: keys[1].node, age: frame.age, now: now, into: &actions)
     precondition(gossip.replica.statements(by: keys[2].node, now: now.uptime).isEmpty, "it never spoke")
     for record in gossip.replica.statements(by: keys[1].node, now: now.uptime) {

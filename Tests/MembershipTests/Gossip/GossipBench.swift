@@ -51,7 +51,7 @@ struct GossipBench {
         dice = Dice(state: seed)
         let all = Set(keys.map(\.node))
         for index in machines.indices {
-            var actions: [Gossip.Action] = []
+            var actions: [ClusterAction] = []
             machines[index].setMembers(all, into: &actions)
             machines[index].setPeers(all, now: .start)
         }
@@ -62,7 +62,7 @@ struct GossipBench {
     }
 
     mutating func say(_ number: UInt64, about name: String, at index: Int) throws {
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         try machines[index].say(TestFact(number: number), about: name, now: clock, into: &actions)
         carry(out: actions, of: index)
     }
@@ -72,7 +72,7 @@ struct GossipBench {
         for _ in 0..<milliseconds / 10 {
             now += 10
             for index in machines.indices where machines[index].wakeUp.milliseconds <= now {
-                var actions: [Gossip.Action] = []
+                var actions: [ClusterAction] = []
                 machines[index].tick(now: clock, using: &dice, into: &actions)
                 carry(out: actions, of: index)
             }
@@ -80,29 +80,30 @@ struct GossipBench {
     }
 
     mutating func deliver(_ message: GossipMessage, to index: Int, from sender: Int) {
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         machines[index].receive(message, from: keys[sender].node, now: clock, into: &actions)
         carry(out: actions, of: index)
     }
 
     mutating func ask(at index: Int) {
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         machines[index].ask(keys.indices.filter { $0 != index }.map { keys[$0].node }, into: &actions)
         carry(out: actions, of: index)
     }
 
-    private mutating func carry(out actions: [Gossip.Action], of index: Int) {
+    private mutating func carry(out actions: [ClusterAction], of index: Int) {
         for action in actions {
             switch action {
-            case .send(let message, let peers):
+            case .broadcast(.facts(let message), let peers):
                 for peer in peers {
                     guard let place = keys.firstIndex(where: { $0.node == peer }) else { continue }
                     sent.append(message)
                     guard Int.random(in: 0..<1000, using: &dice) >= loss else { continue }
                     deliver(message, to: place, from: index)
                 }
-            case .changed: break
-            case .refused(let refusal, _): refusals.append((index, refusal))
+            case .facts: break
+            case .factRefused(let refusal, _): refusals.append((index, refusal))
+            default: preconditionFailure("gossip does not cause \(action)")
             }
         }
     }

@@ -44,7 +44,7 @@ struct GossipTests {
         bench.ask(at: 0)
         #expect(lacking() == 0)
         // Who is no member any more confirms nothing.
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         bench.machines[0].setMembers([bench.keys[0].node, bench.keys[1].node], into: &actions)
         #expect(lacking() == 1)
     }
@@ -106,7 +106,7 @@ struct GossipTests {
         var gossip = Gossip(
             cluster: GossipBench.cluster, key: key, incarnation: 1, table: GossipBench.table, now: .start)
         var dice = Dice(state: 4)
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         let peers = Set((1...9).map(node))
         gossip.setMembers(peers.union([node(10)]), into: &actions)
         gossip.setPeers(peers, now: .start)
@@ -119,7 +119,8 @@ struct GossipTests {
                 gossip.tick(now: clock, using: &dice, into: &actions)
             }
             return actions.compactMap { action in
-                guard case .send(let message, let peers) = action, message.statements == gossip.statements
+                guard case .broadcast(.facts(let message), let peers) = action,
+                    message.statements == gossip.statements
                 else {
                     return nil
                 }
@@ -156,11 +157,11 @@ struct GossipTests {
     func revokes() throws {
         var bench = GossipBench(nodes: 2)
         try bench.say(7, about: "a", at: 0)
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         let origin = bench.keys[0].node
         let all = Version(incarnation: .max, counter: .max)
         bench.machines[1].setRevoked([origin: all], now: .start, into: &actions)
-        #expect(actions == [.changed([.withdrawn(origin, TestFact.key("a"))])])
+        #expect(actions == [.facts([.withdrawn(origin, TestFact.key("a"))])])
         bench.run(for: 20)
         try bench.say(9, about: "b", at: 0)
         #expect(bench.known("a", at: 1) == 0 && bench.known("b", at: 1) == 0)
@@ -271,11 +272,11 @@ struct FactRefusalTests {
         let other = ClusterID(octets: [UInt8](repeating: 8, count: 16))!
         var gossip = Gossip(
             cluster: other, key: bench.keys[0], incarnation: 1, table: GossipBench.table, now: .start)
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         gossip.setMembers(Set(bench.keys.map(\.node)), into: &actions)
         gossip.setPeers(Set(bench.keys.map(\.node)), now: .start)
         try gossip.say(TestFact(number: 9), about: "a", now: bench.clock, into: &actions)
-        for case .send(let message, _) in actions { bench.deliver(message, to: 2, from: 0) }
+        for case .broadcast(.facts(let message), _) in actions { bench.deliver(message, to: 2, from: 0) }
         #expect(bench.refusals.map(\.1) == [.signature] && bench.machines[2].replica.count == 0)
     }
 
@@ -294,7 +295,7 @@ struct FactRefusalTests {
     @Test("who is no member says nothing, and nothing is said of who is none")
     func strangers() throws {
         var (bench, facts) = try bench()
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         bench.machines[2].setMembers([bench.keys[1].node, bench.keys[2].node], into: &actions)
         bench.deliver(.push(facts), to: 2, from: 1)
         bench.deliver(.push(facts), to: 2, from: 0)
@@ -367,7 +368,7 @@ struct FactsWireTests {
         try bench.say(1, about: "a", at: 0)
         try bench.say(2, about: "b", at: 1)
         bench.run(for: 1_000)
-        var actions: [Gossip.Action] = []
+        var actions: [ClusterAction] = []
         bench.machines[0].withdraw(TestFact.self, about: "a", now: bench.clock, into: &actions)
         bench.run(for: 1_000)
         let nobody = FactDigest(

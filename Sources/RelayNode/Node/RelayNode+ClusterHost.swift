@@ -1,0 +1,86 @@
+import AdminProtocol
+package import ClusterNode
+import Delivery
+package import GossipTransport
+package import HandoverProtocol
+import HostSystem
+import Intake
+package import MailValues
+package import Membership
+import NodeConfiguration
+import QueueEngine
+import QueueHandover
+import QueueStorage
+import Synchronization
+package import Telemetry
+
+extension RelayNode: ClusterHost {
+    func clusterSeams() -> any ClusterHost { self }
+
+    package var mailPolicy: (knowledge: SharedKnowledge, localOrders: LocalOrders) {
+        (knowledge, localOrders)
+    }
+
+    package var load: MemberLoad {
+        var load = MemberLoad()
+        let statistics = store.statistics
+        load.queuedMessages = UInt64(clamping: queuedMessages)
+        load.queuedOctets = UInt64(clamping: dispatcher.status.octets)
+        load.freeOctets = UInt64(clamping: statistics.freeOctets)
+        load.acceptedPerMinute = UInt64(clamping: acceptance.rate(of: Int(metrics.messagesAccepted.value)))
+        load.wireVersion = UInt64(Frame.version)
+        load.storeVersion = UInt64(statistics.format)
+        load.release = NodeVersion.text
+        let inForce = inForce.withLock { $0 }
+        load.configuration = inForce.plan.configuration.sharedDigest
+        load.sections = inForce.plan.configuration.sharedSections
+        let phase = leaving.withLock { $0 }?.progress.phase ?? .staying
+        load.isLeaving = phase != .staying
+        load.isSick = statistics.sickness != nil
+        load.isDiskFull = store.intakeRefusal == .full
+        load.isReady = !inForce.isDraining && !inForce.openListeners.isEmpty && intakeObstacle == nil
+        return load
+    }
+
+    package var queueActivity: QueueActivity {
+        QueueActivity(queuedMessages: queuedMessages, transactions: dispatcher.status.counters.transactions)
+    }
+
+    package func log(_ event: Event) { events.write(event.encoded()) }
+
+    package func allowDelivery(_ isAllowed: Bool) { dispatcher.pause(!isAllowed) }
+
+    /// Applies to clients and to leaving members.
+    package func refuseMail(because obstacle: String?) {
+        if obstacle != intake.bar.why {
+            NodeLog.say(obstacle.map { "not accepting mail: \($0)" } ?? "the cluster state allows new mail")
+        }
+        intake.bar.set(obstacle)
+        leaving.withLock { $0 }?.takesOffers(obstacle == nil)
+    }
+
+    package func holdQueueAtNextStart() -> String? {
+        let reason =
+            "this node's data was restored from an older copy: the mail may have been delivered since"
+        return store.holdAtNextOpening(by: "restore", reason: reason) ? nil : "the hold was not written"
+    }
+
+    package func exitAsCopy(message: String) {
+        NodeLog.say("error: \(message)")
+        stop(because: message, exit: .cloned)
+    }
+
+    package func setDraining(_ isOn: Bool, by order: Order) { Task { await drain(isOn, by: order) } }
+
+    package func setLeaving(_ isOn: Bool, by order: Order) {
+        Task { try? await leave(isOn, reason: order.reason, by: "order \(order.number) of \(order.by)") }
+    }
+
+    package func receive(_ frame: LinkFrame) {
+        leaving.withLock { $0 }?.heard(frame.octets, from: frame.peer)
+    }
+
+    package func member(_ node: NodeID, is availability: MemberAvailability) {
+        leaving.withLock { $0 }?.member(node, is: availability)
+    }
+}
