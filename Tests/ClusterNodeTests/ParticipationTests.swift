@@ -1,16 +1,11 @@
 import AdminProtocol
-import Foundation
 import Testing
 
 @testable import ClusterNode
 
-/// Runs the scripts in `Tests/Scripts/Cluster`. A line `> event` is followed by one line `< action` for each action that
-/// it must cause, in order. A line `? …` lists the commands that the node allows at that point.
+/// In these scripts, a line `? …` lists the commands that the node allows.
 @Suite("When a node accepts and delivers mail")
 struct ParticipationTests {
-    private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Scripts/Cluster")
-
     private static let events: [String: Participation.Event] = [
         "store has no cluster": .loaded(.noCluster),
         "store says evicted": .loaded(.evicted),
@@ -34,10 +29,10 @@ struct ParticipationTests {
 
     private static func line(_ action: Participation.Action) -> String {
         switch action {
-        case .mayDeliver(let isAllowed): isAllowed ? "< deliver" : "< do not deliver"
-        case .intake(let obstacle): obstacle.map { "< refuse mail: \($0)" } ?? "< accept mail"
-        case .record(let condition): "< log \(condition)"
-        case .exit: "< exit"
+        case .mayDeliver(let isAllowed): isAllowed ? "deliver" : "do not deliver"
+        case .intake(let obstacle): obstacle.map { "refuse mail: \($0)" } ?? "accept mail"
+        case .record(let condition): "log \(condition)"
+        case .exit: "exit"
         }
     }
 
@@ -46,25 +41,14 @@ struct ParticipationTests {
         if machine.isOut, !machine.mustRestart { allowed.append("join") }
         if !machine.isOut, machine.leaveObstacle(isDeaf: false) == nil { allowed.append("leave") }
         if (try? machine.checkCommand()) != nil { allowed.append("order") }
-        return "? " + (allowed.isEmpty ? "none" : allowed.joined(separator: ", "))
+        return allowed.isEmpty ? "none" : allowed.joined(separator: ", ")
     }
 
     @Test("each script's events cause exactly its actions")
     func scripts() throws {
-        let names = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
-        #expect(!names.isEmpty)
-        for name in names {
-            let expected = try String(contentsOf: Self.folder.appending(path: name), encoding: .utf8)
-                .components(separatedBy: "\n").filter { !$0.isEmpty && !$0.hasPrefix("#") }
-            var machine = Participation(patience: .seconds(5))
-            var actual: [String] = []
-            for line in expected {
-                if line.hasPrefix("?") { actual.append(Self.commands(machine)) }
-                guard line.hasPrefix("> ") else { continue }
-                let event = try #require(Self.events[String(line.dropFirst(2))], "\(name): \(line)")
-                actual += [line] + machine.handle(event).map(Self.line)
-            }
-            #expect(actual == expected, "\(name)")
+        try Script.run("Participation", Participation(patience: .seconds(5)), state: Self.commands) {
+            machine, text, _ in
+            Self.events[text].map { machine.handle($0).map(Self.line) }
         }
     }
 

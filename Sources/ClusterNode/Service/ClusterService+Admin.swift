@@ -60,7 +60,7 @@ extension ClusterService {
                     load: load.map { MemberRow.Load($0, hasSections: hasSections) },
                     incarnation: isSelf
                         ? await member.driver.incarnation
-                        : claims[node] ?? member.seen[node] ?? 0,
+                        : claims[node] ?? member.history.seen[node] ?? 0,
                     silentSince: isSelf || state == .left
                         ? nil : member.linked.silentSince(node).map(Moment.init)))
         }
@@ -126,9 +126,8 @@ extension ClusterService {
         guard let octets = Base64.decode(request.order.utf8), let fact = OrderFact(octets: octets) else {
             throw AdminProblem(.badRequest, "the order cannot be read")
         }
-        try checkUnderstanding(fact.order)
         let now = WallClock.now()
-        try Self.checkLifetime(of: fact.order, now: now)
+        try member?.orderChecks.check(fact.order, now: now, name: name)
         guard let taking = self.member?.orders.take(fact.order, now: now) else {
             throw AdminProblem(.unavailable, "the node is leaving its cluster")
         }
@@ -183,7 +182,7 @@ extension ClusterService {
             let serial = try await rotate()
             record("link-key", fields: [("by", caller.recordName), ("serial", "\(serial)")])
             return RotationAnswer(
-                serial: serial, waiting: member.map { unconfirmed($0.me).map(name).sorted() } ?? [])
+                serial: serial, waiting: member.map { $0.unconfirmed.map(name).sorted() } ?? [])
         } catch { throw AdminProblem(.refused, "\(error)") }
     }
 

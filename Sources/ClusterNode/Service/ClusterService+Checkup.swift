@@ -34,63 +34,24 @@ extension ClusterService {
                 .init(.critical, "not in the cluster any more: \(end)", advice: "restart the node"))
         }
         problems += copyProblems
-        if let deaf = member.deaf {
+        if let deaf = member.unboundEndpoint {
             problems.append(
                 .init(.critical, "cannot listen at \(deaf)", advice: "which process has the port?"))
         }
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
-        let silent = await silentMembers()
-        let isolation = await isolation(silent)
-        if let isolation { problems.append(isolation) }
+        var others: [MemberHealth] = []
         for node in member.book.members.sorted() where node != member.me {
-            // Of a node that is cut off itself nobody is to conclude that all the others are gone.
-            if isolation != nil, silent.contains(node) { continue }
-            if let problem = await problem(with: node, loads[node], of: member) { problems.append(problem) }
+            others.append(
+                MemberHealth(
+                    name: name(of: node), state: await member.driver.state(of: node), load: loads[node],
+                    contact: member.directory.introduction(of: node)?.contact,
+                    unlinkedSince: member.linked.missing(node, now: WallClock.now()),
+                    isBulkFailing: member.linked.contains(node) && member.withoutBulk.contains(node)))
         }
+        problems += MemberHealth.problems(of: others)
         if let difference = differenceProblem(loads) { problems.append(difference) }
         return problems
-    }
-
-    private func problem(
-        with node: NodeID, _ load: MemberLoad?, of member: Member
-    ) async -> NodeStatus.Problem? {
-        let name = name(of: node)
-        let state = await member.driver.state(of: node)
-        if state == .dead {
-            return .init(
-                .degraded, "\(name) does not answer",
-                advice: "start it, or look at the network between both; only if its disk is lost for good: "
-                    + "`chappe force-leave \(name) --reason …`")
-        }
-        if state?.isPresent == true, load?.isQuarantined == true {
-            return .init(
-                .degraded, "\(name) delivers nothing: its data was restored from an older copy",
-                advice: "`chappe status` there says what to do")
-        }
-        if state?.isPresent == true, load?.isDiskFull == true {
-            return .init(
-                .degraded, "\(name) accepts no mail: its disk is full",
-                advice: "`chappe status` there says what to do")
-        }
-        if state == .alive || state == .draining,
-            let since = member.linked.missing(node, now: WallClock.now())
-        {
-            let contact = member.directory.introduction(of: node)?.contact
-            let place = contact.map { "\(SocketEndpoint(address: $0.address, port: $0.controlPort))" } ?? "it"
-            return .init(
-                .degraded, "cannot reach \(name), which others see alive, since \(Moment(since))",
-                advice:
-                    "check the network from here to \(place); `chappe doctor` there checks the other direction"
-            )
-        }
-        // Its link for mail is made when there is some: until then nobody knows.
-        guard member.linked.contains(node), member.withoutBulk.contains(node),
-            let port = member.directory.introduction(of: node)?.contact?.bulkPort
-        else { return nil }
-        return .init(
-            .degraded, "\(name) is up, but this node cannot hand mail over to it",
-            advice: "does a firewall keep this node from its port \(port)?")
     }
 
     /// What `chappe doctor` looks at beyond the problems of `status`.
@@ -124,8 +85,8 @@ extension ClusterService {
                     "members run \(configurations.count) different configurations"
                         + (differences.isEmpty ? "" : ": \(Self.words(differences))"),
                     advice: "`chappe members` shows which in column CFG"))
-        if member.isRotating {
-            let waiting = unconfirmed(member.me).map(name).sorted().joined(separator: ", ")
+        if member.rotation.isInProgress {
+            let waiting = member.unconfirmed.map(name).sorted().joined(separator: ", ")
             findings.append(
                 .init(
                     .degraded, "the new link key is not confirmed by \(waiting)",

@@ -1,63 +1,21 @@
 import AdminProtocol
+import Convergence
 import GossipTransport
 import MailValues
 import Membership
 
-/// A second process with a member's key: a copied disk, or a machine that was cloned.
-///
-/// Members see it, since it asks them questions while the member goes on speaking, and tell all where it is. It is forgotten a few
-/// seconds after its last question.
-struct CopySighting: Sendable {
-    /// Where it listens; nil: it did not say.
-    var place: LinkContact?
-    var at: ContinuousClock.Instant
-}
-
 extension ClusterService {
-    /// A copy asks once a second for as long as it runs.
-    private static let sightingLongest: Duration = .seconds(15)
-
-    /// A second process with a member's key asks this node what it saw of it.
-    func copyAsks(_ node: NodeID, at place: LinkContact?) {
-        guard let known = member?.copies[node] else {
-            member?.copies[node] = CopySighting(place: place, at: .now)
-            recordSparingly(
-                "copy-seen", of: node,
-                fields: [("at", place.map(Self.place) ?? "a place that it did not name")])
-            return introduce()
+    func handle(copies event: CopyWatch.Event) {
+        for action in member?.copies.handle(event, now: clock().uptime) ?? [] {
+            switch action {
+            case .logCopy(let node, let address):
+                recordSparingly(
+                    "copy-seen", of: node,
+                    fields: [("at", address.map(Self.place) ?? "a place that it did not name")])
+            case .logOwnCopy(let isRunning): record(isRunning ? "clone-seen" : "clone-gone")
+            case .announce: introduce()
+            }
         }
-        member?.copies[node] = CopySighting(place: place ?? known.place, at: .now)
-        if let place, place != known.place { introduce() }
-    }
-
-    /// Members say that a second process has our key.
-    func cloneSeen() {
-        if member?.cloneSeenAt == nil { record("clone-seen") }
-        member?.cloneSeenAt = .now
-    }
-
-    /// Once a second: what nobody has seen for a while is gone.
-    func endSightings() {
-        guard let member else { return }
-        let now = ContinuousClock.now
-        if let at = member.cloneSeenAt, now - at > Self.sightingLongest {
-            self.member?.cloneSeenAt = nil
-            record("clone-gone")
-        }
-        let gone = member.copies.filter { now - $0.value.at > Self.sightingLongest }.keys
-        guard !gone.isEmpty else { return }
-        for node in gone { self.member?.copies[node] = nil }
-        introduce()
-    }
-
-    /// What this node says of itself, with what it saw of copies.
-    func ownFact(
-        _ introduction: Introduction, confirmed: [NodeID: UInt64], oldestSerial: UInt64
-    ) -> MemberFact {
-        var fact = MemberFact(introduction, confirmed: confirmed, oldestSerial: oldestSerial)
-        fact.abilities = .ours
-        fact.copies = member?.copies.mapValues(\.place) ?? [:]
-        return fact
     }
 
     /// This node speaks, so the members know it where it is.
@@ -67,25 +25,9 @@ extension ClusterService {
         _ = await store.formerPlace(nil)
     }
 
-    // MARK: Telling
-
-    /// Where second processes with a member's key run, by this node and by others.
-    private var copiesSeen: [NodeID: Set<LinkContact>] {
-        guard let member else { return [:] }
-        var seen = member.copies.mapValues { Set([$0.place].compactMap { $0 }) }
-        for told in member.copiesTold.values {
-            for (node, place) in told {
-                seen[node, default: []].formUnion([place].compactMap { $0 })
-            }
-        }
-        return seen
-    }
-
     var copyProblems: [NodeStatus.Problem] {
         guard let member else { return [] }
-        var seen = copiesSeen
-        if member.isCloneSeen, seen[member.me] == nil { seen[member.me] = [] }
-        return seen.sorted { $0.key < $1.key }.map { node, places in
+        return member.copies.all(me: member.me).sorted { $0.key < $1.key }.map { node, places in
             let own = member.directory.introduction(of: node)?.contact.map(Self.place) ?? "an unknown place"
             let others = places.map(Self.place).sorted().joined(separator: ", ")
             let other = others.isEmpty ? "a place that it did not name" : others

@@ -1,11 +1,10 @@
 import AdminProtocol
 import Convergence
-import Filtering
 import GossipTransport
 import HandoverProtocol
 import HostSystem
-package import MailValues
-package import Membership
+import MailValues
+import Membership
 import NodeConfiguration
 import QueueEngine
 
@@ -69,42 +68,35 @@ extension ClusterService {
     }
 
     /// A new member is linked to, and all see that we have stored it.
-    package func entered(_ admission: Admission) async {
+    func entered(_ admission: Admission) async {
         _ = member?.directory.take(admission.introduction)
         record("admitted", node: admission.node)
         if admission.node != member?.me { member?.linked.expect(admission.node, now: WallClock.now()) }
         publish()
         introduce()
-        sayLoad()
+        await sayLoad()
         await tellStanding(of: admission.node)
     }
 
-    /// The first of a second is taken at once, and of what follows the last when it is over: each is written to the disk, and a
-    /// member may say as many as it likes.
     private func introduced(_ fact: MemberFact) async {
-        let node = fact.introduction.node
-        guard member?.introduced.insert(node).inserted == true else {
-            member?.introductions[node] = fact
-            return
+        if member?.introductions.admits(from: fact.introduction.node, orKeeps: fact) == true {
+            await take(fact)
         }
-        await take(fact)
     }
 
-    /// Those that came since the last second.
+    /// Applies the updates that were delayed in the last second.
     func takeIntroductions() async {
-        let waiting = member?.introductions ?? [:]
-        member?.introductions = [:]
-        member?.introduced = []
-        for fact in waiting.values where member?.book.isMember(fact.introduction.node) == true {
+        for fact in member?.introductions.tick() ?? []
+        where member?.book.isMember(fact.introduction.node) == true {
             await introduced(fact)
         }
     }
 
     private func take(_ fact: MemberFact) async {
         let node = fact.introduction.node
-        member?.confirmed[node] = fact.confirmed
+        guard let me = member?.me else { return }
         member?.abilities[node] = fact.abilities
-        member?.copiesTold[node] = fact.copies.isEmpty ? nil : fact.copies
+        handle(copies: .reported(fact.copies, by: node))
         if member?.directory.take(fact.introduction) == true {
             if let introduction = member?.directory.introduction(of: node) {
                 _ = await store.introduce(introduction)
@@ -119,7 +111,7 @@ extension ClusterService {
             member?.directory.confirmed(node)
             publish()
         }
-        await giveUpOldKey()
+        await handle(rotation: .confirmed(serial: fact.confirmed[me] ?? 0, by: node))
     }
 
     /// A member that starts elsewhere than we know it says so by the link that it made, which showed its key. What it says as a
@@ -127,7 +119,7 @@ extension ClusterService {
     func moved(_ node: NodeID, to contact: LinkContact) async {
         guard let known = member?.directory.introduction(of: node), known.contact != contact,
             // It asks each second; more would only wear out the disk.
-            member?.introduced.insert(node).inserted == true
+            member?.introductions.admits(from: node) == true
         else { return }
         let introduction = Introduction(link: known.link, contact: contact)
         guard member?.directory.take(introduction) == true else { return }
@@ -136,125 +128,18 @@ extension ClusterService {
         publish()
     }
 
-    package static func place(_ contact: LinkContact) -> String {
+    static func place(_ contact: LinkContact) -> String {
         "\(SocketEndpoint(address: contact.address, port: contact.controlPort))"
     }
 
-    // MARK: Orders
-
-    /// An order that holds from now: kept, told, carried out. How many queued messages it concerns here.
-    @discardableResult
-    package func keep(_ order: Order, isOurs: Bool, now: Timestamp) async -> Int {
-        member?.driver.keep(.order(order))
-        let failure = await store.order(order)
-        if isOurs {
-            say(order, now: now)
-        } else {
-            // An older one about the same subject that we said is not to be heard any more.
-            member?.driver.withdraw(OrderFact.self, about: order.subject)
-        }
-        record(
-            "order",
-            fields: [
-                ("subject", order.subject.kind.word), ("number", "\(order.number)"), ("by", order.by),
-                ("reason", order.reason), ("lifted", "\(order.isLifted)"),
-                ("stored", failure.map(\.description) ?? "yes"),
-            ])
-        return await carryOut(order)
-    }
-
-    private func carryOut(_ order: Order) async -> Int {
-        guard let me = member?.me else { return 0 }
-        let node = NodeID(octets: order.subject.octets)
-        // One that has ended replaced another of its subject, which is over by it.
-        let isOver = order.isOver(at: WallClock.now())
-        switch order.subject.kind {
-        case .eviction:
-            guard let node, !isOver else { return 0 }
-            // By its last word; asked before it is nobody's any more.
-            let row = await list().members.first { $0.node == node.hex }
-            await evict(node, number: order.number)
-            return row?.load?.queuedMessages ?? 0
-        case .drain:
-            if node == me, isOfThisMembership(order) {
-                host?.setDraining(!order.isLifted && !isOver, by: order)
-            }
-        case .leave:
-            if node == me, isOfThisMembership(order) { obeyLeave(order) }
-        case .operatorKey:
-            obeyOperators()
-            await takeBack(member?.orders.takeDropped() ?? [])
-        case .revocation:
-            let count = host?.obey([order]) ?? 0
-            note(order)
-            applyRevocations()
-            return count
-        default: return host?.obey([order]) ?? 0
-        }
-        return 0
-    }
-
-    /// Ends orders of a removed key that its removal does not list.
-    private func takeBack(_ orders: [Order]) async {
-        await store.forget(orders)
-        for order in orders {
-            member?.driver.withdraw(OrderFact.self, about: order.subject)
-            _ = await carryOut(order.withdrawn(at: WallClock.now()))
-        }
-    }
-
-    /// Who was told to leave and was let in again by a newer word is not to leave again.
-    private func isOfThisMembership(_ order: Order) -> Bool {
-        guard let member else { return false }
-        return order.number > member.book.admission(of: member.me)?.number ?? 0
-    }
-
-    /// What was ordered before this start holds from the start.
-    func obeyStored(now: Timestamp) {
-        guard let member else { return }
-        let orders = member.orders.all(now: now)
-        obeyAgain()
-        for order in orders {
-            let isMine = NodeID(octets: order.subject.octets) == member.me
-            if order.subject.kind == .revocation { note(order) }
-            guard isMine, !order.isLifted, isOfThisMembership(order) else { continue }
-            if order.subject.kind == .drain { host?.setDraining(true, by: order) }
-            if order.subject.kind == .leave { obeyLeave(order) }
-        }
-        applyRevocations()
-    }
-
-    /// What holds about mail holds, also where the clock was ahead for a while and had ended it.
-    func obeyAgain() {
-        // Those that are over too: an older one, of the time before this cluster, must not hold again.
-        let orders = member.map { Array($0.orders.known) } ?? []
-        _ = host?.obey(orders.filter { ![.eviction, .drain, .leave].contains($0.subject.kind) })
-    }
-
-    private func obeyLeave(_ order: Order) {
-        let isOff = order.isLifted || order.isOver(at: WallClock.now())
-        member?.leaveOrder = isOff ? nil : order
-        if isOff { host?.setLeaving(false, by: order) } else { beginLeaving() }
-    }
-
-    /// Obeys an order to leave as soon as somebody is there to take the queue: not before, since a node that starts sees
-    /// nobody yet, and would close its listeners for nothing.
-    func beginLeaving() {
-        guard let member, let order = member.leaveOrder, member.told.values.contains(.alive) else { return }
-        self.member?.leaveOrder = nil
-        host?.setLeaving(true, by: order)
-    }
-
-    private func evict(_ node: NodeID, number: UInt64) async {
+    func evict(_ node: NodeID, number: UInt64) async {
         guard member?.book.evict(node, number: number) == true else { return }
         let link = member?.directory.introduction(of: node) ?? member?.evictedLinks[node]
         member?.evictedLinks[node] = link
         _ = await store.evict(node, number: number, link: link)
         record("evicted", node: node)
         member?.directory.forget(node)
-        member?.confirmed[node] = nil
-        member?.copies[node] = nil
-        member?.copiesTold[node] = nil
+        handle(copies: .evicted(node))
         member?.abilities[node] = nil
         member?.linked.forget(node)
         member?.withoutBulk.remove(node)
@@ -264,11 +149,10 @@ extension ClusterService {
             return
         }
         publish()
-        sayLoad()
-        member?.told[node] = .evicted
-        host?.member(node, is: .evicted)
+        await sayLoad()
+        await set(.evicted, of: node)
         await takeFreedKeys()
-        await giveUpOldKey()
+        await handle(rotation: .evicted(node))
     }
 
     /// A link key belongs to whoever was heard to claim it first: what an evicted member claimed may be another's, who was not
@@ -278,34 +162,5 @@ extension ClusterService {
         where said.value.introduction.node == said.origin && said.origin != member?.me {
             await introduced(said.value)
         }
-    }
-
-    // MARK: Revoked origins
-
-    private func note(_ order: Order) {
-        guard let revocation = Revocation(subject: order.subject.octets, order.payload),
-            case .origin(let node) = revocation.subject
-        else { return }
-        guard !order.isLifted else {
-            member?.revocations[node] = nil
-            return
-        }
-        let covered = revocation.covered[node]
-        member?.revocations[node] = (order, covered?.counter ?? 0, covered?.incarnation ?? 0)
-    }
-
-    /// While the order holds nothing that the origin judges counts, and afterwards nothing that it covered.
-    func applyRevocations() {
-        guard let member else { return }
-        let now = WallClock.now()
-        let revoked = member.revocations.mapValues { entry -> Version in
-            let isOver = entry.order.expires.map { $0 <= now } ?? false
-            return isOver
-                ? Version(incarnation: entry.incarnation, counter: entry.covered)
-                : Version(incarnation: .max, counter: .max)
-        }
-        guard revoked != member.revoked else { return }
-        self.member?.revoked = revoked
-        member.driver.setRevoked(revoked)
     }
 }

@@ -42,7 +42,7 @@ extension ClusterService {
     func rotate() async throws -> UInt64 {
         guard let member, let own = member.directory.introduction(of: member.me), let contact = own.contact
         else { throw NodeError("this node is in no cluster") }
-        guard !member.isRotating else {
+        guard !member.rotation.isInProgress else {
             throw NodeError("the last change of keys is not confirmed by all members yet")
         }
         let next = try LinkKeyPair.generate()
@@ -65,41 +65,32 @@ extension ClusterService {
                 "the new key could not be stored: \(failure); restart the node, then try again")
         }
         _ = self.member?.directory.take(introduction)
-        self.member?.isRotating = true
         self.member?.newestKey = next.key
-        publish()
-        introduce()
-        await giveUpOldKey()
+        await handle(rotation: .began(serial: link.serial))
         return link.serial
     }
 
-    /// Members that have not confirmed a member's newest key. Who has left in order is not waited for: let in anew, it is
-    /// told of the newest keys.
-    func unconfirmed(_ node: NodeID) -> [NodeID] {
-        guard let member, let newest = member.directory.introduction(of: node)?.link.serial else { return [] }
-        return member.book.members.filter { other in
-            guard other != node, member.told[other] != .left else { return false }
-            if other == member.me { return false }  // we have it: that is how we know of it
-            return (member.confirmed[other]?[node] ?? 0) < newest
+    func handle(rotation event: KeyRotation.Event) async {
+        guard let others = member?.others else { return }
+        for action in member?.rotation.handle(event, others: others) ?? [] {
+            switch action {
+            case .announce:
+                publish()
+                introduce()
+            case .retireOldKey: await retireOldKey()
+            }
         }
     }
 
-    /// Our own key before the newest goes once all have the newest; then they hear that it is gone.
-    func giveUpOldKey() async {
-        guard let member, member.isRotating, !member.isRetiring, unconfirmed(member.me).isEmpty else {
-            return
-        }
-        self.member?.isRetiring = true
-        defer { self.member?.isRetiring = false }
+    private func retireOldKey() async {
+        guard let member else { return }
         do throws(KeyStoreError) { try keys.finish() } catch {
-            return record("link-key", fields: [("failed", "\(error)")])
+            record("link-key", fields: [("failed", "\(error)")])
+            return await handle(rotation: .retireFailed)
         }
-        // † Only then do others hear that the old key is gone: who still showed it would be turned away.
         await member.driver.transport.retire()
-        self.member?.isRotating = false
         self.member?.directory.confirmed(member.me)
-        publish()
-        introduce()
+        await handle(rotation: .retired)
         record("link-key", fields: [("confirmed", "by all")])
     }
 }

@@ -11,10 +11,6 @@ extension ClusterService {
     private static let tick: Duration = .seconds(1)
     /// Others are told how this node fares so often, if it is news to them.
     private static let loadInterval: Duration = .seconds(5)
-    /// And at least so often: what is said lives for two minutes.
-    private static let loadRefresh: Duration = .seconds(40)
-    /// Words that others may be about to say again after a start are not said for them before.
-    private static let silenceAfterStart: Duration = .seconds(15)
 
     func hear(_ outputs: AsyncStream<ClusterDriver.Output>) async {
         for await output in outputs {
@@ -32,8 +28,8 @@ extension ClusterService {
         switch action {
         case .started(_, let storeIsOld):
             handle(storeIsOld ? .restoreDetected : .started)
-            sayAnew()
-            if let departed = member?.departed.values { member?.driver.recall(Array(departed)) }
+            await sayAnew()
+            if let departed = member?.history.departed.values { member?.driver.recall(Array(departed)) }
             // Members whom the store knows are there from the first moment on: no change tells of them, and their links
             // may have come up while this node was still asking.
             for node in member?.book.members ?? [] { await tellStanding(of: node) }
@@ -43,13 +39,13 @@ extension ClusterService {
             await confirmPlace()
         case .storeIsOld:
             handle(.restoreDetected)
-            sayAnew()
+            await sayAnew()
         case .overtaken(let seen):
             record("copy-outlived", fields: [("seen", "\(seen)")])
-            sayAnew()
+            await sayAnew()
         case .changed(let node, let from, let to): await changed(node, from, to)
-        case .copyAsks(let node, let place): copyAsks(node, at: place)
-        case .cloneSeen: cloneSeen()
+        case .copyAsks(let node, let place): handle(copies: .seen(node, at: place))
+        case .cloneSeen: handle(copies: .ownCopySeen)
         case .facts(let changes): await learn(changes)
         case .statements(let statements, let bearer): await learn(statements, from: bearer)
         case .moved(let node, let contact): await moved(node, to: contact)
@@ -75,19 +71,19 @@ extension ClusterService {
         case .joinRequest(let request): await answer(request)
         case .doorClosed: member?.joinPort = nil
         case .deaf(let endpoint, _):
-            member?.deaf = endpoint
+            member?.unboundEndpoint = endpoint
             record("deaf", fields: [("endpoint", endpoint)])
         case .rested(_, .control), .refused, .turnedAway, .frame: break
         }
     }
 
     /// What was said in an earlier life is void: all of it is said again.
-    private func sayAnew() {
+    private func sayAnew() async {
         guard let driver = member?.driver, let me = member?.me else { return }
-        member?.saidAt = ContinuousClock.now
+        await handle(announcements: .started)
         host?.mailPolicy.knowledge.join(as: me, sayer: driver)
         introduce()
-        sayLoad()
+        await sayLoad()
         if isDrained { driver.declare(.draining) }
     }
 
@@ -97,30 +93,15 @@ extension ClusterService {
         guard to == .alive || to == .left,
             let claim = await member?.driver.claims.first(where: { $0.node == node })
         else { return }
-        if claim.state == .left, member?.departed[node].map(claim.outweighs) ?? true {
-            member?.departed[node] = claim
-            // Who left in order has left, although all that heard it may be started anew: they would take its silence for
-            // death, and wait for it. At once, but for one that leaves again and again.
-            if member?.departedNow.insert(node).inserted == true {
-                _ = await store.persist(departed: claim)
-            } else {
-                member?.heardAnew.insert(node)
-            }
-        }
-        guard claim.incarnation > member?.seen[node] ?? 0 else { return }
-        member?.seen[node] = claim.incarnation
-        member?.heardAnew.insert(node)
+        await handle(history: .changed(claim))
     }
 
-    /// Once a second: a member may begin anew as often as it likes, and each write waits for the disk. Lost, it is asked of
-    /// others at the next start.
-    private func storeHeard() async {
-        let anew = member?.heardAnew ?? []
-        member?.heardAnew = []
-        member?.departedNow = []
-        for node in anew {
-            if let claim = member?.departed[node] { _ = await store.persist(departed: claim) }
-            if let incarnation = member?.seen[node] {
+    private func handle(history event: MemberHistory.Event) async {
+        // If a write fails, the other members supply the information after the next start.
+        for action in member?.history.handle(event) ?? [] {
+            switch action {
+            case .storeDeparture(let claim): _ = await store.persist(departed: claim)
+            case .storeIncarnation(let incarnation, let node):
                 _ = await store.persist(seen: incarnation, of: node)
             }
         }
@@ -143,22 +124,15 @@ extension ClusterService {
         // That it is evicted is the operator's word, which stands in the book: the driver may not know it yet.
         let standing =
             member.book.isMember(node)
-            ? Self.standing(state, isReached: member.reaches(node)) : .evicted
-        guard member.told[node] != standing else { return }
-        self.member?.told[node] = standing
-        host?.member(node, is: standing)
-        beginLeaving()
-        // A change of keys may have waited for it alone.
-        if standing == .left { await giveUpOldKey() }
+            ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
+        if member.availability[node] != standing { await set(standing, of: node) }
     }
 
-    private static func standing(_ state: MemberState?, isReached: Bool) -> MemberAvailability {
-        switch state {
-        case .left: .left
-        case .alive, .suspect: isReached ? .alive : .silent
-        case .draining: isReached ? .drained : .silent
-        case .joining, .parked, .dead, nil: .silent
-        }
+    func set(_ availability: MemberAvailability, of node: NodeID) async {
+        member?.availability[node] = availability
+        host?.member(node, is: availability)
+        await handle(orders: .receivers(areAvailable: member?.availability.values.contains(.alive) == true))
+        if availability == .left { await handle(rotation: .memberLeft) }
     }
 
     /// Everything has another owner: others hear that this node goes, and then it is a member no more.
@@ -177,10 +151,10 @@ extension ClusterService {
     private static let farewell: Duration = .seconds(2)
 
     /// Others see in `members` that this one takes no mail.
-    package func declare(draining isOn: Bool) {
+    package func declare(draining isOn: Bool) async {
         isDrained = isOn
         member?.driver.declare(isOn ? .draining : .alive)
-        sayLoad()
+        await sayLoad()
     }
 
     // MARK: Time
@@ -188,25 +162,23 @@ extension ClusterService {
     func keepTime() async {
         var turn = 0
         var watch = ClockWatch()
-        let clock = SharedKnowledge.systemClock()
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.tick)
             guard let member, !Task.isCancelled else { return }
             for (subject, fact) in host?.mailPolicy.knowledge.dueFacts() ?? [] {
                 member.driver.say(fact, about: subject)
             }
-            if watch.wentBack(clock()) { obeyAgain() }
-            applyRevocations()
+            if watch.wentBack(clock()) { await handle(orders: .clockWentBack(Array(member.orders.known))) }
+            await handle(orders: .tick)
             await watchStart()
-            endSightings()
-            await storeHeard()
+            handle(copies: .tick)
+            await handle(history: .tick)
             await takeIntroductions()
             tellOfStrangers()
             turn += 1
             if turn.isMultiple(of: 60) { self.member?.lines = [:] }
             if turn.isMultiple(of: Int(Self.loadInterval.components.seconds)) {
-                sayLoadIfDue()
-                await sayForOthers()
+                await checkAnnouncements()
             }
         }
     }
@@ -221,19 +193,17 @@ extension ClusterService {
         }
     }
 
-    func sayLoad() {
-        if let load = ownLoad() { say(load) }
+    func sayLoad() async {
+        if let load = ownLoad() { await handle(announcements: .changed(load)) }
     }
 
-    /// Each statement of each member goes to all: a node to which nothing happens says little.
-    private func sayLoadIfDue() {
-        guard let load = ownLoad() else { return }
-        if let (said, at) = member?.loadSaid, !load.isNews(after: said),
-            ContinuousClock.now - at < Self.loadRefresh
-        {
-            return
+    private func checkAnnouncements() async {
+        guard let member else { return }
+        var isLowest = true
+        for node in member.book.members where isLowest && node < member.me {
+            isLowest = await member.driver.state(of: node)?.isPresent != true
         }
-        say(load)
+        if let load = ownLoad() { await handle(announcements: .checked(load, isLowest: isLowest)) }
     }
 
     private func ownLoad() -> MemberLoad? {
@@ -244,19 +214,17 @@ extension ClusterService {
         return load
     }
 
-    private func say(_ load: MemberLoad) {
-        member?.loadSaid = (load, ContinuousClock.now)
-        member?.driver.say(load, about: MemberLoad.Myself())
+    private func handle(announcements event: Announcements.Event) async {
+        for action in member?.announcements.handle(event, now: clock().uptime) ?? [] {
+            switch action {
+            case .publish(let load): member?.driver.say(load, about: MemberLoad.Myself())
+            case .republish: await republish()
+            }
+        }
     }
 
-    /// Orders and admissions that nobody says any more, because who said them restarted or left: the lowest of
-    /// the living says them, so that who comes later hears them.
-    private func sayForOthers() async {
-        guard let member, let saidAt = member.saidAt, ContinuousClock.now - saidAt > Self.silenceAfterStart
-        else { return }
-        for node in member.book.members where node < member.me {
-            if await member.driver.state(of: node)?.isPresent == true { return }
-        }
+    private func republish() async {
+        guard let member else { return }
         let now = WallClock.now()
         for order in member.orders.unspoken(now: now) { say(order, now: now) }
         let spoken = Set(await member.driver.all(AdmissionFact.self).map(\.value.admission))

@@ -28,41 +28,11 @@ extension ClusterService {
                 signatures: Self.text(
                     OperatorWords.marks(by: key, orders: member.orders, admissions: member.book, now: now)))
         }
-        return OperatorList(keys: rows, behind: behind(includingUnheard: true).map(name).sorted())
+        return OperatorList(
+            keys: rows, behind: member.orderChecks.outdated(includingUnknown: true).map(name).sorted())
     }
 
     private static func text(_ octets: [UInt8]) -> String {
         String(decoding: Base64.encode(octets), as: UTF8.self)
-    }
-
-    /// Members that would not understand another operator's key than the first: they run the first release.
-    private func behind(includingUnheard: Bool) -> [NodeID] {
-        guard let member else { return [] }
-        return member.book.members.subtracting(member.gone).subtracting([member.me]).filter { node in
-            member.abilities[node].map { !$0.contains(.operatorKeys) } ?? includingUnheard
-        }
-    }
-
-    /// † A member of the first release refuses what another key than the first has signed, and would go on without the order.
-    func checkUnderstanding(_ order: Order) throws(AdminProblem) {
-        let grantsKey = order.subject.kind == .operatorKey && !order.isLifted
-        guard grantsKey || order.isByGrantedKey else { return }
-        // Who is evicted need not obey; who is to drain or to leave must.
-        let subject = order.subject.kind == .eviction ? NodeID(octets: order.subject.octets) : nil
-        let behind = behind(includingUnheard: grantsKey).filter { $0 != subject }
-        guard !behind.isEmpty else { return }
-        let names = behind.map(name).sorted().joined(separator: ", ")
-        throw AdminProblem(
-            .refused,
-            "\(names) would not obey it: a member of version 0.1.0 knows the cluster's first key alone",
-            advice:
-                "upgrade \(names), or start what does not answer; a member that is gone for good goes by `chappe force-leave`"
-        )
-    }
-
-    /// Keys that were removed let nobody in any more.
-    func obeyOperators() {
-        guard let removed = member?.orders.removedOperators else { return }
-        member?.book.removedOperators = removed
     }
 }

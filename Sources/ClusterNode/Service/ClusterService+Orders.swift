@@ -1,20 +1,61 @@
 package import AdminProtocol
+import HostSystem
 import MailValues
 import Membership
+import QueueEngine
 
 extension ClusterService {
-    /// An order is checked where it is given: members must not have to judge how long it may hold.
-    static func checkLifetime(of order: Order, now: Timestamp) throws(AdminProblem) {
-        guard let expires = order.expires else { return }
-        guard expires > now else {
-            throw AdminProblem(
-                .refused, "the order ended at \(Moment(expires)), before it was given",
-                advice: "compare the clocks of this node and of the machine on which it was signed")
+    /// An order that holds from now: kept, told, carried out. How many queued messages it concerns here.
+    @discardableResult
+    func keep(_ order: Order, isOurs: Bool, now: Timestamp) async -> Int {
+        member?.driver.keep(.order(order))
+        let failure = await store.order(order)
+        if isOurs {
+            say(order, now: now)
+        } else {
+            // An older one about the same subject that we said is not to be heard any more.
+            member?.driver.withdraw(OrderFact.self, about: order.subject)
         }
-        guard expires - now <= Order.lifetimeLongest else {
-            throw AdminProblem(
-                .badRequest, "an order cannot end later than in \(Order.daysLongest) days",
-                advice: "without an end it holds until a newer order replaces it")
+        record(
+            "order",
+            fields: [
+                ("subject", order.subject.kind.word), ("number", "\(order.number)"), ("by", order.by),
+                ("reason", order.reason), ("lifted", "\(order.isLifted)"),
+                ("stored", failure.map(\.description) ?? "yes"),
+            ])
+        return await handle(orders: .received(order))
+    }
+
+    /// Returns the number of queued messages that the event affects.
+    @discardableResult
+    func handle(orders event: OrderEffects.Event) async -> Int {
+        let admission = member.flatMap { $0.book.admission(of: $0.me)?.number } ?? 0
+        var count = 0
+        for action in member?.orderEffects.handle(event, admission: admission, now: WallClock.now()) ?? [] {
+            switch action {
+            case .evict(let node, let number):
+                // Read first: the eviction removes the member's last report.
+                count += await list().members.first { $0.node == node.hex }?.load?.queuedMessages ?? 0
+                await evict(node, number: number)
+            case .drain(let isOn, let order): host?.setDraining(isOn, by: order)
+            case .leave(let isOn, let order): host?.setLeaving(isOn, by: order)
+            case .updateOperators: await updateOperators()
+            case .applyToMail(let orders): count += host?.obey(orders) ?? 0
+            case .setRevoked(let revoked): member?.driver.setRevoked(revoked)
+            }
+        }
+        return count
+    }
+
+    /// A removed key admits no more nodes, and its orders end unless the removal lists them.
+    private func updateOperators() async {
+        guard let removed = member?.orders.removedOperators else { return }
+        member?.book.removedOperators = removed
+        let dropped = member?.orders.takeDropped() ?? []
+        await store.forget(dropped)
+        for order in dropped {
+            member?.driver.withdraw(OrderFact.self, about: order.subject)
+            await handle(orders: .received(order.withdrawn(at: WallClock.now())))
         }
     }
 

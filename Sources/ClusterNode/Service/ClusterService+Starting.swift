@@ -11,16 +11,6 @@ extension ClusterService {
         handle(.startChecked(isDeaf: start.isDeaf, isRefused: start.isRefused))
     }
 
-    /// Members that have left in order, as the store remembers it: nobody waits for their answers.
-    static func absent(_ content: ClusterStore.Content) -> Set<NodeID> {
-        Set(content.departed.values.filter { $0.incarnation >= content.seen[$0.node] ?? 0 }.map(\.node))
-    }
-
-    /// Whether there is nobody who could answer.
-    static func isAlone(_ me: NodeID, _ content: ClusterStore.Content) -> Bool {
-        content.book.members.subtracting(absent(content)).subtracting([me]).isEmpty
-    }
-
     /// What `status` says of a start that is not over.
     func startProblem() async -> NodeStatus.Problem {
         guard let member else { return .init(.degraded, "starts") }

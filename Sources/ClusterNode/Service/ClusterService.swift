@@ -1,5 +1,5 @@
-package import Convergence
-package import Cryptography
+import Convergence
+import Cryptography
 import GossipTransport
 import HandoverProtocol
 package import HostSystem
@@ -33,70 +33,52 @@ package actor ClusterService {
         }
     }
 
-    /// What a member has.
-    package struct Member: Sendable {
-        package let identity: Ed25519PrivateKey
+    /// The state of one membership.
+    struct Member: Sendable {
+        let identity: Ed25519PrivateKey
         let driver: ClusterDriver
         var book: AdmissionBook
-        package var directory: MemberDirectory
-        package var orders: OrderBook
-        /// Origins whose judgements were taken back, with the orders that did.
-        var revocations: [NodeID: (order: Order, covered: UInt64, incarnation: UInt64)] = [:]
-        /// As the driver has it.
-        package var revoked: [NodeID: Version] = [:]
-        package var seen: [NodeID: UInt64]
-        /// The last word of members that left in order.
-        var departed: [NodeID: Claim]
-        /// How evicted members were reached last.
-        var evictedLinks: [NodeID: Introduction] = [:]
-        /// Of each member what it confirmed of the others' link keys.
-        var confirmed: [NodeID: [NodeID: UInt64]] = [:]
-        var isRotating: Bool
-        var isRetiring = false
-        /// The newest under which this node listens: a join port opens under it.
+        var directory: MemberDirectory
+        var orders: OrderBook
+        var orderEffects: OrderEffects
+        var history: MemberHistory
+        var rotation: KeyRotation
+        var copies = CopyWatch()
+        var announcements = Announcements()
+        var introductions = UpdateThrottle<MemberFact>()
+        /// The newest link key that this node listens with. The join port uses it.
         var newestKey: LinkKey
-        /// When members said last that a second process has this node's key; nil: none does, or it is gone.
-        var cloneSeenAt: ContinuousClock.Instant?
-        /// Second processes with a member's key that asked this node questions.
-        var copies: [NodeID: CopySighting] = [:]
-        /// Of each member what it says of such processes.
-        var copiesTold: [NodeID: [NodeID: LinkContact?]] = [:]
-        /// Where the members know this node, while it listens elsewhere and no member has answered.
+        /// The last addresses and keys of evicted members.
+        var evictedLinks: [NodeID: Introduction] = [:]
+        /// This node's previous address, until a member has answered at the new one.
         var formerPlace: LinkContact?
-        /// What each member's version understands.
+        /// What each member's version supports.
         var abilities: [NodeID: MemberFact.Abilities] = [:]
-        var deaf: String?
+        /// An endpoint that could not be bound again.
+        var unboundEndpoint: String?
         var joinPort: (port: UInt16, until: Timestamp, key: LinkKey)?
-        /// Until when an earlier life had promised to open its join port.
+        /// The expiry of the join tokens that were issued before this start.
         var joinPortPromised: Timestamp?
-        /// How the house was told that members stand.
-        var told: [NodeID: MemberAvailability] = [:]
-        /// Members that are reached, and those to which no mail can be handed all the same.
+        /// As last reported to the host.
+        var availability: [NodeID: MemberAvailability] = [:]
         var linked = LinkWatch()
+        /// Members whose link for handovers has failed.
         var withoutBulk: Set<NodeID> = []
-        /// What was said last of how this node fares, and when.
-        var loadSaid: (load: MemberLoad, at: ContinuousClock.Instant)?
-        var saidAt: ContinuousClock.Instant?
-        /// To be obeyed once another member is there.
-        var leaveOrder: Order?
-        /// Members of whose starts and departures the store does not have the last.
-        var heardAnew: Set<NodeID> = []
-        /// Those whose departure was stored in this second.
-        var departedNow: Set<NodeID> = []
-        /// Members' newest statements about their links, for the next tick; one that spoke in this second already.
-        var introductions: [NodeID: MemberFact] = [:]
-        var introduced: Set<NodeID> = []
-        /// What the events said of a member in this minute.
+        /// The number of events about each member in this minute.
         var lines: [NodeID: Int] = [:]
-        /// The transport's refusals as the events had them last, and when.
+        /// The transport's count of refused connections when it was last logged.
         var strangersTold = (count: UInt64(0), at: ContinuousClock.now - .seconds(60))
 
         var me: NodeID { identity.node }
-        package var isCloneSeen: Bool { cloneSeenAt != nil }
-        /// Members that have left in order, as far as is known: their names are free.
-        var gone: Set<NodeID> { Set(told.filter { $0.value == .left }.keys) }
+        var isCloneSeen: Bool { copies.isOwnCopySeen }
+        /// Members that have left. Their names are free.
+        var gone: Set<NodeID> { Set(availability.filter { $0.value == .left }.keys) }
+        /// The other members that have not left.
+        var others: Set<NodeID> { book.members.subtracting(gone).subtracting([me]) }
+        var unconfirmed: Set<NodeID> { rotation.unconfirmed(among: others) }
+        var orderChecks: OrderChecks { OrderChecks(others: others, abilities: abilities) }
 
-        /// Whether mail can be handed to a member, as far as is known: its link for mail may have yet to be asked for.
+        /// The link for handovers connects on demand, so it counts as working until it fails.
         func reaches(_ node: NodeID) -> Bool { linked.contains(node) && !withoutBulk.contains(node) }
     }
 
@@ -104,7 +86,8 @@ package actor ClusterService {
     package let store: ClusterStore
     let keys: ClusterKeys
     private(set) weak var host: (any ClusterHost)?
-    package var member: Member?
+    let clock = SharedKnowledge.systemClock()
+    var member: Member?
     private(set) var participation: Participation
     /// It takes no new sessions, by an operator's word; members are told at each start.
     var isDrained = false
@@ -202,11 +185,14 @@ package actor ClusterService {
         if let next, await listen(under: next, besides: ports, by: driver) != nil { newest = next.key }
         member = Member(
             identity: identity, driver: driver, book: book, directory: directory, orders: orders,
-            seen: content.seen, departed: content.departed, isRotating: next != nil, newestKey: newest)
+            orderEffects: OrderEffects(me: identity.node), history: content.history,
+            rotation: KeyRotation(serial: own?.link.serial ?? 1, isInProgress: next != nil), newestKey: newest
+        )
         for node in book.members where node != identity.node { member?.linked.expect(node, now: now) }
         member?.formerPlace = formerPlace
         member?.evictedLinks = content.evictedLinks
-        handle(.began(needsAnswer: !isAdmittedNow && !Self.isAlone(identity.node, content)))
+        let isAlone = book.members.subtracting(content.history.absent).isSubset(of: [identity.node])
+        handle(.began(needsAnswer: !isAdmittedNow && !isAlone))
         member?.joinPortPromised = content.joinPortUntil
         if let moved { record("moved", fields: [("to", Self.place(moved))]) }
         await host?.startHandover(as: identity.node, over: driver.transport)
@@ -223,7 +209,7 @@ package actor ClusterService {
             await heard
             await self?.ended(why)
         }
-        obeyStored(now: now)
+        await handle(orders: .loaded(member.map { Array($0.orders.known) } ?? []))
         publish()
     }
 
@@ -261,7 +247,7 @@ package actor ClusterService {
         settings.statements = StatementBook(orders: orders, admissions: content.book)
         settings.start = self.settings.start
         settings.start.contact = contact
-        settings.start.absent = Self.absent(content)
+        settings.start.absent = content.history.absent
         let store = store
         do throws(TransportError) {
             return try ClusterDriver(
@@ -307,7 +293,8 @@ package actor ClusterService {
             let address = member.directory.introduction(of: node).flatMap(Self.address(of:))
             let keys = member.directory.keys.accepted(of: node).compactMap { LinkKey(octets: $0) }
             return ClusterMember(
-                node: node, address: address, linkKeys: Set(keys), incarnation: member.seen[node] ?? 0)
+                node: node, address: address, linkKeys: Set(keys), incarnation: member.history.seen[node] ?? 0
+            )
         }
         member.driver.setEvictions(Self.evictions(member))
         member.driver.setMembers(all)
@@ -338,9 +325,10 @@ package actor ClusterService {
         for node in member.book.members where node != member.me {
             confirmed[node] = member.directory.introduction(of: node)?.link.serial
         }
-        let oldest = member.isRotating ? own.link.serial - 1 : own.link.serial
-        member.driver.say(
-            ownFact(own, confirmed: confirmed, oldestSerial: oldest), about: MemberLoad.Myself())
+        var fact = MemberFact(own, confirmed: confirmed, oldestSerial: member.rotation.oldestSerial)
+        fact.abilities = .ours
+        fact.copies = member.copies.seenHere
+        member.driver.say(fact, about: MemberLoad.Myself())
     }
 
     /// Of what one member does to itself: no more lines in a minute than somebody will read.
@@ -389,4 +377,8 @@ package actor ClusterService {
         let matching = book.members.filter { $0.hex.hasPrefix(text.lowercased()) }
         return text.utf8.count >= 4 && matching.count == 1 ? matching.first : nil
     }
+}
+
+extension ClusterStore.Content {
+    fileprivate var history: MemberHistory { MemberHistory(seen: seen, departed: departed) }
 }

@@ -1,0 +1,63 @@
+import AdminProtocol
+import MailValues
+import Membership
+
+/// What this node sees of another member, and what `chappe status` reports about it.
+struct MemberHealth: Sendable {
+    var name: String
+    var state: MemberState?
+    var load: MemberLoad?
+    var contact: LinkContact?
+    /// Since when the control link is down, if that is longer than a reconnect takes.
+    var unlinkedSince: Timestamp?
+    /// The control link is up, but the link for handovers has failed.
+    var isBulkFailing = false
+
+    /// If more than half of the cluster is silent, this node is probably cut off, and those members are not blamed.
+    static func problems(of others: [MemberHealth]) -> [NodeStatus.Problem] {
+        let silent = others.filter { $0.state == .dead }.map(\.name).sorted()
+        let expected = others.count { $0.state != .left }
+        guard 2 * silent.count > expected + 1 else { return others.compactMap(\.problem) }
+        let isolation = NodeStatus.Problem(
+            .degraded,
+            "gets no answer from \(silent.count) of the \(expected) other members "
+                + "(\(silent.joined(separator: ", "))): this node is probably cut off from them",
+            advice:
+                "check the network and the firewall of this node, and run `chappe members` on another one; "
+                + "do not evict members from here")
+        return [isolation] + others.filter { $0.state != .dead }.compactMap(\.problem)
+    }
+
+    private var problem: NodeStatus.Problem? {
+        if state == .dead {
+            return .init(
+                .degraded, "\(name) does not answer",
+                advice:
+                    "start it, or check the network between the nodes; only if its disk is lost for good: "
+                    + "`chappe force-leave \(name) --reason …`")
+        }
+        guard state?.isPresent == true, let load, load.isQuarantined || load.isDiskFull else {
+            return linkProblem
+        }
+        return .init(
+            .degraded,
+            load.isQuarantined
+                ? "\(name) delivers nothing: its data was restored from an older copy"
+                : "\(name) accepts no mail: its disk is full", advice: "run `chappe status` on \(name)")
+    }
+
+    private var linkProblem: NodeStatus.Problem? {
+        if state == .alive || state == .draining, let unlinkedSince {
+            let address = contact.map(ClusterService.place) ?? "it"
+            return .init(
+                .degraded, "cannot reach \(name), which others see alive, since \(Moment(unlinkedSince))",
+                advice:
+                    "check the network from here to \(address); `chappe doctor` there checks the other direction"
+            )
+        }
+        guard isBulkFailing, let contact else { return nil }
+        return .init(
+            .degraded, "\(name) is up, but this node cannot hand mail over to it",
+            advice: "check that the firewall lets this node connect to its port \(contact.bulkPort)")
+    }
+}

@@ -1,0 +1,59 @@
+import AdminProtocol
+import Cryptography
+import GossipTransport
+import HandoverProtocol
+import MailValues
+import Membership
+import QueueEngine
+import Synchronization
+import Telemetry
+import TestSupport
+import Testing
+
+@testable import ClusterNode
+
+@Suite("The cluster service and its host")
+struct ClusterServiceTests {
+    private final class InlineLane: Lane {
+        func run(_ job: @escaping @Sendable () -> Void) { job() }
+    }
+
+    private final class RecordingHost: ClusterHost {
+        let mailPolicy = (
+            knowledge: KnowledgeFixture().knowledge,
+            localOrders: LocalOrders(MemoryQueue(), lane: InlineLane())
+        )
+        let load = MemberLoad()
+        let queueActivity = QueueActivity()
+        private let recorded = Mutex<[String]>([])
+
+        var calls: [String] { recorded.withLock { $0 } }
+        private func note(_ call: String) { recorded.withLock { $0.append(call) } }
+
+        func log(_ event: Telemetry.Event) { note("log") }
+        func allowDelivery(_ isAllowed: Bool) { note(isAllowed ? "deliver" : "do not deliver") }
+        func refuseMail(because obstacle: String?) { note(obstacle == nil ? "accept mail" : "refuse mail") }
+        func holdQueueAtNextStart() -> String? { "this host has no queue" }
+        func exitAsCopy(message: String) { note("exit") }
+        func obey(_ orders: [Order]) -> Int { 0 }
+        func setDraining(_ isOn: Bool, by order: Order) { note("drain \(isOn)") }
+        func setLeaving(_ isOn: Bool, by order: Order) { note("leave \(isOn)") }
+        func startHandover(as node: NodeID, over transport: GossipTransport) { note("start handover") }
+        func receive(_ frame: LinkFrame) { note("frame") }
+        func member(_ node: NodeID, is availability: MemberAvailability) { note("member \(availability)") }
+    }
+
+    @Test("a node that turns out to be a copy stops delivery and intake before it exits")
+    func copy() async throws {
+        let host = RecordingHost()
+        let service = ClusterService(
+            .init(folder: "/nonexistent", address: nil, port: 0, name: "n1"),
+            store: ClusterStore(MemoryQueue(), lane: InlineLane()))
+        await service.attach(host)
+        try await service.start(nil)
+        #expect(host.calls == ["deliver", "accept mail"])
+        await service.handle(.began(needsAnswer: true))
+        await service.handle(.ended(.cloned))
+        #expect(host.calls.dropFirst(2) == ["refuse mail", "do not deliver", "refuse mail", "log", "exit"])
+    }
+}
