@@ -9,7 +9,7 @@ package import Membership
 ///
 /// One loop takes what happens in order and carries out each of the machine's actions before it looks at the
 /// next event: what must be synced before a frame is sent is synced first.
-package actor ClusterDriver: FactSayer {
+package actor ClusterDriver: FactPublisher {
     package struct Settings: Sendable {
         package var cluster: ClusterID
         /// This node's identity.
@@ -54,7 +54,7 @@ package actor ClusterDriver: FactSayer {
     }
 
     /// What the driver needs from the rest of the node.
-    package struct Seams: Sendable {
+    package struct Callbacks: Sendable {
         /// Returns once the incarnation is on disk, else why it is not.
         package var persist: @Sendable (_ incarnation: UInt64) async -> String?
         /// The store is older than what others saw: returns once it is noted for the next life that what is queued is not to
@@ -100,10 +100,10 @@ package actor ClusterDriver: FactSayer {
     package nonisolated let transport: GossipTransport
     private nonisolated let executor = DriverExecutor()
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
-    private let seams: Seams
+    private let callbacks: Callbacks
     private let inputs: AsyncStream<Input>
     private let inbox: AsyncStream<Input>.Continuation
-    private let desk: FrameDesk
+    private let queue: FrameQueue
     private let began = ContinuousClock.now
     private var machine: ClusterMachine
     private var members: [NodeID: ClusterMember] = [:]
@@ -112,31 +112,31 @@ package actor ClusterDriver: FactSayer {
     private var timer: (wake: Uptime, task: Task<Void, Never>)?
     private var end: ClusterEnd?
     /// That a member knows this node was told, or is no news any more.
-    private var isKnownTold = false
+    private var isAnswerReported = false
     private var counted = ClusterRefusals()
     private var refusalLog = RefusalLog()
 
     /// Binds the ports, and lets nobody in until `run`.
-    package init(_ settings: Settings, linkKey: LinkKeyPair, seams: Seams) throws(TransportError) {
+    package init(_ settings: Settings, linkKey: LinkKeyPair, callbacks: Callbacks) throws(TransportError) {
         let (inputs, inbox) = AsyncStream.makeStream(of: Input.self)
-        let desk = FrameDesk()
+        let queue = FrameQueue()
         transport = try GossipTransport(settings.transport, linkKey: linkKey) { event in
             // Mail on its way to an heir is none of the machine's business, and must not delay it.
             if case .frame(let frame) = event, frame.channel == .bulk {
-                seams.bulk(frame)
+                callbacks.bulk(frame)
                 return
             }
             // What the house says, and which links stand, is never dropped: a flood must not drown the word that ends it.
             if case .frame(let frame) = event {
-                if desk.put(frame) { inbox.yield(.frames) }
+                if queue.put(frame) { inbox.yield(.frames) }
                 return
             }
             inbox.yield(.link(event))
         }
         self.inputs = inputs
         self.inbox = inbox
-        self.desk = desk
-        self.seams = seams
+        self.queue = queue
+        self.callbacks = callbacks
         inbox.yield(.members(settings.members))
         machine = ClusterMachine(
             cluster: settings.cluster, key: settings.key, stored: settings.stored,
@@ -195,7 +195,7 @@ package actor ClusterDriver: FactSayer {
 
     package var refusals: ClusterRefusals {
         var refusals = counted
-        refusals.overflow = desk.dropped
+        refusals.overflow = queue.dropped
         return refusals
     }
 
@@ -229,7 +229,8 @@ package actor ClusterDriver: FactSayer {
     package nonisolated func progressed(count: UInt64) { inbox.yield(.progressed(count: count)) }
 
     /// Publishes a fact of this node. It is dropped if the node has reached the limit for its kind.
-    package nonisolated func say<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration? = nil) {
+    package nonisolated func publish<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration? = nil)
+    {
         inbox.yield(
             .change { machine, now, actions in
                 try? machine.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
@@ -338,18 +339,18 @@ package actor ClusterDriver: FactSayer {
         let began = ContinuousClock.now
         var now = began
         while now - began < Self.framesLongest {
-            guard let frame = desk.take() else { return }
+            guard let frame = queue.take() else { return }
             await take(frame)
             guard end == nil else { return }
             let ended = ContinuousClock.now
-            desk.charge(frame.peer, ended - now)
+            queue.charge(frame.peer, ended - now)
             now = ended
         }
         inbox.yield(.frames)
     }
 
     private func take(_ event: LinkEvent) async {
-        seams.tell(.link(event))
+        callbacks.tell(.link(event))
         switch event {
         case .up(let node, .control): await handle(.linkUp(node))
         case .down(let node, .control): await handle(.linkDown(node))
@@ -376,7 +377,7 @@ package actor ClusterDriver: FactSayer {
 
     private func tell(_ reason: String, of peer: NodeID) {
         guard let count = refusalLog.count(reason, of: peer, now: now.uptime) else { return }
-        seams.tell(.refused(peer, reason: reason, count: count))
+        callbacks.tell(.refused(peer, reason: reason, count: count))
     }
 
     private func change(_ all: [ClusterMember]) async {
@@ -384,7 +385,7 @@ package actor ClusterDriver: FactSayer {
         for (node, member) in members {
             guard let still = new[node] else {
                 transport.evict(node)
-                desk.forget(node)
+                queue.forget(node)
                 continue
             }
             for key in member.linkKeys.subtracting(still.linkKeys) { transport.withdraw(key) }
@@ -402,16 +403,16 @@ package actor ClusterDriver: FactSayer {
     private func handle(_ event: ClusterMachine.Event) async {
         machine.handle(event, now: now, using: &random, into: &actions)
         await carryOut()
-        guard !isKnownTold else { return }
-        isKnownTold = machine.start?.isKnown ?? true
-        if isKnownTold { seams.tell(.answered) }
+        guard !isAnswerReported else { return }
+        isAnswerReported = machine.start?.isKnown ?? true
+        if isAnswerReported { callbacks.tell(.answered) }
     }
 
     private func carryOut() async {
         let actions = actions
         self.actions.removeAll(keepingCapacity: true)
         // † Before the new incarnation is on the disk: the next life would find nothing amiss, and deliver all of it again.
-        if actions.contains(where: \.isOfAnOldStore), let failure = await seams.hold() {
+        if actions.contains(where: \.isOfAnOldStore), let failure = await callbacks.hold() {
             end = .notStored(failure)
             return
         }
@@ -433,18 +434,18 @@ package actor ClusterDriver: FactSayer {
         case .factRefused(.outdated, _): break
         case .factRefused(let refusal, let bearer):
             counted.facts += 1
-            tell(refusal.words, of: bearer)
+            tell(refusal.summary, of: bearer)
         case .statementRefused(let bearer):
             counted.orders += 1
             tell("an order or an admission that proves nothing", of: bearer)
         case .persist(let incarnation):
-            if let failure = await seams.persist(incarnation) { end = .notStored(failure) }
+            if let failure = await callbacks.persist(incarnation) { end = .notStored(failure) }
         case .stopCloned: end = .cloned
         case .evicted: end = .evicted
         case .refused(let refusal, let peer):
             counted.count(refusal)
-            tell(refusal.words, of: peer)
-        default: seams.tell(.action(action))
+            tell(refusal.summary, of: peer)
+        default: callbacks.tell(.action(action))
         }
     }
 }
@@ -458,7 +459,7 @@ extension ClusterAction {
 }
 
 extension FrameRefusal {
-    fileprivate var words: String {
+    fileprivate var summary: String {
         switch self {
         case .otherCluster: "a frame of another cluster"
         case .otherName: "a frame under another's name"
@@ -469,7 +470,7 @@ extension FrameRefusal {
 }
 
 extension FactRefusal {
-    fileprivate var words: String {
+    fileprivate var summary: String {
         switch self {
         case .stranger: "a fact of one that is no member"
         case .signature: "a fact without its origin's signature"

@@ -17,11 +17,11 @@ package struct ClusterJoinPort: Sendable {
         package var failure: StoreError?
     }
 
-    private let keeper: JoinHandler
+    private let handler: JoinHandler
     private let store: ClusterStore
 
     package init(identity: Ed25519PrivateKey, store: ClusterStore) {
-        keeper = JoinHandler(identity: identity)
+        handler = JoinHandler(identity: identity)
         self.store = store
     }
 
@@ -31,7 +31,7 @@ package struct ClusterJoinPort: Sendable {
         departed: Set<NodeID> = [], now: Timestamp
     ) async -> Outcome {
         var outcome = Outcome(book: book)
-        let actions = keeper.handle(
+        let actions = handler.handle(
             request.octets, from: request.key.octets, book: &outcome.book, introductions: introductions,
             evictions: evictions, departed: departed, now: now)
         for action in actions {

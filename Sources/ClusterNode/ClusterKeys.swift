@@ -22,7 +22,7 @@ package struct ClusterKeys: Sendable {
     }
 
     /// This node is another one from now on: its next identity is made when it is asked for.
-    func renounce() throws(KeyStoreError) {
+    func removeAll() throws(KeyStoreError) {
         for file in [nextFile, linkFile, identityFile] { try file.remove() }
     }
 

@@ -85,8 +85,8 @@ package final class LocalOrders: Sendable {
 
     /// Makes room for an order about a subject: if there is none, half of the orders that are over go, those first that ended
     /// first. False: as many are in force as there may be.
-    package func makeRoom(for subject: Order.Subject, now: Timestamp) -> Bool {
-        let (hasRoom, gone) = orders.withLock { orders -> (Bool, [Order.Subject]) in
+    package func reserveSpace(for subject: Order.Subject, now: Timestamp) -> Bool {
+        let (hasSpace, gone) = orders.withLock { orders -> (Bool, [Order.Subject]) in
             guard orders[subject] == nil, orders.count >= countMost else { return (true, []) }
             let over = orders.values.filter { $0.isOver(at: now) }
                 .sorted { $0.expires ?? now < $1.expires ?? now }.map(\.subject)
@@ -95,7 +95,7 @@ package final class LocalOrders: Sendable {
             return (orders.count < countMost, gone)
         }
         forget(gone)
-        return hasRoom
+        return hasSpace
     }
 
     // MARK: Draining

@@ -127,7 +127,7 @@ package final class GossipTransport: Sendable {
     package func closeJoinPort() { mailbox.put(.closeJoinPort) }
 
     /// Answers a request to join; he may ask again.
-    package func answer(_ visitor: JoinPortVisitor, _ octets: [UInt8]) {
+    package func answer(_ visitor: JoinPortClient, _ octets: [UInt8]) {
         mailbox.put(.answer(visitor, octets))
     }
 

@@ -40,10 +40,10 @@ package struct JoinRequest: Sendable, Equatable {
     package let key: LinkKey
     package let octets: [UInt8]
     /// By which the answer finds him.
-    package let visitor: JoinPortVisitor
+    package let visitor: JoinPortClient
 }
 
-package struct JoinPortVisitor: Sendable, Hashable {
+package struct JoinPortClient: Sendable, Hashable {
     let route: [UInt8]
     /// The join port that it connected to: routes mean nothing at another one.
     let joinPort: UInt64

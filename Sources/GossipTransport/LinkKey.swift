@@ -15,8 +15,8 @@ package struct LinkKey: Hashable, Sendable {
 
     /// Nil unless there are 64 hexadecimal digits.
     package init?(hex: some StringProtocol) {
-        guard let words = NodeID(hex: hex) else { return nil }  // of the same size and shape
-        octets = words.octets
+        guard let parsed = NodeID(hex: hex) else { return nil }  // of the same size and shape
+        octets = parsed.octets
     }
 
     package var hex: String { NodeID(octets: octets)?.hex ?? "" }

@@ -21,7 +21,7 @@ final class Mailbox: Sendable {
         case retire(@Sendable () -> Void)
         case openJoinPort(UInt16, Duration, @Sendable (Result<UInt16, TransportError>) -> Void)
         case closeJoinPort
-        case answer(JoinPortVisitor, [UInt8])
+        case answer(JoinPortClient, [UInt8])
     }
 
     struct Content: Sendable {

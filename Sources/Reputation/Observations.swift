@@ -62,7 +62,7 @@ package struct Observations: Sendable {
     package mutating func count(
         _ kind: Counters.Kind, of subject: ReputationSubject, by amount: Float = 1, now: Uptime
     ) -> Counters {
-        let place = places[subject] ?? makeRoom(for: subject, now: now.milliseconds)
+        let place = places[subject] ?? reserveSpace(for: subject, now: now.milliseconds)
         seen[place].decay(to: now.milliseconds)
         seen[place].counters[kind] = min(seen[place].counters[kind] + amount, Counters.highest)
         if !seen[place].isWaiting, isWorthTelling(seen[place]) {
@@ -125,7 +125,7 @@ package struct Observations: Sendable {
         }
     }
 
-    private mutating func makeRoom(for subject: ReputationSubject, now: Int64) -> Int {
+    private mutating func reserveSpace(for subject: ReputationSubject, now: Int64) -> Int {
         let fresh = Seen(subject: subject, counters: .zero, told: nil, asOf: now, toldAt: now)
         if seen.count < settings.subjectCount {
             seen.append(fresh)

@@ -5,7 +5,7 @@ package import MailValues
 ///
 /// Sums are made when something changes, so that to ask costs a few look-ups and a multiplication.
 package struct Reputations: Sendable {
-    private struct Word: Sendable {
+    private struct Report: Sendable {
         var origin: NodeID
         var counters: Counters
     }
@@ -13,7 +13,7 @@ package struct Reputations: Sendable {
     /// All origins' words about one subject. They decay alike, so what stands here keeps its proportions, and
     /// only needs the factor since `asOf`.
     private struct Entry: Sendable {
-        var words: [Word]
+        var reports: [Report]
         var merged: Counters
         var witnesses: Int
         var asOf: Int64
@@ -85,7 +85,7 @@ package struct Reputations: Sendable {
                 else { continue }
                 forget(subject, by: origin, now: now.milliseconds)
             case .forgotten(let origin):
-                for (subject, entry) in entries where entry.words.contains(where: { $0.origin == origin }) {
+                for (subject, entry) in entries where entry.reports.contains(where: { $0.origin == origin }) {
                     forget(subject, by: origin, now: now.milliseconds)
                 }
             }
@@ -95,12 +95,12 @@ package struct Reputations: Sendable {
     private mutating func set(
         _ counters: Counters, of subject: ReputationSubject, by origin: NodeID, now: Int64
     ) {
-        var entry = entries[subject] ?? Entry(words: [], merged: .zero, witnesses: 0, asOf: now)
+        var entry = entries[subject] ?? Entry(reports: [], merged: .zero, witnesses: 0, asOf: now)
         Self.decay(&entry, to: now)
-        if let place = entry.words.firstIndex(where: { $0.origin == origin }) {
-            entry.words[place].counters = counters
+        if let place = entry.reports.firstIndex(where: { $0.origin == origin }) {
+            entry.reports[place].counters = counters
         } else {
-            entry.words.append(Word(origin: origin, counters: counters))
+            entry.reports.append(Report(origin: origin, counters: counters))
         }
         merge(&entry)
         entries[subject] = entry
@@ -108,8 +108,8 @@ package struct Reputations: Sendable {
 
     private mutating func forget(_ subject: ReputationSubject, by origin: NodeID, now: Int64) {
         guard var entry = entries[subject] else { return }
-        entry.words.removeAll { $0.origin == origin }
-        guard !entry.words.isEmpty else {
+        entry.reports.removeAll { $0.origin == origin }
+        guard !entry.reports.isEmpty else {
             entries[subject] = nil
             return
         }
@@ -120,15 +120,15 @@ package struct Reputations: Sendable {
 
     private static func decay(_ entry: inout Entry, to now: Int64) {
         let factor = Decay.factor(milliseconds: now - entry.asOf)
-        for place in entry.words.indices {
-            entry.words[place].counters = entry.words[place].counters.decayed(by: factor)
+        for place in entry.reports.indices {
+            entry.reports[place].counters = entry.reports[place].counters.decayed(by: factor)
         }
         entry.asOf = now
     }
 
     private func merge(_ entry: inout Entry) {
-        entry.merged = .cappedSum(entry.words.map(\.counters))
-        entry.witnesses = entry.words.count {
+        entry.merged = .cappedSum(entry.reports.map(\.counters))
+        entry.witnesses = entry.reports.count {
             $0.origin != node && Standing($0.counters).slows
         }
     }
@@ -142,17 +142,17 @@ package struct Reputations: Sendable {
     }
 
     /// Who said what about a subject; for the operator's eye.
-    package func words(
+    package func reports(
         about subject: ReputationSubject, now: Uptime
     ) -> [(origin: NodeID, counters: Counters)] {
         guard let entry = entries[subject] else { return [] }
         let factor = Decay.factor(milliseconds: now.milliseconds - entry.asOf)
-        return entry.words.map { ($0.origin, $0.counters.decayed(by: factor)) }
+        return entry.reports.map { ($0.origin, $0.counters.decayed(by: factor)) }
     }
 
     /// What this node thinks of a subject: of each counter the larger of what it counted itself, up to this
     /// moment and uncapped, and what all words come to. What it has seen itself nobody talks it out of.
-    package func standing(of subject: ReputationSubject, now: Uptime) -> Standing {
+    package func rating(of subject: ReputationSubject, now: Uptime) -> Standing {
         let counted = observations.counters(of: subject, now: now)
         let own = counted.map { Standing($0) }
         guard let entry = entries[subject] else {
@@ -163,25 +163,25 @@ package struct Reputations: Sendable {
         }
         let heard = entry.merged.decayed(by: Decay.factor(milliseconds: now.milliseconds - entry.asOf)).lanes
         guard let counted, let own else {
-            var standing = Standing(Counters(lanes: heard))
-            standing.witnesses = entry.witnesses
-            return standing
+            var rating = Standing(Counters(lanes: heard))
+            rating.witnesses = entry.witnesses
+            return rating
         }
         let lanes = counted.lanes.replacing(with: heard, where: counted.lanes .< heard)
-        var standing = Standing(Counters(lanes: lanes))
-        standing.witnesses = entry.witnesses + (own.slows ? 1 : 0)
-        standing.isOwnEvidence = own.refuses
-        if own.slows { standing.score = min(standing.score, own.score) }
-        return standing
+        var rating = Standing(Counters(lanes: lanes))
+        rating.witnesses = entry.witnesses + (own.slows ? 1 : 0)
+        rating.isOwnEvidence = own.refuses
+        if own.slows { rating.score = min(rating.score, own.score) }
+        return rating
     }
 
     /// What this node thinks of an address: of itself if it is known, else of its neighbourhood, which must
     /// have done a good deal before it speaks for one of its own.
-    package func standing(of address: IPAddress, now: Uptime) -> Standing {
+    package func rating(of address: IPAddress, now: Uptime) -> Standing {
         let (narrow, wide) = ReputationSubject.networks(of: address)
-        let own = standing(of: .network(narrow), now: now)
+        let own = rating(of: .network(narrow), now: now)
         guard own.sureness < Standing.slowSureness else { return own }
-        var around = standing(of: .network(wide), now: now)
+        var around = rating(of: .network(wide), now: now)
         guard around.sureness > own.sureness else { return own }
         // Guilt by neighbourhood slows down and never refuses.
         around.score = max(around.score, (Standing.refuseScore + Standing.slowScore) / 2)

@@ -18,7 +18,7 @@ struct CampaignWatchTests {
     private static let other = Fingerprint(.attachment, digest: [UInt8](repeating: 4, count: 32))!
 
     /// A queue in memory behind a dispatcher that does not run: what waits, waits.
-    private struct House {
+    private struct Fixture {
         let world = World()
         let store: MemoryQueue
         let metrics = NodeMetrics()
@@ -74,67 +74,67 @@ struct CampaignWatchTests {
 
     @Test("an order holds what bears the fingerprint and nothing else, says why, and its revocation frees it")
     func orders() async {
-        let house = House()
-        let meant = [house.accept([World.fingerprint]), house.accept([Self.other, World.fingerprint])]
-        let others = [house.accept([Self.other]), house.accept([])]
-        let byHand = house.accept(
+        let fixture = Fixture()
+        let meant = [fixture.accept([World.fingerprint]), fixture.accept([Self.other, World.fingerprint])]
+        let others = [fixture.accept([Self.other]), fixture.accept([])]
+        let byHand = fixture.accept(
             [World.fingerprint],
             hold: Envelope.Hold(by: "operator:0", reason: "look", since: Timestamp(seconds: 1)))
-        await house.watching {
-            house.world.condemn()
-            await house.until { meant.allSatisfy { house.hold(of: $0) != nil } }
-            #expect(house.hold(of: meant[0])?.by == "verdict:\(World.fingerprint)")
-            #expect(house.hold(of: meant[0])?.reason == "condemned by anna, order 1: because")
-            #expect(house.store.contents.envelopes[byHand]?.holds.count == 2)
-            #expect(others.allSatisfy { house.hold(of: $0) == nil })
-            house.world.revoke(.fingerprint(World.fingerprint))
-            await house.until { meant.allSatisfy { house.hold(of: $0) == nil } }
+        await fixture.watching {
+            fixture.world.reportCampaign()
+            await fixture.until { meant.allSatisfy { fixture.hold(of: $0) != nil } }
+            #expect(fixture.hold(of: meant[0])?.by == "verdict:\(World.fingerprint)")
+            #expect(fixture.hold(of: meant[0])?.reason == "condemned by anna, order 1: because")
+            #expect(fixture.store.contents.envelopes[byHand]?.holds.count == 2)
+            #expect(others.allSatisfy { fixture.hold(of: $0) == nil })
+            fixture.world.revoke(.fingerprint(World.fingerprint))
+            await fixture.until { meant.allSatisfy { fixture.hold(of: $0) == nil } }
             #expect(
-                house.store.contents.envelopes[byHand]?.holds.map(\.by) == ["operator:0"],
+                fixture.store.contents.envelopes[byHand]?.holds.map(\.by) == ["operator:0"],
                 "what an operator held stays")
         }
-        #expect(house.metrics.verdictsHeld.value == 3 && house.metrics.verdictsFreed.value == 3)
+        #expect(fixture.metrics.verdictsHeld.value == 3 && fixture.metrics.verdictsFreed.value == 3)
     }
 
     @Test("one other node's word holds; taking back all that it said frees")
-    func words() async {
-        let house = House()
-        let id = house.accept([World.fingerprint])
-        await house.watching {
-            house.world.hearVerdict(from: 2)
-            await house.until { house.hold(of: id) != nil }
-            house.world.revoke(.origin(World.node(2)))
-            await house.until { house.hold(of: id) == nil }
+    func reports() async {
+        let fixture = Fixture()
+        let id = fixture.accept([World.fingerprint])
+        await fixture.watching {
+            fixture.world.receiveCampaign(from: 2)
+            await fixture.until { fixture.hold(of: id) != nil }
+            fixture.world.revoke(.origin(World.node(2)))
+            await fixture.until { fixture.hold(of: id) == nil }
         }
     }
 
     @Test("a message with two condemned fingerprints is freed with the second")
     func both() async {
-        let house = House()
-        let id = house.accept([World.fingerprint, Self.other])
-        let witness = house.accept([World.fingerprint])
-        await house.watching {
-            house.world.condemn()
-            house.world.condemn(Self.other)
-            await house.until { house.hold(of: id) != nil && house.hold(of: witness) != nil }
-            house.world.revoke(.fingerprint(World.fingerprint))
-            await house.until { house.hold(of: witness) == nil }
-            #expect(house.hold(of: id) != nil)
-            house.world.revoke(.fingerprint(Self.other))
-            await house.until { house.hold(of: id) == nil }
+        let fixture = Fixture()
+        let id = fixture.accept([World.fingerprint, Self.other])
+        let witness = fixture.accept([World.fingerprint])
+        await fixture.watching {
+            fixture.world.reportCampaign()
+            fixture.world.reportCampaign(Self.other)
+            await fixture.until { fixture.hold(of: id) != nil && fixture.hold(of: witness) != nil }
+            fixture.world.revoke(.fingerprint(World.fingerprint))
+            await fixture.until { fixture.hold(of: witness) == nil }
+            #expect(fixture.hold(of: id) != nil)
+            fixture.world.revoke(.fingerprint(Self.other))
+            await fixture.until { fixture.hold(of: id) == nil }
         }
     }
 
     @Test("a listener that only notes verdicts keeps its mail moving, but for what the operator condemned")
     func noted() async {
-        let house = House(rule: .note)
-        let id = house.accept([World.fingerprint])
-        let ordered = house.accept([Self.other])
-        await house.watching {
-            house.world.hearVerdict(from: 2, 3)
-            house.world.condemn(Self.other)
-            await house.until { house.hold(of: ordered) != nil }
-            #expect(house.hold(of: id) == nil)
+        let fixture = Fixture(rule: .note)
+        let id = fixture.accept([World.fingerprint])
+        let ordered = fixture.accept([Self.other])
+        await fixture.watching {
+            fixture.world.receiveCampaign(from: 2, 3)
+            fixture.world.reportCampaign(Self.other)
+            await fixture.until { fixture.hold(of: ordered) != nil }
+            #expect(fixture.hold(of: id) == nil)
         }
     }
 
@@ -142,28 +142,28 @@ struct CampaignWatchTests {
         "what an operator lets go is not held again by the same verdicts, also after a start, but by another")
     func overruled() async {
         let third = Fingerprint(.attachment, digest: [UInt8](repeating: 8, count: 32))!
-        let house = House()
-        let id = house.accept([World.fingerprint, Self.other, third])
-        let witness = house.accept([World.fingerprint])
+        let fixture = Fixture()
+        let id = fixture.accept([World.fingerprint, Self.other, third])
+        let witness = fixture.accept([World.fingerprint])
         let release = OperationOrder(
             .release, by: "operator:0", reason: "our own newsletter", overruling: [Self.other])
-        await house.watching {
-            house.world.condemn()
-            await house.until { house.hold(of: id) != nil && house.hold(of: witness) != nil }
-            house.world.condemn(Self.other)
+        await fixture.watching {
+            fixture.world.reportCampaign()
+            await fixture.until { fixture.hold(of: id) != nil && fixture.hold(of: witness) != nil }
+            fixture.world.reportCampaign(Self.other)
             await #expect(throws: Never.self) {
-                try await house.dispatcher.carryOut(release, on: .ids([id]))
+                try await fixture.dispatcher.carryOut(release, on: .ids([id]))
             }
-            #expect(house.hold(of: id) == nil && house.hold(of: witness) != nil)
-            #expect(house.store.contents.envelopes[id]?.fingerprints == [third])
+            #expect(fixture.hold(of: id) == nil && fixture.hold(of: witness) != nil)
+            #expect(fixture.store.contents.envelopes[id]?.fingerprints == [third])
         }
-        let second = House(store: house.store)
-        second.world.condemn()
-        second.world.condemn(Self.other)
+        let second = Fixture(store: fixture.store)
+        second.world.reportCampaign()
+        second.world.reportCampaign(Self.other)
         await second.watching {
             #expect(throws: Never.self) { _ = try second.dispatcher.rebuild() }
             second.watch.queueLoaded()
-            second.world.condemn(third)
+            second.world.reportCampaign(third)
             await second.until { second.hold(of: id) != nil }
             #expect(second.hold(of: id)?.by == "verdict:\(third)")
         }
@@ -173,13 +173,13 @@ struct CampaignWatchTests {
         "what the store holds at a start is found by verdicts that were known before, and freed by revocations"
     )
     func restart() async throws {
-        let first = House()
+        let first = Fixture()
         let kept = first.accept([World.fingerprint])
         let held = first.accept(
             [Self.other],
             hold: Envelope.Hold(by: "verdict:\(Self.other)", reason: "x", since: Timestamp(seconds: 1)))
-        let second = House(store: first.store)
-        second.world.condemn()
+        let second = Fixture(store: first.store)
+        second.world.reportCampaign()
         second.world.revoke(.fingerprint(Self.other))
         await second.watching {
             #expect(throws: Never.self) { _ = try second.dispatcher.rebuild() }

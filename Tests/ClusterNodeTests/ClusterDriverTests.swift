@@ -54,7 +54,7 @@ struct ClusterDriverTests {
             settings.facts = statements == nil ? nil : FactTable([OrderFact.description])
             driver = try ClusterDriver(
                 settings, linkKey: pair,
-                seams: ClusterDriver.Seams(
+                callbacks: ClusterDriver.Callbacks(
                     persist: { incarnation in
                         world.stored.withLock { $0 = incarnation }
                         return nil
@@ -64,7 +64,7 @@ struct ClusterDriverTests {
                         world.held.withLock { $0 = stored }
                         return nil
                     },
-                    tell: { news in world.log.withLock { $0.append(news) } }))
+                    tell: { outputs in world.log.withLock { $0.append(outputs) } }))
             running = Task { [driver] in await driver.run() }
         }
 
@@ -82,8 +82,8 @@ struct ClusterDriverTests {
                 linkKeys: [pair.key], incarnation: stored)
         }
 
-        func hears(_ news: ClusterDriver.Output) async {
-            while !log.contains(news), !Task.isCancelled { await Task.yield() }
+        func hears(_ outputs: ClusterDriver.Output) async {
+            while !log.contains(outputs), !Task.isCancelled { await Task.yield() }
         }
 
         func sees(_ others: [Node], as state: MemberState) async {
@@ -207,7 +207,7 @@ struct ClusterDriverTests {
                 cluster: cluster, key: key, stored: 4,
                 members: [ClusterMember(node: key.node, address: nil, linkKeys: [pair.key])],
                 transport: TransportSettings(bindAddress: IPAddress("127.0.0.1")!)), linkKey: pair,
-            seams: ClusterDriver.Seams(persist: { _ in "no space left" }, tell: { _ in }))
+            callbacks: ClusterDriver.Callbacks(persist: { _ in "no space left" }, tell: { _ in }))
         #expect(await driver.run() == .notStored("no space left"))
     }
 }

@@ -27,7 +27,7 @@ struct ClusterJoinPortTests {
     }
 
     /// The first member with its join port open, and who knocks.
-    private struct House {
+    private struct Fixture {
         let identity: Ed25519PrivateKey
         let pair: LinkKeyPair
         let transport: GossipTransport
@@ -44,7 +44,7 @@ struct ClusterJoinPortTests {
             number: number, expires: now + .seconds(3600), using: &random)
     }
 
-    private func house() async throws -> House {
+    private func fixture() async throws -> Fixture {
         let identity = Ed25519PrivateKey.generate()
         let pair = try LinkKeyPair.generate()
         let (requests, visitors) = AsyncStream.makeStream(of: JoinRequest.self)
@@ -59,42 +59,42 @@ struct ClusterJoinPortTests {
         #expect(book.take(founding) == .taken)
         let store = ClusterStore(queue, lane: InlineLane())
         #expect(await store.found(book) == nil)
-        return House(
+        return Fixture(
             identity: identity, pair: pair, transport: transport, requests: requests,
             joinPort: ClusterJoinPort(identity: identity, store: store), book: book,
             port: try await transport.openJoinPort(for: .seconds(60)))
     }
 
-    private func knock(
-        _ house: House, _ attempt: JoinAttempt, _ pair: LinkKeyPair, timeout: Duration = .seconds(20)
+    private func requestJoin(
+        _ fixture: Fixture, _ attempt: JoinAttempt, _ pair: LinkKeyPair, timeout: Duration = .seconds(20)
     ) async throws(JoinPortCallError) -> [UInt8] {
         try await JoinPortCall.ask(
-            loopback, port: house.port, key: house.pair.key, as: pair, attempt.request, timeout: timeout)
+            loopback, port: fixture.port, key: fixture.pair.key, as: pair, attempt.request, timeout: timeout)
     }
 
     /// Serves one visitor.
-    private func serve(_ house: House, _ book: inout AdmissionBook) async -> ClusterJoinPort.Outcome {
-        var visitors = house.requests.makeAsyncIterator()
+    private func serve(_ fixture: Fixture, _ book: inout AdmissionBook) async -> ClusterJoinPort.Outcome {
+        var visitors = fixture.requests.makeAsyncIterator()
         guard let request = await visitors.next() else { return ClusterJoinPort.Outcome(book: book) }
-        let outcome = await house.joinPort.serve(request, book: book, introductions: [], now: now)
+        let outcome = await fixture.joinPort.serve(request, book: book, introductions: [], now: now)
         book = outcome.book
-        if let answer = outcome.answer { house.transport.answer(request.visitor, answer) }
+        if let answer = outcome.answer { fixture.transport.answer(request.visitor, answer) }
         return outcome
     }
 
     @Test("who has a token is in, knows the members, and is remembered; the token brings in nobody else")
     func joins() async throws {
-        let house = try await house()
-        var members = house.book
-        let token = token(2, at: house.identity.node, house.pair.key)
+        let fixture = try await fixture()
+        var members = fixture.book
+        let token = token(2, at: fixture.identity.node, fixture.pair.key)
         let bert = Ed25519PrivateKey.generate()
         let pair = try LinkKeyPair.generate()
         let attempt = try #require(
             JoinAttempt(token, name: "bert", linkKey: pair.key.octets, identity: bert, memberOf: nil))
-        async let answer = knock(house, attempt, pair)
-        #expect(await serve(house, &members).admitted?.node == bert.node)
+        async let answer = requestJoin(fixture, attempt, pair)
+        #expect(await serve(fixture, &members).admitted?.node == bert.node)
         let book = try attempt.welcome(from: try await answer, now: now).book
-        #expect(book.members == [bert.node, house.identity.node])
+        #expect(book.members == [bert.node, fixture.identity.node])
         let stored = try #require(try ClusterStore(queue, lane: InlineLane()).load())
         #expect(stored.book.members == book.members)
 
@@ -102,18 +102,18 @@ struct ClusterJoinPortTests {
         let other = try LinkKeyPair.generate()
         let second = try #require(
             JoinAttempt(token, name: "carl", linkKey: other.key.octets, identity: carl, memberOf: nil))
-        async let refusal = knock(house, second, other)
-        #expect(await serve(house, &members).refusal == .used)
+        async let refusal = requestJoin(fixture, second, other)
+        #expect(await serve(fixture, &members).refusal == .used)
         let words = try await refusal
         #expect(throws: JoinRefusal.used) { try second.welcome(from: words, now: now) }
-        house.transport.shutdown()
+        fixture.transport.shutdown()
     }
 
     @Test("while nothing can be stored nobody is let in, and who asks again later is")
     func storeFails() async throws {
-        let house = try await house()
-        var members = house.book
-        let token = token(2, at: house.identity.node, house.pair.key)
+        let fixture = try await fixture()
+        var members = fixture.book
+        let token = token(2, at: fixture.identity.node, fixture.pair.key)
         let pair = try LinkKeyPair.generate()
         let attempt = try #require(
             JoinAttempt(
@@ -121,18 +121,18 @@ struct ClusterJoinPortTests {
         queue.fail(1, with: .full)
         async let silence: Result<[UInt8], JoinPortCallError> = {
             do throws(JoinPortCallError) {
-                return .success(try await knock(house, attempt, pair, timeout: .milliseconds(500)))
+                return .success(try await requestJoin(fixture, attempt, pair, timeout: .milliseconds(500)))
             } catch { return .failure(error) }
         }()
-        #expect(await serve(house, &members).failure == .full)
+        #expect(await serve(fixture, &members).failure == .full)
         guard case .failure = await silence else {
             Issue.record("an answer, although nothing was stored")
             return
         }
         #expect(members.members.count == 1)
-        async let answer = knock(house, attempt, pair)
-        #expect(await serve(house, &members).admitted != nil)
+        async let answer = requestJoin(fixture, attempt, pair)
+        #expect(await serve(fixture, &members).admitted != nil)
         #expect(try attempt.welcome(from: try await answer, now: now).book.members.count == 2)
-        house.transport.shutdown()
+        fixture.transport.shutdown()
     }
 }

@@ -10,10 +10,10 @@ import Synchronization
 
 /// Node 1's knowledge of the world, what it says and whom it tells, on a clock that stands.
 final class KnowledgeFixture: Sendable {
-    final class Ear: FactSayer {
+    final class Publisher: FactPublisher {
         private let state = Mutex<[(kind: FactKind, subject: [UInt8])]>([])
         var said: [(kind: FactKind, subject: [UInt8])] { state.withLock { $0 } }
-        func say<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?) {
+        func publish<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?) {
             state.withLock { $0.append((F.description.kind, F.octets(of: subject))) }
         }
     }
@@ -24,7 +24,7 @@ final class KnowledgeFixture: Sendable {
     static let network = BlockSubject.network(Network("198.51.100.9")!)
     static let fingerprint = Fingerprint(.body, digest: [UInt8](repeating: 3, count: 32))!
 
-    let ear = Ear()
+    let publisher = Publisher()
     let knowledge: SharedKnowledge
     private let milliseconds: @Sendable (Int64) -> Int64
     private let touched = Mutex<[Fingerprint]>([])
@@ -39,7 +39,7 @@ final class KnowledgeFixture: Sendable {
         settings.follows = follows
         knowledge = SharedKnowledge(node: SharedKnowledge.nobody, settings: settings) { time.reading }
         milliseconds = { time.advance($0) }
-        knowledge.join(as: Self.node(1), sayer: ear)
+        knowledge.join(as: Self.node(1), publisher: publisher)
         knowledge.watchCampaigns { [weak self] fingerprints in
             self?.touched.withLock { $0 += fingerprints }
         }
@@ -95,7 +95,7 @@ final class KnowledgeFixture: Sendable {
         }
     }
 
-    func hearVerdict(_ fingerprint: Fingerprint = fingerprint, from origins: UInt8...) {
+    func receiveCampaign(_ fingerprint: Fingerprint = fingerprint, from origins: UInt8...) {
         for origin in origins { hear(Self.verdict(at: now), about: fingerprint, from: origin) }
     }
 
@@ -129,7 +129,8 @@ final class KnowledgeFixture: Sendable {
         ])
     }
 
-    func condemn(_ fingerprint: Fingerprint = fingerprint, number: UInt64 = 1, isLifted: Bool = false) {
+    func reportCampaign(_ fingerprint: Fingerprint = fingerprint, number: UInt64 = 1, isLifted: Bool = false)
+    {
         knowledge.apply(orders: [order(.verdict, fingerprint.octets, number, isLifted: isLifted)])
     }
 

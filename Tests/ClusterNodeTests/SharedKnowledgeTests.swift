@@ -150,8 +150,8 @@ struct KnownBlocksTests {
         let world = World()
         for _ in 0..<20 { world.knowledge.count(.refusedRelay, 1, by: sender()) }
         #expect(world.knowledge.opinion(of: World.outside) == GateOpinion(.refuse, .own))
-        #expect(world.ear.said.map(\.kind) == [BlockFact.description.kind])
-        #expect(world.ear.said.map(\.subject) == [World.network.octets])
+        #expect(world.publisher.said.map(\.kind) == [BlockFact.description.kind])
+        #expect(world.publisher.said.map(\.subject) == [World.network.octets])
         #expect(world.knowledge.block(World.network)?.evidence == ["session 7 at mx"])
         #expect(
             world.knowledge.dueFacts().contains { $0.subject == .network(Network("198.51.100.9")!) })
@@ -186,7 +186,7 @@ struct KnownBlocksTests {
         let world = World(protected: [Network("198.51.100.0/24")!])
         for _ in 0..<100 { world.knowledge.count(.refusedRelay, 1, by: sender()) }
         #expect(world.knowledge.reputation(of: .network(Network("198.51.100.9")!)).own == nil)
-        #expect(world.ear.said.isEmpty)
+        #expect(world.publisher.said.isEmpty)
     }
 
     @Test("one liar among five slows a host down at most, whatever figures it tells; two can have it refused")
@@ -198,7 +198,7 @@ struct KnownBlocksTests {
         #expect(world.knowledge.opinion(of: World.outside).consequence == .slowDown)
         world.hear(ReputationFact(counters: Counters([.trap: 1e9])), about: subject, from: 3)
         #expect(world.knowledge.opinion(of: World.outside) == GateOpinion(.refuse, .reputation))
-        #expect(world.knowledge.reputation(of: subject).words.map(\.origin).count == 2)
+        #expect(world.knowledge.reputation(of: subject).reports.map(\.origin).count == 2)
         world.revoke(.origin(World.node(2)), number: 1)
         world.revoke(.origin(World.node(3)), number: 2)
         #expect(world.knowledge.opinion(of: World.outside) == .nothing)
@@ -226,7 +226,7 @@ struct KnownBlocksTests {
 }
 
 @Suite("What a node knows of campaigns")
-struct KnownVerdictsTests {
+struct KnownCampaignsTests {
     typealias World = KnowledgeFixture
 
     struct Case: Sendable, CustomTestStringConvertible {
@@ -245,55 +245,55 @@ struct KnownVerdictsTests {
         "one other node's word holds, two act, an order acts alone, and a revocation ends it",
         arguments: [
             Case("nobody says anything", .none) { _ in },
-            Case("one other node", .hold) { $0.hearVerdict(from: 2) },
-            Case("one other node, again and again", .hold) { for _ in 0..<9 { $0.hearVerdict(from: 2) } },
-            Case("two other nodes", .act) { $0.hearVerdict(from: 2, 3) },
+            Case("one other node", .hold) { $0.receiveCampaign(from: 2) },
+            Case("one other node, again and again", .hold) { for _ in 0..<9 { $0.receiveCampaign(from: 2) } },
+            Case("two other nodes", .act) { $0.receiveCampaign(from: 2, 3) },
             Case("this node", .act) {
                 $0.knowledge.observe(
                     World.verdict(at: $0.now), about: World.fingerprint, lifetime: .seconds(60))
             },
-            Case("the operator", .act) { $0.condemn() },
+            Case("the operator", .act) { $0.reportCampaign() },
             Case("the operator, who lifted it", .none) {
-                $0.condemn()
-                $0.condemn(number: 2, isLifted: true)
+                $0.reportCampaign()
+                $0.reportCampaign(number: 2, isLifted: true)
             },
             Case("two, and a revocation", .none) {
-                $0.hearVerdict(from: 2, 3)
+                $0.receiveCampaign(from: 2, 3)
                 $0.revoke(.fingerprint(World.fingerprint))
             },
             Case("a revocation, and new words after it", .none) {
                 $0.revoke(.fingerprint(World.fingerprint))
-                $0.hearVerdict(from: 2, 3)
+                $0.receiveCampaign(from: 2, 3)
             },
             Case("a revocation of an order", .none) {
-                $0.condemn(number: 1)
+                $0.reportCampaign(number: 1)
                 $0.revoke(.fingerprint(World.fingerprint), number: 2)
             },
             Case("condemned again after its revocation", .act) {
                 $0.revoke(.fingerprint(World.fingerprint), number: 2)
-                $0.condemn(number: 3)
+                $0.reportCampaign(number: 3)
             },
             Case("two, of whom one was taken back", .hold) {
-                $0.hearVerdict(from: 2, 3)
+                $0.receiveCampaign(from: 2, 3)
                 $0.revoke(.origin(World.node(3)))
             },
             Case("a revocation that is over, of what was said before it", .none) {
-                $0.hearVerdict(from: 2)
+                $0.receiveCampaign(from: 2)
                 $0.revoke(
                     .fingerprint(World.fingerprint), expires: $0.now + .seconds(60),
                     covered: [World.node(2): Version(incarnation: 1, counter: 1)])
                 $0.advance(.seconds(61))
             },
             Case("a revocation that is over, and a word after it", .hold) {
-                $0.hearVerdict(from: 2)
+                $0.receiveCampaign(from: 2)
                 $0.revoke(
                     .fingerprint(World.fingerprint), expires: $0.now + .seconds(60),
                     covered: [World.node(2): Version(incarnation: 1, counter: 1)])
-                $0.hearVerdict(from: 2)
+                $0.receiveCampaign(from: 2)
                 $0.advance(.seconds(61))
             },
             Case("a revocation that was lifted", .hold) {
-                $0.hearVerdict(from: 2)
+                $0.receiveCampaign(from: 2)
                 $0.revoke(.fingerprint(World.fingerprint), number: 1)
                 $0.revoke(.fingerprint(World.fingerprint), number: 2, isLifted: true)
             },
@@ -302,13 +302,13 @@ struct KnownVerdictsTests {
         let world = World()
         sample.world(world)
         #expect(world.knowledge.opinion(of: [World.fingerprint]).decision == sample.decision)
-        #expect(world.knowledge.verdict(World.fingerprint)?.decision ?? .none == sample.decision)
+        #expect(world.knowledge.campaign(World.fingerprint)?.decision ?? .none == sample.decision)
     }
 
     @Test("whoever watches hears of each fingerprint that somebody speaks of or takes back")
     func watched() {
         let world = World()
-        world.hearVerdict(from: 2)
+        world.receiveCampaign(from: 2)
         #expect(world.takeTouched() == [World.fingerprint])
         world.revoke(.origin(World.node(2)))
         #expect(world.takeTouched() == [World.fingerprint])
@@ -321,7 +321,7 @@ struct KnownVerdictsTests {
     @Test("a node that begins anew has a minute to say it again before what it held is looked at")
     func forgotten() {
         let world = World()
-        world.hearVerdict(from: 2)
+        world.receiveCampaign(from: 2)
         _ = world.takeTouched()
         world.knowledge.apply([.forgotten(World.node(2))])
         #expect(world.takeTouched() == [])
@@ -333,11 +333,11 @@ struct KnownVerdictsTests {
 
     @Test("a listener's rule says what follows: one other node never rejects, an order is held by note too")
     func rules() {
-        let word = CampaignOpinion(.hold, World.fingerprint, isOrder: false, reason: "")
+        let report = CampaignOpinion(.hold, World.fingerprint, isOrder: false, reason: "")
         let agreed = CampaignOpinion(.act, World.fingerprint, isOrder: false, reason: "")
         let order = CampaignOpinion(.act, World.fingerprint, isOrder: true, reason: "")
         #expect(CampaignRule.allCases.map { $0.deed(about: .nothing) } == [.take, .take, .take, .take])
-        #expect(CampaignRule.allCases.map { $0.deed(about: word) } == [.take, .note, .hold, .hold])
+        #expect(CampaignRule.allCases.map { $0.deed(about: report) } == [.take, .note, .hold, .hold])
         #expect(CampaignRule.allCases.map { $0.deed(about: agreed) } == [.take, .note, .hold, .reject])
         #expect(CampaignRule.allCases.map { $0.deed(about: order) } == [.take, .hold, .hold, .reject])
         let ordered = GateOpinion(.refuse, .order)

@@ -42,13 +42,13 @@ struct Town {
             memberOf: nil)!
     }
 
-    mutating func knock(
+    mutating func requestJoin(
         _ attempt: JoinAttempt, at time: Timestamp? = nil
     ) -> Result<AdmissionBook, JoinRefusal> {
-        knock(attempt.request, attempt, at: time)
+        requestJoin(attempt.request, attempt, at: time)
     }
 
-    mutating func knock(
+    mutating func requestJoin(
         _ request: [UInt8], _ attempt: JoinAttempt, at time: Timestamp? = nil
     ) -> Result<AdmissionBook, JoinRefusal> {
         let actions = JoinHandler(identity: founder).handle(
@@ -99,9 +99,9 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         var town = Town()
         let token = town.token(number: 2)
         let attempt = town.attempt(token)
-        expect(town.knock(attempt), nil)
-        expect(town.knock(attempt), nil)
-        expect(town.knock(town.attempt(token, name: "three")), .used)
+        expect(town.requestJoin(attempt), nil)
+        expect(town.requestJoin(attempt), nil)
+        expect(town.requestJoin(town.attempt(token, name: "three")), .used)
         #expect(town.book.members.count == 2)
     }
 
@@ -110,13 +110,13 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         var town = Town()
         var stranger = Town(seed: 8)
         let expired = town.attempt(town.token(number: 3, expires: Timestamp(seconds: 900)))
-        expect(town.knock(expired), .expired)
-        expect(town.knock(town.attempt(stranger.token(number: 3))), .foreign)
+        expect(town.requestJoin(expired), .expired)
+        expect(town.requestJoin(town.attempt(stranger.token(number: 3))), .foreign)
         let forged = town.token(number: 3, by: stranger.operatorKey)
-        expect(town.knock(town.attempt(forged)), .wrong)
+        expect(town.requestJoin(town.attempt(forged)), .wrong)
         let elsewhere = town.token(number: 3, joinPort: stranger.founder.node)
-        expect(town.knock(town.attempt(elsewhere)), .otherJoinPort)
-        expect(town.knock(town.attempt(town.token(number: 3), name: "ONE")), .nameTaken)
+        expect(town.requestJoin(town.attempt(elsewhere)), .otherJoinPort)
+        expect(town.requestJoin(town.attempt(town.token(number: 3), name: "ONE")), .nameTaken)
         #expect(town.book.members.count == 1)
         for refusal in JoinRefusal.allCases {
             let octets = JoinAnswer.refused(refusal).octets
@@ -129,9 +129,9 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
     func nameOfOneThatLeft() throws {
         var town = Town()
         let old = town.attempt(town.token(number: 2))
-        expect(town.knock(old), nil)
+        expect(town.requestJoin(old), nil)
         let new = town.attempt(town.token(number: 3), link: 3)
-        expect(town.knock(new), .nameTaken)
+        expect(town.requestJoin(new), .nameTaken)
         let actions = JoinHandler(identity: town.founder).handle(
             new.request, from: new.admission.link.linkKey, book: &town.book, introductions: [],
             departed: [old.admission.node], now: town.now)
@@ -159,11 +159,11 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         for place in request.indices {
             var bent = request
             bent[place] ^= 0x11
-            _ = town.knock(bent, attempt)
-            _ = town.knock(Array(request[..<place]), attempt)
+            _ = town.requestJoin(bent, attempt)
+            _ = town.requestJoin(Array(request[..<place]), attempt)
             #expect(town.book.members.count == 1, "octet \(place)")
         }
-        expect(town.knock(attempt), nil)
+        expect(town.requestJoin(attempt), nil)
     }
 
     @Test("bent or cut anywhere, a token is none, and nobody need be asked to know")
@@ -183,7 +183,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
     }
 
     @Test("a token whose holder never showed its secret cannot be used by the doorkeeper for another node")
-    func doorkeeperCannotForge() {
+    func sponsorCannotForge() {
         var town = Town()
         let token = town.token(number: 2)
         let thief = Ed25519PrivateKey.generate(using: &town.dice)
@@ -225,7 +225,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         }
         let attempt = ask(token)
         let node = attempt.admission.node
-        expect(town.knock(attempt), nil)
+        expect(town.requestJoin(attempt), nil)
         let admission = try #require(town.book.admission(of: node))
         let tooLow = town.book.evict(node, number: 2)
         let higher = town.book.evict(node, number: 3)
@@ -233,12 +233,12 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         #expect(town.book.number == 3)
         let again = town.book.take(admission)
         #expect(again == .known && !town.book.isMember(node))
-        expect(town.knock(attempt), .used)
+        expect(town.requestJoin(attempt), .used)
         // Evicted by a clock that runs ahead: a line of today says why it is no good, and a later one is.
         let ahead = town.book.evict(node, number: 9)
         #expect(ahead)
         for (number, refusal) in [(UInt64(8), JoinRefusal?.some(.outdated)), (10, nil)] {
-            expect(town.knock(ask(town.token(number: number))), refusal)
+            expect(town.requestJoin(ask(town.token(number: number))), refusal)
         }
 
         var late = AdmissionBook(cluster: town.cluster, operatorKey: town.operatorKey.publicKey)
@@ -251,7 +251,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
     func welcome() throws {
         var town = Town()
         let before = town.attempt(town.token(number: 2))
-        expect(town.knock(before), nil)
+        expect(town.requestJoin(before), nil)
         let gone = before.admission.node
         let eviction = try #require(
             Order(
@@ -261,7 +261,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         var forged = eviction
         forged.subject.octets = town.founder.node.octets
         let attempt = town.attempt(town.token(number: 4), name: "three", link: 3)
-        expect(town.knock(attempt), nil)
+        expect(town.requestJoin(attempt), nil)
         func welcome(_ orders: [Order]) throws -> JoinAttempt.Welcome {
             let answer = JoinAnswer.welcome(
                 admissions: town.book.all, evictions: [(gone, 3), (town.founder.node, .max)],

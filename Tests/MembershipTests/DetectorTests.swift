@@ -93,7 +93,7 @@ import Testing
     }
 
     @Test("nobody dies by hearsay whom we hear ourselves")
-    func hearsay() {
+    func unconfirmed() {
         var bench = Bench(of: 3)
         bench.now = at(1_000)
         _ = bench.hear(.rumours([]), from: 2)

@@ -106,7 +106,7 @@ struct ReputationFactTests {
 }
 
 @Suite("Standing")
-struct StandingTests {
+struct RatingTests {
     private let address = IPAddress("192.0.2.7")!
     private var subject: ReputationSubject { .network(Network("192.0.2.7/32")!) }
 
@@ -122,9 +122,9 @@ struct StandingTests {
     @Test("a stranger has none, and a few messages make none")
     func strangers() {
         var reputations = Reputations(node: node(1))
-        #expect(reputations.standing(of: address, now: at(0)) == .stranger)
+        #expect(reputations.rating(of: address, now: at(0)) == .stranger)
         reputations.count(.spam, from: address, now: at(0))
-        #expect(reputations.standing(of: address, now: at(0)).consequence == .none)
+        #expect(reputations.rating(of: address, now: at(0)).consequence == .none)
     }
 
     @Test(
@@ -137,7 +137,7 @@ struct StandingTests {
         var reputations = Reputations(node: node(1))
         if own > 0 { reputations.count(.spam, of: subject, by: own, now: at(0)) }
         reputations.apply(liars.map { said(Counters([.trap: 1e6]), by: $0) }, now: at(0))
-        #expect(reputations.standing(of: address, now: at(0)).consequence == consequence)
+        #expect(reputations.rating(of: address, now: at(0)).consequence == consequence)
     }
 
     @Test("one liar among honest ones neither condemns who is good nor acquits who is bad")
@@ -145,11 +145,11 @@ struct StandingTests {
         var good = Reputations(node: node(1))
         good.apply((UInt8(2)...4).map { said(Counters([.good: 100]), by: $0) }, now: at(0))
         good.apply([said(Counters([.trap: 1e9]), by: 5)], now: at(0))
-        #expect(good.standing(of: address, now: at(0)).score > 0)
+        #expect(good.rating(of: address, now: at(0)).score > 0)
         var bad = Reputations(node: node(1))
         bad.apply((UInt8(2)...4).map { said(Counters([.spam: 100]), by: $0) }, now: at(0))
         bad.apply([said(Counters([.good: 1e9]), by: 5)], now: at(0))
-        #expect(bad.standing(of: address, now: at(0)).score < -0.3)
+        #expect(bad.rating(of: address, now: at(0)).score < -0.3)
     }
 
     @Test("what a node has seen itself nobody talks it out of")
@@ -157,7 +157,7 @@ struct StandingTests {
         var reputations = Reputations(node: node(1))
         reputations.count(.spam, of: subject, by: 100, now: at(0))
         reputations.apply([said(Counters([.good: 1e9]), by: 2)], now: at(0))
-        #expect(reputations.standing(of: address, now: at(0)).consequence == .refuse)
+        #expect(reputations.rating(of: address, now: at(0)).consequence == .refuse)
     }
 
     @Test("what was said fades, its way included; what is withdrawn or forgotten counts no more")
@@ -179,9 +179,9 @@ struct StandingTests {
         var reputations = Reputations(node: node(1))
         for host in UInt32(1)...50 { reputations.count(.spam, from: .v4(0xC000_0200 | host), now: at(0)) }
         let stranger = IPAddress("192.0.2.99")!
-        #expect(reputations.standing(of: stranger, now: at(0)).consequence == .slowDown)
+        #expect(reputations.rating(of: stranger, now: at(0)).consequence == .slowDown)
         reputations.count(.good, of: .network(Network("192.0.2.99/32")!), by: 50, now: at(0))
-        #expect(reputations.standing(of: stranger, now: at(0)).consequence == .none)
+        #expect(reputations.rating(of: stranger, now: at(0)).consequence == .none)
     }
 }
 

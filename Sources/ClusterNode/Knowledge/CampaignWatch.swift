@@ -39,8 +39,8 @@ package final class CampaignWatch: Sendable {
         self.metrics = metrics
         self.rule = rule
         calls = AsyncStream.makeStream()
-        let door = calls.continuation
-        knowledge.watchCampaigns { door.yield(.changed($0)) }
+        let inbox = calls.continuation
+        knowledge.watchCampaigns { inbox.yield(.changed($0)) }
     }
 
     /// The queue of the last run is in the schedule now.
@@ -120,7 +120,7 @@ package final class CampaignWatch: Sendable {
         let ids = dispatcher.bearers(of: fingerprint)
         guard !ids.isEmpty else { return false }
         let reason =
-            knowledge.verdict(fingerprint)?.revoked.map {
+            knowledge.campaign(fingerprint)?.revoked.map {
                 "taken back by \($0.by), order \($0.number): \($0.reason)"
             }
             ?? "nobody condemns it any more"

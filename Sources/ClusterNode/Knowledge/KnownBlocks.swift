@@ -5,7 +5,7 @@ import Reputation
 
 /// The nodes' statements and the operator's orders about blocked hosts and accounts.
 struct KnownBlocks: Sendable {
-    struct Word: Sendable, Equatable {
+    struct Report: Sendable, Equatable {
         var fact: BlockFact
         var stamp: Timestamp
         /// When this node's own word ends by itself; nil: the cluster says when.
@@ -13,29 +13,29 @@ struct KnownBlocks: Sendable {
     }
 
     /// Own words while nobody else bounds them: as many as an origin may say in a cluster.
-    static let ownWordsMost = BlockFact.description.bounds.keys
+    static let ownReportsMost = BlockFact.description.bounds.keys
 
-    private(set) var words: [BlockSubject: [NodeID: Word]] = [:]
+    private(set) var reports: [BlockSubject: [NodeID: Report]] = [:]
     private(set) var orders: [BlockSubject: Order] = [:]
     private var lengths = PrefixLengths()
 
-    var subjects: Set<BlockSubject> { Set(words.keys).union(orders.keys) }
+    var subjects: Set<BlockSubject> { Set(reports.keys).union(orders.keys) }
 
     // MARK: Changing
 
-    mutating func set(_ word: Word, about subject: BlockSubject, by origin: NodeID) {
+    mutating func set(_ report: Report, about subject: BlockSubject, by origin: NodeID) {
         enter(subject)
-        words[subject, default: [:]][origin] = word
+        reports[subject, default: [:]][origin] = report
     }
 
     mutating func remove(_ subject: BlockSubject, by origin: NodeID) {
-        guard words[subject]?.removeValue(forKey: origin) != nil else { return }
-        if words[subject]?.isEmpty == true { words[subject] = nil }
+        guard reports[subject]?.removeValue(forKey: origin) != nil else { return }
+        if reports[subject]?.isEmpty == true { reports[subject] = nil }
         leave(subject)
     }
 
     mutating func forget(_ origin: NodeID) {
-        for subject in Array(words.keys) { remove(subject, by: origin) }
+        for subject in Array(reports.keys) { remove(subject, by: origin) }
     }
 
     /// False: an order with a higher number is known.
@@ -54,7 +54,7 @@ struct KnownBlocks: Sendable {
             leave(subject)
             isChanged = true
         }
-        for (subject, said) in words {
+        for (subject, said) in reports {
             guard let until = said[node]?.until, until <= now.uptime else { continue }
             remove(subject, by: node)
             isChanged = true
@@ -64,22 +64,22 @@ struct KnownBlocks: Sendable {
 
     /// What this node says itself goes on under another name.
     mutating func rename(_ old: NodeID, to new: NodeID) {
-        for (subject, said) in words {
-            guard let word = said[old] else { continue }
-            words[subject]?[old] = nil
-            words[subject]?[new] = word
+        for (subject, said) in reports {
+            guard let report = said[old] else { continue }
+            reports[subject]?[old] = nil
+            reports[subject]?[new] = report
         }
     }
 
     private mutating func enter(_ subject: BlockSubject) {
-        guard words[subject] == nil, orders[subject] == nil, case .network(let network) = subject else {
+        guard reports[subject] == nil, orders[subject] == nil, case .network(let network) = subject else {
             return
         }
         lengths.add(network, 1)
     }
 
     private mutating func leave(_ subject: BlockSubject) {
-        guard words[subject] == nil, orders[subject] == nil, case .network(let network) = subject else {
+        guard reports[subject] == nil, orders[subject] == nil, case .network(let network) = subject else {
             return
         }
         lengths.add(network, -1)
@@ -92,20 +92,20 @@ struct KnownBlocks: Sendable {
     }
 
     func view(_ subject: BlockSubject, without revoked: Set<NodeID>) -> BlockFact.View {
-        guard let said = words[subject] else { return BlockFact.merge([]) }
+        guard let said = reports[subject] else { return BlockFact.merge([]) }
         return BlockFact.merge(
-            said.filter { !revoked.contains($0.key) }.map { origin, word in
+            said.filter { !revoked.contains($0.key) }.map { origin, report in
                 // Of a block nobody asks for the version: who revokes it has it withdrawn.
                 Said(
-                    origin: origin, version: Version(incarnation: 0, counter: 0), value: word.fact,
-                    stamp: word.stamp)
+                    origin: origin, version: Version(incarnation: 0, counter: 0), value: report.fact,
+                    stamp: report.stamp)
             })
     }
 
     /// Of the networks about which something is said, those that hold an address, the narrowest first.
     func networks(around address: IPAddress) -> [BlockSubject] {
         lengths.of(address).map { .network(Network(address, prefixLength: $0)) }.filter {
-            words[$0] != nil || orders[$0] != nil
+            reports[$0] != nil || orders[$0] != nil
         }
     }
 }

@@ -5,7 +5,7 @@ import Membership
 
 /// The nodes' statements about campaigns, and the operator's verdicts and withdrawals.
 struct KnownCampaigns: Sendable {
-    struct Word: Sendable, Equatable {
+    struct Report: Sendable, Equatable {
         var fact: CampaignFact
         var counter: UInt64
         var stamp: Timestamp
@@ -14,14 +14,14 @@ struct KnownCampaigns: Sendable {
     }
 
     /// Own words while nobody else bounds them: as many as an origin may say in a cluster.
-    static let ownWordsMost = CampaignFact.description.bounds.keys
+    static let ownReportsMost = CampaignFact.description.bounds.keys
 
-    private(set) var words: [Fingerprint: [NodeID: Word]] = [:]
+    private(set) var reports: [Fingerprint: [NodeID: Report]] = [:]
     private(set) var orders: [Fingerprint: Order] = [:]
     private(set) var revocations: [Fingerprint: Order] = [:]
 
-    var isEmpty: Bool { words.isEmpty && orders.isEmpty }
-    var fingerprints: Set<Fingerprint> { Set(words.keys).union(orders.keys).union(revocations.keys) }
+    var isEmpty: Bool { reports.isEmpty && orders.isEmpty }
+    var fingerprints: Set<Fingerprint> { Set(reports.keys).union(orders.keys).union(revocations.keys) }
 
     // MARK: Changing
 
@@ -29,25 +29,25 @@ struct KnownCampaigns: Sendable {
     /// order is over, either.
     private var covered: [Fingerprint: [NodeID: UInt64]] = [:]
 
-    mutating func set(_ word: Word, about fingerprint: Fingerprint, by origin: NodeID) {
-        if let last = covered[fingerprint]?[origin], word.until == nil, word.counter <= last { return }
-        words[fingerprint, default: [:]][origin] = word
+    mutating func set(_ report: Report, about fingerprint: Fingerprint, by origin: NodeID) {
+        if let last = covered[fingerprint]?[origin], report.until == nil, report.counter <= last { return }
+        reports[fingerprint, default: [:]][origin] = report
     }
 
     /// False: it said nothing.
     mutating func remove(_ fingerprint: Fingerprint, by origin: NodeID) -> Bool {
-        guard words[fingerprint]?.removeValue(forKey: origin) != nil else { return false }
-        if words[fingerprint]?.isEmpty == true { words[fingerprint] = nil }
+        guard reports[fingerprint]?.removeValue(forKey: origin) != nil else { return false }
+        if reports[fingerprint]?.isEmpty == true { reports[fingerprint] = nil }
         return true
     }
 
     /// What the origin spoke of.
     mutating func forget(_ origin: NodeID) -> [Fingerprint] {
-        spoken(by: origin).filter { remove($0, by: origin) }
+        reported(by: origin).filter { remove($0, by: origin) }
     }
 
-    func spoken(by origin: NodeID) -> [Fingerprint] {
-        words.filter { $0.value[origin] != nil }.map(\.key)
+    func reported(by origin: NodeID) -> [Fingerprint] {
+        reports.filter { $0.value[origin] != nil }.map(\.key)
     }
 
     /// False: an order with a higher number is known.
@@ -60,8 +60,8 @@ struct KnownCampaigns: Sendable {
     ) -> Bool {
         guard Self.set(order, fingerprint, in: &revocations) else { return false }
         covered[fingerprint] = order.isLifted ? nil : versions.mapValues(\.counter)
-        for (origin, word) in words[fingerprint] ?? [:]
-        where word.until == nil && word.counter <= covered[fingerprint]?[origin] ?? 0 {
+        for (origin, report) in reports[fingerprint] ?? [:]
+        where report.until == nil && report.counter <= covered[fingerprint]?[origin] ?? 0 {
             _ = remove(fingerprint, by: origin)
         }
         return true
@@ -87,15 +87,15 @@ struct KnownCampaigns: Sendable {
                 covered[fingerprint] = nil
             }
         }
-        let faded = words.filter { $0.value[node]?.until.map { $0 <= now.uptime } ?? false }.map(\.key)
+        let faded = reports.filter { $0.value[node]?.until.map { $0 <= now.uptime } ?? false }.map(\.key)
         return Array(ended) + faded.filter { remove($0, by: node) }
     }
 
     mutating func rename(_ old: NodeID, to new: NodeID) {
-        for (fingerprint, said) in words {
-            guard let word = said[old] else { continue }
-            words[fingerprint]?[old] = nil
-            words[fingerprint]?[new] = word
+        for (fingerprint, said) in reports {
+            guard let report = said[old] else { continue }
+            reports[fingerprint]?[old] = nil
+            reports[fingerprint]?[new] = report
         }
     }
 
@@ -123,12 +123,12 @@ struct KnownCampaigns: Sendable {
     }
 
     func view(_ fingerprint: Fingerprint, without revoked: Set<NodeID>) -> CampaignFact.View {
-        guard let said = words[fingerprint] else { return CampaignFact.merge([]) }
+        guard let said = reports[fingerprint] else { return CampaignFact.merge([]) }
         return CampaignFact.merge(
-            said.filter { !revoked.contains($0.key) }.map { origin, word in
+            said.filter { !revoked.contains($0.key) }.map { origin, report in
                 Said(
-                    origin: origin, version: Version(incarnation: 0, counter: word.counter),
-                    value: word.fact, stamp: word.stamp)
+                    origin: origin, version: Version(incarnation: 0, counter: report.counter),
+                    value: report.fact, stamp: report.stamp)
             })
     }
 }

@@ -8,7 +8,7 @@ import Synchronization
 
 /// What intake hears.
 extension SharedKnowledge: IntakeGate {
-    package var edition: UInt64 { signs.edition.load(ordering: .acquiring) }
+    package var edition: UInt64 { changeCounter.edition.load(ordering: .acquiring) }
 
     package func opinion(of client: IPAddress) -> GateOpinion {
         let now = clock()
@@ -28,14 +28,14 @@ extension SharedKnowledge: IntakeGate {
 
     package func count(_ kind: Counters.Kind, _ amount: Int, by sender: GateSender) {
         let now = clock()
-        let sayer = state.withLock { $0.count(kind, amount, by: sender, now: now) }
-        sayer.map { $0.sayer.say($0.fact, about: $0.subject, lifetime: $0.lifetime) }
+        let publisher = state.withLock { $0.count(kind, amount, by: sender, now: now) }
+        publisher.map { $0.publisher.publish($0.fact, about: $0.subject, lifetime: $0.lifetime) }
     }
 }
 
 extension SharedKnowledge.State {
     typealias Announcement = (
-        sayer: any FactSayer, fact: BlockFact, subject: BlockSubject, lifetime: Duration
+        publisher: any FactPublisher, fact: BlockFact, subject: BlockSubject, lifetime: Duration
     )
 
     // MARK: Clients and accounts
@@ -52,7 +52,7 @@ extension SharedKnowledge.State {
         var opinion = GateOpinion.nothing
         for subject in around { opinion = max(opinion, self.opinion(of: subject, revoked)) }
         guard !revoked.contains(node) else { return opinion }
-        return max(opinion, reputation(reputations.standing(of: client, now: now.uptime)))
+        return max(opinion, reputation(reputations.rating(of: client, now: now.uptime)))
     }
 
     func opinion(ofAccount name: String, now: ClockReading) -> GateOpinion {
@@ -63,7 +63,7 @@ extension SharedKnowledge.State {
         let revoked = revoked(now: now.wall)
         let opinion = opinion(of: subject, revoked)
         guard !revoked.contains(node) else { return opinion }
-        return max(opinion, reputation(reputations.standing(of: .account(name), now: now.uptime)))
+        return max(opinion, reputation(reputations.rating(of: .account(name), now: now.uptime)))
     }
 
     private func opinion(of subject: BlockSubject, _ revoked: Set<NodeID>) -> GateOpinion {
@@ -79,8 +79,8 @@ extension SharedKnowledge.State {
         }
     }
 
-    private func reputation(_ standing: Standing) -> GateOpinion {
-        GateOpinion(standing.consequence, .reputation)
+    private func reputation(_ rating: Standing) -> GateOpinion {
+        GateOpinion(rating.consequence, .reputation)
     }
 
     private func max(_ left: GateOpinion, _ right: GateOpinion) -> GateOpinion {
@@ -102,10 +102,10 @@ extension SharedKnowledge.State {
     private func opinion(
         of fingerprint: Fingerprint, _ revoked: Set<NodeID>, now: Timestamp
     ) -> CampaignOpinion {
-        guard !verdicts.isEmpty else { return .nothing }
-        let (ordered, order) = verdicts.order(fingerprint, now: now)
-        if ordered == .nothing && verdicts.words[fingerprint] == nil { return .nothing }
-        let view = verdicts.view(fingerprint, without: revoked)
+        guard !campaigns.isEmpty else { return .nothing }
+        let (ordered, order) = campaigns.order(fingerprint, now: now)
+        if ordered == .nothing && campaigns.reports[fingerprint] == nil { return .nothing }
+        let view = campaigns.view(fingerprint, without: revoked)
         let decision = CampaignDecision.decide(view, at: node, ordered: ordered)
         guard decision != .none else { return .nothing }
         let reason: String
@@ -139,12 +139,12 @@ extension SharedKnowledge.State {
     private mutating func blockOnOwnEvidence(_ sender: GateSender, now: ClockReading) -> Announcement? {
         let narrow = ReputationSubject.networks(of: sender.client).narrow
         let subject = BlockSubject.network(narrow)
-        guard blocks.words[subject]?[node] == nil, blocks.order(subject, now: now.wall) == nil,
-            reputations.standing(of: .network(narrow), now: now.uptime).isOwnEvidence
+        guard blocks.reports[subject]?[node] == nil, blocks.order(subject, now: now.wall) == nil,
+            reputations.rating(of: .network(narrow), now: now.uptime).isOwnEvidence
         else { return nil }
         let fact = BlockFact(
             evidence: ["session \(sender.session) at \(sender.listener.prefix(32))"], since: now.wall)
-        let sayer = observe(fact, about: subject, lifetime: settings.blockLifetime, now: now)
-        return sayer.map { ($0, fact, subject, settings.blockLifetime) }
+        let publisher = observe(fact, about: subject, lifetime: settings.blockLifetime, now: now)
+        return publisher.map { ($0, fact, subject, settings.blockLifetime) }
     }
 }

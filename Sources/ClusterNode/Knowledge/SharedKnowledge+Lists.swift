@@ -47,7 +47,7 @@ package enum Protection: Sendable, Equatable {
 
 /// A campaign that somebody condemns, or the operator took back.
 package struct KnownCampaign: Sendable, Equatable {
-    package struct Word: Sendable, Equatable {
+    package struct Report: Sendable, Equatable {
         package var origin: NodeID
         package var fact: CampaignFact
         /// The second part of its version.
@@ -56,25 +56,25 @@ package struct KnownCampaign: Sendable, Equatable {
         package var isRevoked: Bool
     }
     package var fingerprint: Fingerprint
-    package var words: [Word]
-    package var condemned: KnownOrder?
+    package var reports: [Report]
+    package var order: KnownOrder?
     package var revoked: KnownOrder?
     package var decision: CampaignDecision
 }
 
 /// The reputation of a network, an account or a domain, with its sources.
 package struct KnownReputation: Sendable, Equatable {
-    package struct Word: Sendable, Equatable {
+    package struct Report: Sendable, Equatable {
         package var origin: NodeID
         package var counters: Counters
     }
     package var subject: ReputationSubject
-    package var standing: Standing
+    package var rating: Standing
     /// What all words come to.
     package var merged: Counters
     /// What this node counted, up to this moment.
     package var own: Counters?
-    package var words: [Word]
+    package var reports: [Report]
 }
 
 extension SharedKnowledge {
@@ -97,14 +97,14 @@ extension SharedKnowledge {
     package func verdicts() -> [KnownCampaign] {
         let now = clock()
         return state.withLock { state in
-            state.verdicts.fingerprints.map { state.known($0, now: now.wall) }
+            state.campaigns.fingerprints.map { state.known($0, now: now.wall) }
         }.sorted { $0.fingerprint.octets.lexicographicallyPrecedes($1.fingerprint.octets) }
     }
 
-    package func verdict(_ fingerprint: Fingerprint) -> KnownCampaign? {
+    package func campaign(_ fingerprint: Fingerprint) -> KnownCampaign? {
         let now = clock()
         return state.withLock { state in
-            state.verdicts.fingerprints.contains(fingerprint) ? state.known(fingerprint, now: now.wall) : nil
+            state.campaigns.fingerprints.contains(fingerprint) ? state.known(fingerprint, now: now.wall) : nil
         }
     }
 
@@ -117,11 +117,11 @@ extension SharedKnowledge {
         let now = clock().uptime
         return state.withLock { state in
             KnownReputation(
-                subject: subject, standing: state.reputations.standing(of: subject, now: now),
+                subject: subject, rating: state.reputations.rating(of: subject, now: now),
                 merged: state.reputations.merged(subject, now: now),
                 own: state.reputations.observations.counters(of: subject, now: now),
-                words: state.reputations.words(about: subject, now: now).map {
-                    KnownReputation.Word(origin: $0.origin, counters: $0.counters)
+                reports: state.reputations.reports(about: subject, now: now).map {
+                    KnownReputation.Report(origin: $0.origin, counters: $0.counters)
                 })
         }
     }
@@ -165,17 +165,17 @@ extension SharedKnowledge.State {
 
     fileprivate func known(_ fingerprint: Fingerprint, now: Timestamp) -> KnownCampaign {
         let revoked = revoked(now: now)
-        let (ordered, order) = verdicts.order(fingerprint, now: now)
-        let words = (verdicts.words[fingerprint] ?? [:]).sorted { $0.key < $1.key }.map {
-            KnownCampaign.Word(
+        let (ordered, order) = campaigns.order(fingerprint, now: now)
+        let reports = (campaigns.reports[fingerprint] ?? [:]).sorted { $0.key < $1.key }.map {
+            KnownCampaign.Report(
                 origin: $0.key, fact: $0.value.fact, counter: $0.value.counter,
                 isRevoked: revoked.contains($0.key))
         }
         return KnownCampaign(
-            fingerprint: fingerprint, words: words,
-            condemned: ordered == .against ? order.map(KnownOrder.init) : nil,
+            fingerprint: fingerprint, reports: reports,
+            order: ordered == .against ? order.map(KnownOrder.init) : nil,
             revoked: ordered == .revoked ? order.map(KnownOrder.init) : nil,
             decision: CampaignDecision.decide(
-                verdicts.view(fingerprint, without: revoked), at: node, ordered: ordered))
+                campaigns.view(fingerprint, without: revoked), at: node, ordered: ordered))
     }
 }

@@ -6,9 +6,9 @@ package import Reputation
 import Synchronization
 
 /// Publishes this node's own facts; without one they stay local.
-package protocol FactSayer: Sendable {
+package protocol FactPublisher: Sendable {
     /// Says it to all others, by and by: nobody waits.
-    func say<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?)
+    func publish<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?)
 }
 
 /// This node's own counts and observations, the reports of other members, and the operator's orders.
@@ -36,18 +36,18 @@ package final class SharedKnowledge: Sendable {
         var settings: Settings
         var reputations: Reputations
         var blocks = KnownBlocks()
-        var verdicts = KnownCampaigns()
+        var campaigns = KnownCampaigns()
         /// By node: the operator's word that what it says counts for nothing.
         var revokedOrigins: [NodeID: Order] = [:]
-        let signs = Signs()
+        let changeCounter = ChangeCounter()
         var isInCluster = false
-        var sayer: (any FactSayer)?
+        var publisher: (any FactPublisher)?
         /// Told of each fingerprint of which something changed.
         var watcher: (@Sendable ([Fingerprint]) -> Void)?
         /// What is to be looked at again, and when.
         var reviews: [(at: Uptime, fingerprint: Fingerprint)] = []
 
-        mutating func turnPage() { signs.edition.wrappingAdd(1, ordering: .releasing) }
+        mutating func markChanged() { changeCounter.edition.wrappingAdd(1, ordering: .releasing) }
 
         static let reviewsMost = 65_536
 
@@ -61,11 +61,11 @@ package final class SharedKnowledge: Sendable {
     }
 
     /// What is asked for each message, and so without the lock.
-    final class Signs: Sendable {
+    final class ChangeCounter: Sendable {
         let edition = Atomic<UInt64>(1)
     }
 
-    let signs: Signs
+    let changeCounter: ChangeCounter
     let clock: @Sendable () -> ClockReading
     let state: Mutex<State>
 
@@ -77,7 +77,7 @@ package final class SharedKnowledge: Sendable {
         let state = State(
             node: node, settings: settings,
             reputations: Reputations(node: node, settings: settings.observations))
-        signs = state.signs
+        changeCounter = state.changeCounter
         self.state = Mutex(state)
     }
 
@@ -85,30 +85,33 @@ package final class SharedKnowledge: Sendable {
     package func adopt(_ settings: Settings) {
         state.withLock {
             $0.settings = settings
-            $0.turnPage()
+            $0.markChanged()
         }
     }
 
     /// This node is a member, by this name, and has somebody to say its words to the others; what it holds against hosts
     /// and accounts is said at once. Said again at each beginning, since all that was said before is void then.
-    package func join(as node: NodeID, sayer: any FactSayer) {
+    package func join(as node: NodeID, publisher: any FactPublisher) {
         let now = clock().uptime
-        let words: [(subject: BlockSubject, fact: BlockFact, lifetime: Duration)] = state.withLock { state in
+        let reports: [(subject: BlockSubject, fact: BlockFact, lifetime: Duration)] = state.withLock {
+            state in
             if state.node != node {
                 state.blocks.rename(state.node, to: node)
-                state.verdicts.rename(state.node, to: node)
+                state.campaigns.rename(state.node, to: node)
                 state.reputations.become(node)
                 state.node = node
             }
             state.isInCluster = true
-            state.sayer = sayer
-            state.turnPage()
-            return state.blocks.words.compactMap { subject, said in
-                guard let word = said[node], let until = word.until, until > now else { return nil }
-                return (subject, word.fact, until - now)
+            state.publisher = publisher
+            state.markChanged()
+            return state.blocks.reports.compactMap { subject, said in
+                guard let report = said[node], let until = report.until, until > now else { return nil }
+                return (subject, report.fact, until - now)
             }
         }
-        for word in words { sayer.say(word.fact, about: word.subject, lifetime: word.lifetime) }
+        for report in reports {
+            publisher.publish(report.fact, about: report.subject, lifetime: report.lifetime)
+        }
     }
 
     /// Who is told of each fingerprint of which something changed; one at a time.
@@ -127,25 +130,25 @@ package final class SharedKnowledge: Sendable {
     /// This node's own evidence against a host or an account, told to the others.
     package func observe(_ fact: BlockFact, about subject: BlockSubject, lifetime: Duration) {
         let now = clock()
-        let sayer = state.withLock { $0.observe(fact, about: subject, lifetime: lifetime, now: now) }
-        sayer?.say(fact, about: subject, lifetime: lifetime)
+        let publisher = state.withLock { $0.observe(fact, about: subject, lifetime: lifetime, now: now) }
+        publisher?.publish(fact, about: subject, lifetime: lifetime)
     }
 
     /// This node's own verdict on a campaign, told to the others.
     package func observe(_ fact: CampaignFact, about fingerprint: Fingerprint, lifetime: Duration) {
         let now = clock()
-        let (sayer, watcher) = state.withLock { state in
+        let (publisher, watcher) = state.withLock { state in
             let isFull =
-                state.verdicts.words[fingerprint] == nil
-                && state.verdicts.words.count >= KnownCampaigns.ownWordsMost
+                state.campaigns.reports[fingerprint] == nil
+                && state.campaigns.reports.count >= KnownCampaigns.ownReportsMost
             if !isFull || state.isInCluster {
-                let word = KnownCampaigns.Word(
+                let report = KnownCampaigns.Report(
                     fact: fact, counter: 0, stamp: now.wall, until: now.uptime + lifetime)
-                state.verdicts.set(word, about: fingerprint, by: state.node)
+                state.campaigns.set(report, about: fingerprint, by: state.node)
             }
-            return (state.sayer, state.watcher)
+            return (state.publisher, state.watcher)
         }
-        sayer?.say(fact, about: fingerprint, lifetime: lifetime)
+        publisher?.publish(fact, about: fingerprint, lifetime: lifetime)
         watcher?([fingerprint])
     }
 
@@ -162,22 +165,23 @@ package final class SharedKnowledge: Sendable {
 extension SharedKnowledge.State {
     mutating func observe(
         _ fact: BlockFact, about subject: BlockSubject, lifetime: Duration, now: ClockReading
-    ) -> (any FactSayer)? {
-        guard blocks.words[subject] != nil || blocks.words.count < KnownBlocks.ownWordsMost || isInCluster
+    ) -> (any FactPublisher)? {
+        guard
+            blocks.reports[subject] != nil || blocks.reports.count < KnownBlocks.ownReportsMost || isInCluster
         else { return nil }
-        let word = KnownBlocks.Word(fact: fact, stamp: now.wall, until: now.uptime + lifetime)
-        blocks.set(word, about: subject, by: node)
-        turnPage()
-        return sayer
+        let report = KnownBlocks.Report(fact: fact, stamp: now.wall, until: now.uptime + lifetime)
+        blocks.set(report, about: subject, by: node)
+        markChanged()
+        return publisher
     }
 
     fileprivate mutating func tick(now: ClockReading) -> [Fingerprint] {
-        var changed = verdicts.prune(node: node, now: now)
-        if blocks.prune(node: node, now: now) { turnPage() }
+        var changed = campaigns.prune(node: node, now: now)
+        if blocks.prune(node: node, now: now) { markChanged() }
         for (origin, order) in revokedOrigins where order.expires.map({ $0 <= now.wall }) ?? false {
             revokedOrigins[origin] = nil
-            changed += verdicts.spoken(by: origin)
-            turnPage()
+            changed += campaigns.reported(by: origin)
+            markChanged()
         }
         if !reviews.isEmpty {
             changed += reviews.filter { $0.at <= now.uptime }.map(\.fingerprint)

@@ -34,7 +34,7 @@ extension Participation {
             return "the cluster had evicted this node"
         }
         switch condition {
-        case .speaking: return isCloneSeen ? "another process has this node's key" : nil
+        case .active: return isCloneSeen ? "another process has this node's key" : nil
         case .starting: return "no member had confirmed that this machine is not a copy"
         case .storeIsOld: return "this node's data was restored from an older copy"
         case .ended(.evicted): return "the cluster had evicted this node"
@@ -55,7 +55,7 @@ extension Participation {
     func leaveObstacle(isDeaf: Bool) -> AdminProblem? {
         guard let condition else { return isEvicted ? Self.evicted : nil }
         switch condition {
-        case .speaking, .left: return nil
+        case .active, .left: return nil
         case .starting: return isDeaf ? Self.deaf : nil
         case .storeIsOld: return Self.old
         case .ended(.evicted): return Self.evicted

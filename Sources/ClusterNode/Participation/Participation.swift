@@ -6,7 +6,7 @@ struct Participation: Sendable {
     enum Condition: Sendable, Equatable {
         /// The node asks the members what they last saw of it.
         case starting
-        case speaking
+        case active
         /// The node's data was restored from an older copy.
         case storeIsOld
         case ended(ClusterEnd)
@@ -103,10 +103,10 @@ struct Participation: Sendable {
                 $0.isRefused = isRefused
             }
         case .started:
-            return condition == .starting ? become(.speaking) : []
+            return condition == .starting ? become(.active) : []
         case .restoreDetected:
             mustRestart = true
-            return condition == .starting || condition == .speaking ? become(.storeIsOld) : []
+            return condition == .starting || condition == .active ? become(.storeIsOld) : []
         case .ended(let end):
             let actions = end == .stopped || hasLeft ? [] : become(.ended(end))
             return end == .cloned ? actions + [.exit] : actions
@@ -122,7 +122,7 @@ struct Participation: Sendable {
     var mayDeliver: Bool {
         switch state {
         case .outside(.noCluster): !mustRestart
-        case .outside(.left), .member(.speaking), .member(.left): true
+        case .outside(.left), .member(.active), .member(.left): true
         case .outside(.evicted), .member(.starting), .member(.storeIsOld), .member(.ended): false
         }
     }
@@ -134,7 +134,7 @@ struct Participation: Sendable {
         case .outside(.evicted), .member(.ended(.evicted)): "this node was evicted from its cluster"
         case .outside(.left), .member(.left): "this node has left its cluster"
         case .member(.starting): startObstacle
-        case .member(.speaking): nil
+        case .member(.active): nil
         case .member(.storeIsOld): "this node's data was restored from an older copy"
         case .member(.ended): "this node is not in its cluster any more"
         }

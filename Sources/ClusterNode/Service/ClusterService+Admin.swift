@@ -81,7 +81,7 @@ extension ClusterService {
     private func ownState(_ load: MemberLoad?) -> MemberRow.State {
         switch condition {
         case .starting: .joining
-        case .speaking, nil: MemberRow.State(isDrained ? .draining : .alive, load)
+        case .active, nil: MemberRow.State(isDrained ? .draining : .alive, load)
         case .storeIsOld, .ended: .quarantined
         case .left: .left
         }
@@ -154,8 +154,8 @@ extension ClusterService {
     }
 
     /// How long who gave an order waits for the members to have it.
-    private static let tellingLongest: Duration = .seconds(2)
-    private static let tellingPause: Duration = .milliseconds(50)
+    private static let confirmationTimeout: Duration = .seconds(2)
+    private static let confirmationInterval: Duration = .milliseconds(50)
 
     /// The other members that have an order, and those that have not answered so. Who has left in order needs none.
     private func tell(_ order: Order) async -> (told: Set<NodeID>, waiting: Set<NodeID>) {
@@ -167,10 +167,10 @@ extension ClusterService {
             if state == .left { others.remove(node) } else if state?.isPresent != true { absent.insert(node) }
         }
         var missing = others.subtracting(absent)
-        let end = ContinuousClock.now + Self.tellingLongest
+        let end = ContinuousClock.now + Self.confirmationTimeout
         while !missing.isEmpty, ContinuousClock.now < end {
             member.driver.ask(missing)
-            try? await Task.sleep(for: Self.tellingPause)
+            try? await Task.sleep(for: Self.confirmationInterval)
             missing = await member.driver.lacking(OrderFact.self, about: order.subject, among: missing)
         }
         let waiting = missing.union(absent)

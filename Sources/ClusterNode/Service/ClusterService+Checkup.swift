@@ -17,7 +17,7 @@ extension ClusterService {
         guard let member else { return participation.isEvicted ? [Self.eviction] : departureProblems }
         var problems: [NodeStatus.Problem] = []
         switch condition {
-        case .speaking, .left, nil: break
+        case .active, .left, nil: break
         case .starting: problems.append(await startProblem())
         case .storeIsOld:
             problems.append(
@@ -83,7 +83,7 @@ extension ClusterService {
                 : .init(
                     .degraded,
                     "members run \(configurations.count) different configurations"
-                        + (differences.isEmpty ? "" : ": \(Self.words(differences))"),
+                        + (differences.isEmpty ? "" : ": \(Self.summary(differences))"),
                     advice: "`chappe members` shows which in column CFG"))
         if member.rotation.isInProgress {
             let waiting = member.unconfirmed.map(name).sorted().joined(separator: ", ")
@@ -151,13 +151,13 @@ extension ClusterService {
         guard let member else {
             return findings + [.init(.critical, "no other node accepts mail", advice: "`chappe join-cmd`")]
         }
-        var takers = 0
+        var running = 0
         for node in member.book.members where node != member.me {
-            if await member.driver.state(of: node) == .alive { takers += 1 }
+            if await member.driver.state(of: node) == .alive { running += 1 }
         }
         findings.append(
-            takers > 0
-                ? .init(.ok, "\(takers) other members are there")
+            running > 0
+                ? .init(.ok, "\(running) other members are there")
                 : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
         return findings
     }

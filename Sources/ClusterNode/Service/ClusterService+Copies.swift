@@ -9,7 +9,7 @@ extension ClusterService {
         for action in member?.copies.handle(event, now: clock().uptime) ?? [] {
             switch action {
             case .logCopy(let node, let address):
-                recordSparingly(
+                recordLimited(
                     "copy-seen", of: node,
                     fields: [("at", address.map(Self.place) ?? "a place that it did not name")])
             case .logOwnCopy(let isRunning): record(isRunning ? "clone-seen" : "clone-gone")
@@ -20,7 +20,7 @@ extension ClusterService {
 
     /// This node speaks, so the members know it where it is.
     func confirmPlace() async {
-        guard member?.formerPlace != nil, condition == .speaking else { return }
+        guard member?.formerPlace != nil, condition == .active else { return }
         member?.formerPlace = nil
         _ = await store.formerPlace(nil)
     }
@@ -49,7 +49,7 @@ extension ClusterService {
     }
 
     /// Why a process ends that is not the first one with its key. It is not started again by itself, so these words must do.
-    var cloneWords: String {
+    var exitMessage: String {
         "another process with this node's key runs already\(placesOfCopy). This process ended with status 77 and is not started again. "
             + "If this machine is the copy: remove node.key and link.key from its data directory, start it, and `chappe join` it as a "
             + "node of its own. If the other one is the copy: stop that one, then start this node"

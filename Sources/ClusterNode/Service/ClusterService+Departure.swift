@@ -39,7 +39,7 @@ extension ClusterService {
         }
         if mayBeCopy {
             // Else it would come back into the cluster in the place of the node that it was copied from.
-            do { try keys.renounce() } catch { throw AdminProblem(.unavailable, "\(error)") }
+            do { try keys.removeAll() } catch { throw AdminProblem(.unavailable, "\(error)") }
         }
         record("departed", fields: [("by", caller.recordName), ("queue", doubt == nil ? "kept" : "held")])
         member = nil

@@ -23,13 +23,13 @@ extension ClusterService {
         let differences = differences(loads).filter { SharedSections.decisive.contains($0.section) }
         guard !differences.isEmpty else { return nil }
         return .init(
-            .degraded, "the configuration differs between members: \(Self.words(differences))",
+            .degraded, "the configuration differs between members: \(Self.summary(differences))",
             advice:
                 "make these sections, and the files that they name, the same on all members; then `chappe reload`"
         )
     }
 
-    package static func words(_ differences: [(section: Int, members: [String])]) -> String {
+    package static func summary(_ differences: [(section: Int, members: [String])]) -> String {
         differences.map { difference in
             let name =
                 difference.section < SharedSections.names.count

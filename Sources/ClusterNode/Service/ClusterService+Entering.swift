@@ -8,7 +8,7 @@ import QueueEngine
 
 extension ClusterService {
     /// How long a doorkeeper may take: it writes to its disk before it answers.
-    private static let joinPortPatience: Duration = .seconds(20)
+    private static let joinTimeout: Duration = .seconds(20)
 
     // MARK: The first node
 
@@ -72,12 +72,12 @@ extension ClusterService {
         let answer: [UInt8]
         do throws(JoinPortCallError) {
             answer = try await JoinPortCall.ask(
-                host, port: port, key: key, as: pair, attempt.request, timeout: Self.joinPortPatience)
-        } catch { throw Self.unheard(error) }
-        try await enter(try Self.heard(answer, attempt), address: address, by: caller, as: "joined")
+                host, port: port, key: key, as: pair, attempt.request, timeout: Self.joinTimeout)
+        } catch { throw Self.problem(error) }
+        try await enter(try Self.welcome(answer, attempt), address: address, by: caller, as: "joined")
     }
 
-    private static func unheard(_ error: JoinPortCallError) -> AdminProblem {
+    private static func problem(_ error: JoinPortCallError) -> AdminProblem {
         switch error {
         case .nobody:
             AdminProblem(
@@ -99,7 +99,7 @@ extension ClusterService {
         }
     }
 
-    private static func heard(
+    private static func welcome(
         _ answer: [UInt8], _ attempt: JoinAttempt
     ) throws(AdminProblem) -> JoinAttempt.Welcome {
         do throws(JoinRefusal) { return try attempt.welcome(from: answer, now: WallClock.now()) } catch {
@@ -171,7 +171,7 @@ extension ClusterService {
         _ request: DoorRequest, by caller: Caller
     ) async throws(AdminProblem) -> DoorAnswer {
         guard let member, let contact = member.directory.introduction(of: member.me)?.contact,
-            condition == .speaking
+            condition == .active
         else {
             throw AdminProblem(
                 .refused, "this node is in no cluster that could be joined", advice: "`chappe init` first")
@@ -202,9 +202,9 @@ extension ClusterService {
     }
 
     /// A join line that an earlier life printed is good until it said.
-    func keepJoinPortPromise() async {
+    func reopenJoinPort() async {
         let now = WallClock.now()
-        guard let until = member?.joinPortPromised, until > now, member?.joinPort == nil else { return }
+        guard let until = member?.tokenExpiry, until > now, member?.joinPort == nil else { return }
         do throws(TransportError) { try await openJoinPort(until: until, now: now) } catch {
             record("door", fields: [("failed", "\(error)")])
         }
@@ -231,7 +231,7 @@ extension ClusterService {
             member.driver.keep(.admission(admission))
             // Before the answer leaves: the new node links to us as soon as it has it.
             await entered(admission)
-            member.driver.say(AdmissionFact(admission), about: admission.node)
+            member.driver.publish(AdmissionFact(admission), about: admission.node)
         }
         if let answer = outcome.answer { member.driver.transport.answer(request.visitor, answer) }
     }

@@ -29,7 +29,7 @@ extension ClusterService {
         let now = WallClock.now()
         guard let (taken, refused) = member?.orders.apply(changes, now: now) else { return }
         refusals.orders += UInt64(refused.count)
-        for node in refused { recordSparingly("order-refused", of: node) }
+        for node in refused { recordLimited("order-refused", of: node) }
         for order in taken { await keep(order, isOurs: false, now: now) }
     }
 
@@ -57,7 +57,7 @@ extension ClusterService {
         case .known: return
         case .refused:
             refusals.admissions += 1
-            return recordSparingly("admission-refused", of: origin)
+            return recordLimited("admission-refused", of: origin)
         case .taken: break
         }
         // Kept in memory although the disk will not have it: it is said again after a restart.
@@ -72,10 +72,10 @@ extension ClusterService {
         _ = member?.directory.take(admission.introduction)
         record("admitted", node: admission.node)
         if admission.node != member?.me { member?.linked.expect(admission.node, now: WallClock.now()) }
-        publish()
+        updateDriver()
         introduce()
-        await sayLoad()
-        await tellStanding(of: admission.node)
+        await publishLoad()
+        await updateAvailability(of: admission.node)
     }
 
     private func introduced(_ fact: MemberFact) async {
@@ -101,7 +101,7 @@ extension ClusterService {
             if let introduction = member?.directory.introduction(of: node) {
                 _ = await store.introduce(introduction)
             }
-            publish()
+            updateDriver()
             introduce()
         }
         // The newest key is the only one, by the member's own word.
@@ -109,7 +109,7 @@ extension ClusterService {
             member?.directory.keys.accepted(of: node).count ?? 0 > 1
         {
             member?.directory.confirmed(node)
-            publish()
+            updateDriver()
         }
         await handle(rotation: .confirmed(serial: fact.confirmed[me] ?? 0, by: node))
     }
@@ -124,8 +124,8 @@ extension ClusterService {
         let introduction = Introduction(link: known.link, contact: contact)
         guard member?.directory.take(introduction) == true else { return }
         _ = await store.introduce(introduction)
-        recordSparingly("moved", of: node, fields: [("to", Self.place(contact))])
-        publish()
+        recordLimited("moved", of: node, fields: [("to", Self.place(contact))])
+        updateDriver()
     }
 
     static func place(_ contact: LinkContact) -> String {
@@ -148,8 +148,8 @@ extension ClusterService {
             member?.driver.stop()
             return
         }
-        publish()
-        await sayLoad()
+        updateDriver()
+        await publishLoad()
         await set(.evicted, of: node)
         await takeFreedKeys()
         await handle(rotation: .evicted(node))

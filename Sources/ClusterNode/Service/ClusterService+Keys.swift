@@ -75,7 +75,7 @@ extension ClusterService {
         for action in member?.rotation.handle(event, others: others) ?? [] {
             switch action {
             case .announce:
-                publish()
+                updateDriver()
                 introduce()
             case .retireOldKey: await retireOldKey()
             }

@@ -11,7 +11,7 @@ extension ClusterService {
         member?.driver.keep(.order(order))
         let failure = await store.order(order)
         if isOurs {
-            say(order, now: now)
+            publish(order, now: now)
         } else {
             // An older one about the same subject that we said is not to be heard any more.
             member?.driver.withdraw(OrderFact.self, about: order.subject)

@@ -58,7 +58,7 @@ package actor ClusterService {
         var unboundEndpoint: String?
         var joinPort: (port: UInt16, until: Timestamp, key: LinkKey)?
         /// The expiry of the join tokens that were issued before this start.
-        var joinPortPromised: Timestamp?
+        var tokenExpiry: Timestamp?
         /// As last reported to the host.
         var availability: [NodeID: MemberAvailability] = [:]
         var linked = LinkWatch()
@@ -67,7 +67,7 @@ package actor ClusterService {
         /// The number of events about each member in this minute.
         var lines: [NodeID: Int] = [:]
         /// The transport's count of refused connections when it was last logged.
-        var strangersTold = (count: UInt64(0), at: ContinuousClock.now - .seconds(60))
+        var unknownPeersLogged = (count: UInt64(0), at: ContinuousClock.now - .seconds(60))
 
         var me: NodeID { identity.node }
         var isCloneSeen: Bool { copies.isOwnCopySeen }
@@ -164,7 +164,7 @@ package actor ClusterService {
         guard let address = address ?? own?.contact?.address else {
             throw NodeError("the node is in a cluster and knows no address of its own: set cluster.address")
         }
-        let (news, newsInbox) = AsyncStream.makeStream(of: ClusterDriver.Output.self)
+        let (outputs, outputInbox) = AsyncStream.makeStream(of: ClusterDriver.Output.self)
         let ports = ports(of: pair, own)
         let moved = await move(to: address, own, in: &directory)
         let formerPlace = content.formerPlace ?? (moved == nil ? nil : own?.contact)
@@ -180,7 +180,7 @@ package actor ClusterService {
         let driver = try driver(
             content, orders, directory.introduction(of: identity.node)?.contact, identity: identity,
             pair: pair,
-            address: address, ports: ports, tell: newsInbox)
+            address: address, ports: ports, tell: outputInbox)
         var newest = pair.key
         if let next, await listen(under: next, besides: ports, by: driver) != nil { newest = next.key }
         member = Member(
@@ -193,24 +193,24 @@ package actor ClusterService {
         member?.evictedLinks = content.evictedLinks
         let isAlone = book.members.subtracting(content.history.absent).isSubset(of: [identity.node])
         handle(.began(needsAnswer: !isAdmittedNow && !isAlone))
-        member?.joinPortPromised = content.joinPortUntil
+        member?.tokenExpiry = content.joinPortUntil
         if let moved { record("moved", fields: [("to", Self.place(moved))]) }
         await host?.startHandover(as: identity.node, over: driver.transport)
         running = Task { [weak self] in
             async let end = driver.run()
-            async let heard: Void = self?.hear(news) ?? ()
-            let clock = Task { [weak self] in await self?.keepTime() }
+            async let consumed: Void = self?.consume(outputs) ?? ()
+            let clock = Task { [weak self] in await self?.runTimer() }
             let progress = Task { [weak self] in await self?.recordProgress(from: content.progress, driver) }
             let why = await end
             clock.cancel()
             progress.cancel()
             await progress.value
-            newsInbox.finish()
-            await heard
+            outputInbox.finish()
+            await consumed
             await self?.ended(why)
         }
         await handle(orders: .loaded(member.map { Array($0.orders.known) } ?? []))
-        publish()
+        updateDriver()
     }
 
     /// The configuration may name another address or port than the members know: the store has it first, the members hear it from
@@ -252,7 +252,7 @@ package actor ClusterService {
         do throws(TransportError) {
             return try ClusterDriver(
                 settings, linkKey: pair,
-                seams: ClusterDriver.Seams(
+                callbacks: ClusterDriver.Callbacks(
                     persist: { incarnation in
                         await store.persist(incarnation: incarnation).map(\.description)
                     }, hold: { [weak host] in host?.holdQueueAtNextStart() }, tell: { tell.yield($0) },
@@ -279,7 +279,7 @@ package actor ClusterService {
             case .mayDeliver(let isAllowed): host?.allowDelivery(isAllowed)
             case .intake(let obstacle): host?.refuseMail(because: obstacle)
             case .record(let condition): record("condition", fields: [("condition", "\(condition)")])
-            case .exit: host?.exitAsCopy(message: cloneWords)
+            case .exit: host?.exitAsCopy(message: exitMessage)
             }
         }
     }
@@ -287,7 +287,7 @@ package actor ClusterService {
     // MARK: Members
 
     /// Hands the members as they are now to the driver.
-    func publish() {
+    func updateDriver() {
         guard let member else { return }
         let all = member.book.members.map { node -> ClusterMember in
             let address = member.directory.introduction(of: node).flatMap(Self.address(of:))
@@ -328,11 +328,11 @@ package actor ClusterService {
         var fact = MemberFact(own, confirmed: confirmed, oldestSerial: member.rotation.oldestSerial)
         fact.abilities = .ours
         fact.copies = member.copies.seenHere
-        member.driver.say(fact, about: MemberLoad.Myself())
+        member.driver.publish(fact, about: MemberLoad.Myself())
     }
 
     /// Of what one member does to itself: no more lines in a minute than somebody will read.
-    func recordSparingly(
+    func recordLimited(
         _ action: String, of node: NodeID, fields: [(name: StaticString, value: String)] = []
     ) {
         let lines = (member?.lines[node] ?? 0) + 1

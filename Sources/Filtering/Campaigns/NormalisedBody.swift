@@ -13,19 +13,19 @@ package struct NormalisedBody: Sendable {
 
     package init() {}
 
-    /// Writes what is left of a piece to `room`, which has as many octets at least; how many it wrote.
+    /// Writes what is left of a piece to `buffer`, which has as many octets at least; how many it wrote.
     package mutating func reduce(
-        _ piece: UnsafeRawBufferPointer, into room: UnsafeMutableRawBufferPointer
+        _ piece: UnsafeRawBufferPointer, into buffer: UnsafeMutableRawBufferPointer
     ) -> Int {
-        let count = LetterPicker.pick(piece, into: room)
+        let count = LetterPicker.pick(piece, into: buffer)
         letters += count
         return count
     }
 
     package mutating func append(_ piece: some Sequence<UInt8>, to text: inout [UInt8]) {
         let piece = Array(piece)
-        let more = [UInt8](unsafeUninitializedCapacity: piece.count) { room, count in
-            count = piece.withUnsafeBytes { reduce($0, into: UnsafeMutableRawBufferPointer(room)) }
+        let more = [UInt8](unsafeUninitializedCapacity: piece.count) { buffer, count in
+            count = piece.withUnsafeBytes { reduce($0, into: UnsafeMutableRawBufferPointer(buffer)) }
         }
         text += more
     }

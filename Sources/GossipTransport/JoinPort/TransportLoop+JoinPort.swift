@@ -41,13 +41,13 @@ extension TransportLoop {
     }
 
     /// Visitors who may wait for an answer at a time.
-    private static let visitorLimit = 64
+    private static let clientLimit = 64
 
     func receiveAtJoinPort() {
         while let joinPort, let parts = joinPort.socket.receiveParts(message, limit: 3) {
             let userID = message.withUserID { String(cString: $0) }
             guard parts.count == 2, let key = userID.flatMap(LinkKey.init(hex:)),
-                !joinPort.visitors.contains(parts[0]), joinPort.visitors.count < Self.visitorLimit,
+                !joinPort.visitors.contains(parts[0]), joinPort.visitors.count < Self.clientLimit,
                 joinPort.guardian.maySpeak(now: now())
             else {
                 statistics.count { $0.joinPortRefusals += 1 }
@@ -59,12 +59,12 @@ extension TransportLoop {
                 .joinRequest(
                     JoinRequest(
                         key: key, octets: parts[1],
-                        visitor: JoinPortVisitor(route: parts[0], joinPort: joinPort.number)))
+                        visitor: JoinPortClient(route: parts[0], joinPort: joinPort.number)))
             )
         }
     }
 
-    func answer(_ visitor: JoinPortVisitor, _ octets: [UInt8]) {
+    func answer(_ visitor: JoinPortClient, _ octets: [UInt8]) {
         guard let joinPort, joinPort.number == visitor.joinPort,
             joinPort.visitors.remove(visitor.route) != nil
         else {

@@ -45,15 +45,15 @@ extension Detector {
             hearLastSeen(seen, from: sender.node, now, &actions)
         case .cloned(let clone):
             guard clone == nonce else {
-                cloneWords.insert(sender.node)
-                if cloneWords.count >= max(1, min(2, witnessCount(without: nil))) {
+                cloneReporters.insert(sender.node)
+                if cloneReporters.count >= max(1, min(2, witnessCount(without: nil))) {
                     actions.append(.cloneSeen)
                 }
                 break
             }
             // One node that was taken over must not be able to stop the others.
-            clonedWords.insert(sender.node)
-            if clonedWords.count >= min(2, members.count) { actions.append(.stopCloned) }
+            stopRequesters.insert(sender.node)
+            if stopRequesters.count >= min(2, members.count) { actions.append(.stopCloned) }
         case .askLastSeen: break
         }
     }
@@ -173,7 +173,7 @@ extension Detector {
         guard Self.isPlausible(seen.incarnation, after: incarnation),
             seen.incarnation > incarnation || isOther
         else {
-            laterWords[teller] = nil
+            laterStarts[teller] = nil
             return
         }
         let isAlive = seen.heardAgo.map { $0 < cloneWindow } ?? false
@@ -182,18 +182,18 @@ extension Detector {
             seen.heardAgo.flatMap { ago in
                 acknowledged[teller].map { now - ago > $0 + settings.cloneWait }
             } ?? false
-        laterWords[teller] = LaterWord(
+        laterStarts[teller] = LaterStart(
             incarnation: seen.incarnation, isAlive: isAlive, isOfCopy: isOfCopy)
         let wanted = max(1, min(2, witnessCount(without: nil)))
-        guard laterWords.count >= wanted else { return }
-        if laterWords.values.count(where: \.isAlive) >= wanted {
+        guard laterStarts.count >= wanted else { return }
+        if laterStarts.values.count(where: \.isAlive) >= wanted {
             actions.append(.cloneSeen)
             return
         }
-        guard laterWords.values.count(where: { !$0.isAlive }) >= wanted else { return }
+        guard laterStarts.values.count(where: { !$0.isAlive }) >= wanted else { return }
         // The highest that as many vouch for.
-        let seen = laterWords.values.map(\.incarnation).sorted(by: >)[wanted - 1]
-        let wasCopied = laterWords.values.count(where: \.isOfCopy) >= wanted
+        let seen = laterStarts.values.map(\.incarnation).sorted(by: >)[wanted - 1]
+        let wasCopied = laterStarts.values.count(where: \.isOfCopy) >= wanted
         actions.append(.persist(incarnation: seen + 1))
         // † The store of a process that was there before the copy is not old, and nothing of it need be held.
         actions.append(wasCopied ? .overtaken(seen: seen) : .storeIsOld(seen: seen))

@@ -90,7 +90,7 @@ extension Detector {
         }
         // Who was heard lately can speak for itself.
         let witnesses = isHeardLately(place, now) ? 2 : min(2, witnessCount(without: place))
-        if let agreed = hearsay.agreed(claim, by: teller, above: known, witnesses: witnesses),
+        if let agreed = unconfirmed.agreed(claim, by: teller, above: known, witnesses: witnesses),
             !isBuriedAlive(agreed, now)
         {
             return apply(agreed, now, &random, &actions)

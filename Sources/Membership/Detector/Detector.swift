@@ -39,18 +39,18 @@ package struct Detector: Sendable {
     /// The moment of the event that is being handled.
     var clock: Uptime
     /// Members that said we are the clone.
-    var clonedWords: Set<NodeID> = []
+    var stopRequesters: Set<NodeID> = []
     /// Members that said another is the clone of us.
-    var cloneWords: Set<NodeID> = []
+    var cloneReporters: Set<NodeID> = []
     /// What single members say of others, beyond what these said themselves.
-    var hearsay = Hearsay()
+    var unconfirmed = UnconfirmedClaims()
     /// Members that say they saw a later start of ours, or another process with our number: which, and whether it is alive.
-    var laterWords: [NodeID: LaterWord] = [:]
+    var laterStarts: [NodeID: LaterStart] = [:]
     /// When each member first answered a probe of this process, and so took it for the newest one with its key.
     var acknowledged: [NodeID: Uptime] = [:]
 
     /// What a member says of a later start of ours.
-    struct LaterWord: Sendable {
+    struct LaterStart: Sendable {
         var incarnation: UInt64
         var isAlive: Bool
         /// It heard that start itself, after it had taken this process for the newest: so that one was a copy.
@@ -154,7 +154,7 @@ package struct Detector: Sendable {
 
     /// How many things are kept in mind for a while: probes, rumours, accusers.
     package var burden: Int {
-        waiting.count + rumours.count + hearsay.count + laterWords.count
+        waiting.count + rumours.count + unconfirmed.count + laterStarts.count
             + suspects.reduce(0) { sum, suspect in
                 sum + (places[suspect].flatMap { members[$0].suspicion?.accusers.count } ?? 0)
             }
@@ -200,10 +200,10 @@ package struct Detector: Sendable {
             waiting.removeAll { $0.target == gone }
             suspects.removeAll { $0 == gone }
             rumours.forget(gone)
-            hearsay.forget(gone)
-            laterWords[gone] = nil
-            clonedWords.remove(gone)
-            cloneWords.remove(gone)
+            unconfirmed.forget(gone)
+            laterStarts[gone] = nil
+            stopRequesters.remove(gone)
+            cloneReporters.remove(gone)
         }
         members.removeAll { all[$0.claim.node] == nil }
         let known = Set(members.map(\.claim.node))
@@ -247,7 +247,7 @@ package struct Detector: Sendable {
     func own(_ wait: Duration) -> Duration { health == 0 ? wait : wait * (health + 1) }
 
     mutating func restart(as incarnation: UInt64) {
-        laterWords = [:]
+        laterStarts = [:]
         changeOwnClaim {
             $0.incarnation = incarnation
             $0.refutation = 0

@@ -67,7 +67,7 @@ package struct OrderBook: Sendable {
         guard order.isSigned(by: operatorKey, in: cluster),
             removedOperators.allow(order.signature, root: operatorKey)
         else { return .refused }
-        if held == nil, !makeRoom(for: order, now: now) { return isOver(order, now) ? .known : .refused }
+        if held == nil, !reserveSpace(for: order, now: now) { return isOver(order, now) ? .known : .refused }
         orders[order.subject] = order
         removedOperators.take(order)
         if order.subject.kind == .operatorKey, order.isLifted { dropUnlisted(by: order) }
@@ -81,7 +81,7 @@ package struct OrderBook: Sendable {
     ///
     /// † So all members keep the same ones, in whatever order they heard of them. Otherwise they would go on for ever to tell each
     /// other of those that only some have.
-    private mutating func makeRoom(for order: Order, now: Timestamp) -> Bool {
+    private mutating func reserveSpace(for order: Order, now: Timestamp) -> Bool {
         guard orders.count >= countMost else { return true }
         guard let first = orders.values.lazy.filter({ $0.isOver(at: now) }).min(by: Self.endsFirst),
             !isOver(order, now) || Self.endsFirst(first, order)

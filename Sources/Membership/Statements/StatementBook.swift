@@ -9,7 +9,7 @@ package struct StatementBook: Sendable {
 
     /// Of each order that was asked for its id; to compute it takes a digest.
     private var orderIDs: [Order.Subject: UInt64] = [:]
-    private var shelves: [Statement.Kind: StatementShelf] = [:]
+    private var indexes: [Statement.Kind: StatementIndex] = [:]
     private var stale: Set<Statement.Kind> = Set(Statement.Kind.allCases)
 
     package init(orders: OrderBook, admissions: AdmissionBook) {
@@ -65,26 +65,26 @@ package struct StatementBook: Sendable {
     // MARK: Finding
 
     package mutating func sums() -> StatementSums {
-        StatementSums(orders: shelf(.order).sum, admissions: shelf(.admission).sum)
+        StatementSums(orders: index(.order).sum, admissions: index(.admission).sum)
     }
 
     /// Orders that are over stand here too, since they still replace what they replaced. So two members hold the same whatever
     /// their clocks show.
-    mutating func shelf(_ kind: Statement.Kind) -> StatementShelf {
-        if let shelf = shelves[kind], !stale.contains(kind) { return shelf }
-        let shelf =
+    mutating func index(_ kind: Statement.Kind) -> StatementIndex {
+        if let index = indexes[kind], !stale.contains(kind) { return index }
+        let index =
             kind == .order
-            ? shelvedOrders() : StatementShelf(admissions.all.map { Self.held(.admission($0)) })
-        shelves[kind] = shelf
+            ? indexedOrders() : StatementIndex(admissions.all.map { Self.held(.admission($0)) })
+        indexes[kind] = index
         stale.remove(kind)
-        return shelf
+        return index
     }
 
     private static func held(_ statement: Statement) -> (id: UInt64, statement: Statement) {
         (statement.id, statement)
     }
 
-    private mutating func shelvedOrders() -> StatementShelf {
+    private mutating func indexedOrders() -> StatementIndex {
         var held: [(id: UInt64, statement: Statement)] = []
         var ids: [Order.Subject: UInt64] = [:]
         for order in orders.known {
@@ -94,6 +94,6 @@ package struct StatementBook: Sendable {
             held.append((id, statement))
         }
         orderIDs = ids
-        return StatementShelf(held)
+        return StatementIndex(held)
     }
 }

@@ -94,10 +94,10 @@ package struct StatementExchange: Sendable {
     private mutating func held(
         _ kind: Statement.Kind, _ range: ClosedRange<UInt64>, asks: Bool, _ now: ClockReading
     ) -> [StatementMessage.Part] {
-        let shelf = book.shelf(kind)
+        let index = book.index(kind)
         let width = range.upperBound - range.lowerBound
-        guard shelf.count(of: range) > settings.idsListed, width >= UInt64(settings.fanOut) else {
-            return [StatementMessage.Part(kind, range, .ids(shelf.ids(in: range), asks: asks))]
+        guard index.count(of: range) > settings.idsListed, width >= UInt64(settings.fanOut) else {
+            return [StatementMessage.Part(kind, range, .ids(index.ids(in: range), asks: asks))]
         }
         let step = width / UInt64(settings.fanOut) + 1
         var parts: [StatementMessage.Part] = []
@@ -105,7 +105,7 @@ package struct StatementExchange: Sendable {
         while true {  // ends: each part begins behind the last
             let (end, isOver) = first.addingReportingOverflow(step - 1)
             let last = isOver ? range.upperBound : min(end, range.upperBound)
-            parts.append(StatementMessage.Part(kind, first...last, .sum(shelf.sum(of: first...last))))
+            parts.append(StatementMessage.Part(kind, first...last, .sum(index.sum(of: first...last))))
             guard last < range.upperBound else { return parts }
             first = last + 1
         }
@@ -149,19 +149,19 @@ package struct StatementExchange: Sendable {
         var left = octets
         for part in parts.prefix(settings.partsMost + settings.fanOut) {
             guard reply.parts.count < settings.partsMost else { break }
-            let shelf = book.shelf(part.kind)
+            let index = book.index(part.kind)
             switch part.held {
             case .sum(let sum):
-                guard sum != shelf.sum(of: part.range) else { continue }
+                guard sum != index.sum(of: part.range) else { continue }
                 reply.parts += held(part.kind, part.range, asks: true, now)
             case .ids(let ids, let asks):
                 let theirs = Set(ids)
-                for (id, statement) in shelf.statements(in: part.range) where !theirs.contains(id) {
+                for (id, statement) in index.statements(in: part.range) where !theirs.contains(id) {
                     guard left > 0 else { break }
                     reply.statements.append(statement)
                     left -= statement.octets.count
                 }
-                if asks, !theirs.allSatisfy(shelf.contains) {
+                if asks, !theirs.allSatisfy(index.contains) {
                     // Not asking again: else two of which one cannot take what it lacks would go on for ever.
                     reply.parts += held(part.kind, part.range, asks: false, now)
                 }

@@ -15,13 +15,13 @@ extension RelayNode {
                 BlockRow(
                     subject: "\(block.subject)", consequence: BlockRow.Consequence(block.consequence),
                     origins: await names(of: block.origins), since: block.since.map(Moment.init),
-                    evidence: Self.words(block.protection) + block.evidence,
+                    evidence: Self.notes(block.protection) + block.evidence,
                     order: block.order.map(OrderRow.init)))
         }
         return BlockList(rows)
     }
 
-    private static func words(_ protection: Protection) -> [String] {
+    private static func notes(_ protection: Protection) -> [String] {
         switch protection {
         case .none: []
         case .partly: ["protected here in part"]
@@ -32,9 +32,9 @@ extension RelayNode {
     /// - Parameter fingerprint: one of them, or its beginning; nil: all.
     package func verdicts(_ fingerprint: String?) async throws(AdminProblem) -> VerdictList {
         var rows: [VerdictRow] = []
-        for verdict in knowledge.verdicts() {
-            guard fingerprint.map({ "\(verdict.fingerprint)".hasPrefix($0) }) ?? true else { continue }
-            rows.append(try await row(verdict))
+        for campaign in knowledge.verdicts() {
+            guard fingerprint.map({ "\(campaign.fingerprint)".hasPrefix($0) }) ?? true else { continue }
+            rows.append(try await row(campaign))
         }
         var revoked: [VerdictList.RevokedOrigin] = []
         for (origin, order) in knowledge.revokedOrigins() {
@@ -44,17 +44,17 @@ extension RelayNode {
         return VerdictList(rows, revokedOrigins: revoked)
     }
 
-    private func row(_ verdict: KnownCampaign) async throws(AdminProblem) -> VerdictRow {
+    private func row(_ campaign: KnownCampaign) async throws(AdminProblem) -> VerdictRow {
         var origins: [VerdictRow.Origin] = []
-        for word in verdict.words {
-            let mark = try? await cluster.mark(of: word.origin.hex)
+        for report in campaign.reports {
+            let mark = try? await cluster.mark(of: report.origin.hex)
             origins.append(
                 VerdictRow.Origin(
-                    node: word.origin.hex, name: await name(of: word.origin),
-                    incarnation: mark?.incarnation ?? 0, counter: word.counter))
+                    node: report.origin.hex, name: await name(of: report.origin),
+                    incarnation: mark?.incarnation ?? 0, counter: report.counter))
         }
-        let ids = dispatcher.bearers(of: verdict.fingerprint)
-        let by = "\(Dispatcher.verdictHold)\(verdict.fingerprint)"
+        let ids = dispatcher.bearers(of: campaign.fingerprint)
+        let by = "\(Dispatcher.verdictHold)\(campaign.fingerprint)"
         let held =
             ids.isEmpty
             ? 0
@@ -62,11 +62,11 @@ extension RelayNode {
                 try dispatcher.list(.ids(ids), limit: ids.count) { $0.envelope.campaignHold?.by == by }.count
             }
         return VerdictRow(
-            fingerprint: "\(verdict.fingerprint)", consequence: VerdictRow.Consequence(verdict.decision),
+            fingerprint: "\(campaign.fingerprint)", consequence: VerdictRow.Consequence(campaign.decision),
             origins: origins,
-            seen: verdict.words.reduce(0) { Int(clamping: UInt64(clamping: $0) &+ $1.fact.seen) },
-            first: verdict.words.map(\.fact.first).min().map(Moment.init), heldMessages: held,
-            order: verdict.condemned.map(OrderRow.init), revocation: verdict.revoked.map(OrderRow.init))
+            seen: campaign.reports.reduce(0) { Int(clamping: UInt64(clamping: $0) &+ $1.fact.seen) },
+            first: campaign.reports.map(\.fact.first).min().map(Moment.init), heldMessages: held,
+            order: campaign.order.map(OrderRow.init), revocation: campaign.revoked.map(OrderRow.init))
     }
 
     package func reputation(of subject: String) async throws(AdminProblem) -> ReputationReport {
@@ -77,18 +77,19 @@ extension RelayNode {
         var rows: [ReputationReport.Row] = []
         for subject in subjects {
             let known = knowledge.reputation(of: subject)
-            guard known.own != nil || !known.words.isEmpty else { continue }
-            var words: [ReputationReport.Word] = []
+            guard known.own != nil || !known.reports.isEmpty else { continue }
+            var reports: [ReputationReport.Word] = []
             // Our own count, up to this moment, says more than what we last told.
-            if let own = known.own { words.append(.init(name: "here", counters: Self.counters(own))) }
-            for word in known.words {
-                words.append(.init(name: await name(of: word.origin), counters: Self.counters(word.counters)))
+            if let own = known.own { reports.append(.init(name: "here", counters: Self.counters(own))) }
+            for report in known.reports {
+                reports.append(
+                    .init(name: await name(of: report.origin), counters: Self.counters(report.counters)))
             }
             rows.append(
                 ReputationReport.Row(
-                    subject: "\(subject)", score: Double(known.standing.score),
-                    sureness: Double(known.standing.sureness), witnesses: known.standing.witnesses,
-                    consequence: ReputationReport.Consequence(known.standing.consequence), words: words))
+                    subject: "\(subject)", score: Double(known.rating.score),
+                    sureness: Double(known.rating.sureness), witnesses: known.rating.witnesses,
+                    consequence: ReputationReport.Consequence(known.rating.consequence), words: reports))
         }
         return ReputationReport(rows)
     }
@@ -99,10 +100,10 @@ extension RelayNode {
             return [.network(narrow), .network(wide)]
         }
         if let network = Network(text) { return [.network(network)] }
-        let words = text.split(separator: " ", maxSplits: 1).map(String.init)
-        switch (words.first, words.count) {
-        case ("account", 2): return [.account(words[1])]
-        case ("signer", 2): return [.signer(Domain(words[1]).name)]
+        let parts = text.split(separator: " ", maxSplits: 1).map(String.init)
+        switch (parts.first, parts.count) {
+        case ("account", 2): return [.account(parts[1])]
+        case ("signer", 2): return [.signer(Domain(parts[1]).name)]
         case (let name?, 1) where name.contains("."): return [.domain(Domain(name).name)]
         default: return nil
         }

@@ -66,12 +66,12 @@ extension RelayNode {
         if isOn, let problem = await cluster.leaveObstacle() { throw problem }
         if isOn, leaving.withLock({ $0 })?.progress.phase == .staying {
             let others = await cluster.list().members.filter { !$0.isSelf }
-            if !others.contains(where: { $0.state == .alive }) { throw Self.noTaker(among: others) }
+            if !others.contains(where: { $0.state == .alive }) { throw Self.noReceiver(among: others) }
         }
         return try await leave(isOn, reason: reason, by: caller.recordName)
     }
 
-    private static func noTaker(among others: [MemberRow]) -> AdminProblem {
+    private static func noReceiver(among others: [MemberRow]) -> AdminProblem {
         let drained = others.filter { $0.state == .draining }.map(\.name).sorted()
         guard let first = drained.first else {
             return AdminProblem(

@@ -50,7 +50,7 @@ extension RelayNode {
         if let problem = await cluster.localOrderObstacle() { throw problem }
         let now = WallClock.now()
         let order = try Self.order(request, above: localOrders.newest ?? 0, by: caller, now: now)
-        guard localOrders.makeRoom(for: order.subject, now: now) else {
+        guard localOrders.reserveSpace(for: order.subject, now: now) else {
             throw AdminProblem(
                 .refused, "\(LocalOrders.countLongest) orders are in force, which is the most",
                 advice: "give orders an end: `chappe host release SUBJECT --for 1s` makes room for another")

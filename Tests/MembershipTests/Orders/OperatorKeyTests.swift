@@ -166,7 +166,7 @@ struct OperatorKeyTests {
         }
         let good = try token(2, by: second)
         let early = town.attempt(good)
-        #expect(town.knock(early).refusal == nil)
+        #expect(town.requestJoin(early).refusal == nil)
         var words = StatementBook(
             orders: OrderBook(cluster: town.cluster, operatorKey: operatorKey.root), admissions: town.book)
         let marks = OperatorWords.marks(
@@ -179,7 +179,7 @@ struct OperatorKeyTests {
         let late = town.attempt(tooLate, name: "three", link: 3)
         _ = words.take(.order(removal), now: town.now)
         town.book = words.admissions
-        #expect(town.knock(late).refusal == .wrong)
+        #expect(town.requestJoin(late).refusal == .wrong)
         let admission = try #require(town.book.admission(of: early.admission.node))
         var fresh = AdmissionBook(cluster: town.cluster, operatorKey: operatorKey.root)
         fresh.removedOperators = words.orders.removedOperators

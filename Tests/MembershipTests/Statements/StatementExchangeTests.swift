@@ -151,7 +151,7 @@ struct StatementExchangeTests {
     func evictions() throws {
         var town = Town()
         let attempt = town.attempt(town.token(number: 2))
-        _ = town.knock(attempt)
+        _ = town.requestJoin(attempt)
         let evicted = attempt.admission.node
         let admission = try #require(town.book.admission(of: evicted))
         let orders = OrderBook(cluster: town.cluster, operatorKey: town.operatorKey.publicKey)
@@ -179,7 +179,7 @@ struct StatementExchangeTests {
         var town = Town()
         let attempt = town.attempt(town.token(number: 2))
         let before = town.book
-        _ = town.knock(attempt)
+        _ = town.requestJoin(attempt)
         let orders = OrderBook(cluster: town.cluster, operatorKey: town.operatorKey.publicKey)
         var bench = StatementBench(2)
         bench.exchanges[0] = StatementExchange(StatementBook(orders: orders, admissions: before))

@@ -6,12 +6,12 @@ import Synchronization
 ///
 /// † One member must not be able to drown the others' statements, nor to fill our memory: each has room of its own, and the one
 /// that has cost us least time is served first. A flood of frames that are dear to read delays the others by one frame.
-final class FrameDesk: Sendable {
+final class FrameQueue: Sendable {
     /// What one member may have waiting; beyond it its frames are dropped and counted, as on a bad link.
     static let framesMost = 1024
     static let octetsMost = 4 << 20
 
-    private struct Tray: Sendable {
+    private struct Backlog: Sendable {
         var frames: [LinkFrame] = []
         /// Taken already, of `frames`.
         var taken = 0
@@ -37,10 +37,10 @@ final class FrameDesk: Sendable {
     }
 
     private struct State: Sendable {
-        var trays: [NodeID: Tray] = [:]
+        var backlogs: [NodeID: Backlog] = [:]
         var dropped: UInt64 = 0
         /// The driver was told that frames wait.
-        var isRung = false
+        var isSignalled = false
         /// What the last frame's member had spent: who comes anew begins there, so that nobody saves up.
         var level: Duration = .zero
     }
@@ -50,43 +50,43 @@ final class FrameDesk: Sendable {
     /// Lays a frame down. True: the driver is to be told that frames wait.
     func put(_ frame: LinkFrame) -> Bool {
         state.withLock { state in
-            var tray = state.trays[frame.peer] ?? Tray()
-            guard tray.frames.count - tray.taken < Self.framesMost,
-                tray.octets + frame.octets.count <= Self.octetsMost
+            var backlog = state.backlogs[frame.peer] ?? Backlog()
+            guard backlog.frames.count - backlog.taken < Self.framesMost,
+                backlog.octets + frame.octets.count <= Self.octetsMost
             else {
                 state.dropped += 1
                 return false
             }
-            if tray.isEmpty { tray.spent = max(tray.spent, state.level) }
-            tray.frames.append(frame)
-            tray.octets += frame.octets.count
-            state.trays[frame.peer] = tray
-            defer { state.isRung = true }
-            return !state.isRung
+            if backlog.isEmpty { backlog.spent = max(backlog.spent, state.level) }
+            backlog.frames.append(frame)
+            backlog.octets += frame.octets.count
+            state.backlogs[frame.peer] = backlog
+            defer { state.isSignalled = true }
+            return !state.isSignalled
         }
     }
 
     /// The next frame, of the member that has cost least; nil: none waits, and the next one rings again.
     func take() -> LinkFrame? {
         state.withLock { state in
-            let waiting = state.trays.filter { !$0.value.isEmpty }
+            let waiting = state.backlogs.filter { !$0.value.isEmpty }
             guard let peer = waiting.min(by: { ($0.value.spent, $0.key) < ($1.value.spent, $1.key) })?.key
             else {
-                state.isRung = false
+                state.isSignalled = false
                 return nil
             }
-            state.level = max(state.level, state.trays[peer]?.spent ?? .zero)
-            return state.trays[peer]?.next()
+            state.level = max(state.level, state.backlogs[peer]?.spent ?? .zero)
+            return state.backlogs[peer]?.next()
         }
     }
 
     /// What a member's frame has cost.
     func charge(_ peer: NodeID, _ cost: Duration) {
-        state.withLock { $0.trays[peer]?.spent += cost }
+        state.withLock { $0.backlogs[peer]?.spent += cost }
     }
 
     /// Frames for which there was no room.
     var dropped: UInt64 { state.withLock { $0.dropped } }
 
-    func forget(_ peer: NodeID) { state.withLock { $0.trays[peer] = nil } }
+    func forget(_ peer: NodeID) { state.withLock { $0.backlogs[peer] = nil } }
 }

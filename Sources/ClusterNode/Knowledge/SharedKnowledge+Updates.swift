@@ -47,9 +47,9 @@ extension SharedKnowledge.State {
             case .withdrawn(let origin, let key): withdraw(key, by: origin, &touched)
             case .forgotten(let origin):
                 blocks.forget(origin)
-                turnPage()
+                markChanged()
                 // One that begins anew says it again in a moment; what it had held must not slip out until then.
-                review(verdicts.forget(origin), at: now.uptime + settings.reviewDelay)
+                review(campaigns.forget(origin), at: now.uptime + settings.reviewDelay)
             }
         }
         return touched
@@ -61,18 +61,18 @@ extension SharedKnowledge.State {
         case BlockFact.description.kind:
             guard let subject = BlockFact.subject(record.key.subject) else { return }
             if let fact = BlockFact(octets: value) {
-                blocks.set(KnownBlocks.Word(fact: fact, stamp: record.stamp), about: subject, by: origin)
+                blocks.set(KnownBlocks.Report(fact: fact, stamp: record.stamp), about: subject, by: origin)
             } else {
                 blocks.remove(subject, by: origin)
             }
-            turnPage()
+            markChanged()
         case CampaignFact.description.kind:
             guard let fingerprint = CampaignFact.subject(record.key.subject) else { return }
             if let fact = CampaignFact(octets: value) {
-                let word = KnownCampaigns.Word(fact: fact, counter: record.counter, stamp: record.stamp)
-                verdicts.set(word, about: fingerprint, by: origin)
+                let report = KnownCampaigns.Report(fact: fact, counter: record.counter, stamp: record.stamp)
+                campaigns.set(report, about: fingerprint, by: origin)
             } else {
-                _ = verdicts.remove(fingerprint, by: origin)
+                _ = campaigns.remove(fingerprint, by: origin)
             }
             touched.append(fingerprint)
         default: break
@@ -84,10 +84,10 @@ extension SharedKnowledge.State {
         case BlockFact.description.kind:
             guard let subject = BlockFact.subject(key.subject) else { return }
             blocks.remove(subject, by: origin)
-            turnPage()
+            markChanged()
         case CampaignFact.description.kind:
             guard let fingerprint = CampaignFact.subject(key.subject),
-                verdicts.remove(fingerprint, by: origin)
+                campaigns.remove(fingerprint, by: origin)
             else { return }
             touched.append(fingerprint)
         default: break
@@ -100,18 +100,18 @@ extension SharedKnowledge.State {
         switch order.subject.kind {
         case .block:
             guard let subject = BlockSubject(octets: order.subject.octets) else { return [] }
-            if blocks.set(order, about: subject) { turnPage() }
+            if blocks.set(order, about: subject) { markChanged() }
             return []
         case .verdict:
             guard let fingerprint = Fingerprint(octets: order.subject.octets),
-                verdicts.set(order, about: fingerprint)
+                campaigns.set(order, about: fingerprint)
             else { return [] }
             return [fingerprint]
         case .revocation:
             guard let revocation = Revocation(subject: order.subject.octets, order.payload) else { return [] }
             switch revocation.subject {
             case .fingerprint(let fingerprint):
-                return verdicts.set(revocation: order, of: fingerprint, covering: revocation.covered)
+                return campaigns.set(revocation: order, of: fingerprint, covering: revocation.covered)
                     ? [fingerprint] : []
             case .origin(let origin): return apply(order, against: origin, now: now)
             }
@@ -122,10 +122,10 @@ extension SharedKnowledge.State {
     private func isHeld(_ subject: Order.Subject) -> Bool {
         switch subject.kind {
         case .block: BlockSubject(octets: subject.octets).map { blocks.orders[$0] != nil } ?? false
-        case .verdict: Fingerprint(octets: subject.octets).map { verdicts.orders[$0] != nil } ?? false
+        case .verdict: Fingerprint(octets: subject.octets).map { campaigns.orders[$0] != nil } ?? false
         case .revocation:
             switch Revocation(subject: subject.octets, [])?.subject {
-            case .fingerprint(let fingerprint): verdicts.revocations[fingerprint] != nil
+            case .fingerprint(let fingerprint): campaigns.revocations[fingerprint] != nil
             case .origin(let origin): revokedOrigins[origin] != nil
             case nil: false
             }
@@ -136,11 +136,11 @@ extension SharedKnowledge.State {
     private mutating func apply(_ order: Order, against origin: NodeID, now: ClockReading) -> [Fingerprint] {
         if let held = revokedOrigins[origin], held.number >= order.number { return [] }
         revokedOrigins[origin] = order
-        turnPage()
+        markChanged()
         if !order.isLifted, !order.isOver(at: now.wall) {
             reputations.apply([.forgotten(origin)], now: now.uptime)
         }
-        return verdicts.spoken(by: origin)
+        return campaigns.reported(by: origin)
     }
 
     mutating func review(_ fingerprints: some Sequence<Fingerprint>, at moment: Uptime) {

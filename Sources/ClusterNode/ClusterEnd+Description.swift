@@ -14,7 +14,7 @@ extension Participation.Condition: CustomStringConvertible {
     var description: String {
         switch self {
         case .starting: "starting"
-        case .speaking: "speaking"
+        case .active: "speaking"
         case .storeIsOld: "store is older than what the members saw"
         case .ended(let end): "ended: \(end)"
         case .left: "left"

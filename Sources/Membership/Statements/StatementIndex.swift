@@ -1,5 +1,5 @@
 /// The statements of one kind in order of their ids, so that any range of ids is found and summed at once.
-struct StatementShelf: Sendable {
+struct StatementIndex: Sendable {
     private let ids: [UInt64]
     private let statements: [Statement]
     /// The sum of all ids before each place, and behind the last that of all.

@@ -4,7 +4,7 @@ import MailValues
 ///
 /// A member's number of starts and of refutations, and whether it leaves, are its own to say. One node that was taken over
 /// could otherwise declare any other gone, or give it a number that the other can never reach again.
-struct Hearsay: Sendable {
+struct UnconfirmedClaims: Sendable {
     private struct Statement: Sendable {
         var teller: NodeID
         var claim: Claim

@@ -6,7 +6,7 @@ import Testing
 private func node(_ number: UInt8) -> NodeID { NodeID(octets: [UInt8](repeating: number, count: 32))! }
 
 @Suite("Verdicts")
-struct VerdictTests {
+struct CampaignTests {
     private func fact(seen: UInt64 = 1, band: UInt8 = 9, isCertain: Bool = false) -> CampaignFact {
         CampaignFact(
             seen: seen, senders: 2, networks: 3, band: band, first: Timestamp(milliseconds: 4),

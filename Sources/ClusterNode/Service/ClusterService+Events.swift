@@ -12,7 +12,7 @@ extension ClusterService {
     /// Others are told how this node fares so often, if it is news to them.
     private static let loadInterval: Duration = .seconds(5)
 
-    func hear(_ outputs: AsyncStream<ClusterDriver.Output>) async {
+    func consume(_ outputs: AsyncStream<ClusterDriver.Output>) async {
         for await output in outputs {
             switch output {
             case .action(let action): await perform(action)
@@ -28,21 +28,21 @@ extension ClusterService {
         switch action {
         case .started(_, let storeIsOld):
             handle(storeIsOld ? .restoreDetected : .started)
-            await sayAnew()
+            await announceStart()
             if let departed = member?.history.departed.values { member?.driver.recall(Array(departed)) }
             // Members whom the store knows are there from the first moment on: no change tells of them, and their links
             // may have come up while this node was still asking.
-            for node in member?.book.members ?? [] { await tellStanding(of: node) }
+            for node in member?.book.members ?? [] { await updateAvailability(of: node) }
             // The queue may still hold mail that was offered to a member evicted before this start.
-            for eviction in member?.book.allEvictions ?? [] { await tellStanding(of: eviction.node) }
-            if !storeIsOld { await keepJoinPortPromise() }
+            for eviction in member?.book.allEvictions ?? [] { await updateAvailability(of: eviction.node) }
+            if !storeIsOld { await reopenJoinPort() }
             await confirmPlace()
         case .storeIsOld:
             handle(.restoreDetected)
-            await sayAnew()
+            await announceStart()
         case .overtaken(let seen):
             record("copy-outlived", fields: [("seen", "\(seen)")])
-            await sayAnew()
+            await announceStart()
         case .changed(let node, let from, let to): await changed(node, from, to)
         case .copyAsks(let node, let place): handle(copies: .seen(node, at: place))
         case .cloneSeen: handle(copies: .ownCopySeen)
@@ -58,16 +58,16 @@ extension ClusterService {
         switch event {
         case .up(let node, let channel):
             if channel == .control { member?.linked.up(node) } else { member?.withoutBulk.remove(node) }
-            await tellStanding(of: node)
+            await updateAvailability(of: node)
         case .down(let node, .control):
             member?.linked.down(node, now: WallClock.now())
-            await tellStanding(of: node)
+            await updateAvailability(of: node)
         case .down(let node, .bulk):
             member?.withoutBulk.insert(node)
-            await tellStanding(of: node)
+            await updateAvailability(of: node)
         case .rested(let node, .bulk):
             member?.withoutBulk.remove(node)
-            await tellStanding(of: node)
+            await updateAvailability(of: node)
         case .joinRequest(let request): await answer(request)
         case .doorClosed: member?.joinPort = nil
         case .deaf(let endpoint, _):
@@ -78,18 +78,18 @@ extension ClusterService {
     }
 
     /// What was said in an earlier life is void: all of it is said again.
-    private func sayAnew() async {
+    private func announceStart() async {
         guard let driver = member?.driver, let me = member?.me else { return }
         await handle(announcements: .started)
-        host?.mailPolicy.knowledge.join(as: me, sayer: driver)
+        host?.mailPolicy.knowledge.join(as: me, publisher: driver)
         introduce()
-        await sayLoad()
+        await publishLoad()
         if isDrained { driver.declare(.draining) }
     }
 
     private func changed(_ node: NodeID, _ from: MemberState, _ to: MemberState) async {
-        recordSparingly("member", of: node, fields: [("from", "\(from)"), ("to", "\(to)")])
-        await tellStanding(of: node)
+        recordLimited("member", of: node, fields: [("from", "\(from)"), ("to", "\(to)")])
+        await updateAvailability(of: node)
         guard to == .alive || to == .left,
             let claim = await member?.driver.claims.first(where: { $0.node == node })
         else { return }
@@ -108,24 +108,24 @@ extension ClusterService {
     }
 
     /// Strangers have no name by which to tell of them one by one.
-    private func tellOfStrangers() {
-        guard let member, ContinuousClock.now - member.strangersTold.at >= .seconds(60) else { return }
+    private func logUnknownPeers() {
+        guard let member, ContinuousClock.now - member.unknownPeersLogged.at >= .seconds(60) else { return }
         let statistics = member.driver.transport.statistics
         let count = statistics.strangers + statistics.joinPortRefusals + statistics.joinPortStrangers
-        guard count > member.strangersTold.count else { return }
-        record("strangers", fields: [("refused", "\(count - member.strangersTold.count)")])
-        self.member?.strangersTold = (count, ContinuousClock.now)
+        guard count > member.unknownPeersLogged.count else { return }
+        record("strangers", fields: [("refused", "\(count - member.unknownPeersLogged.count)")])
+        self.member?.unknownPeersLogged = (count, ContinuousClock.now)
     }
 
-    func tellStanding(of node: NodeID) async {
+    func updateAvailability(of node: NodeID) async {
         guard let driver = member?.driver, node != member?.me else { return }
         let state = await driver.state(of: node)
         guard let member else { return }
         // That it is evicted is the operator's word, which stands in the book: the driver may not know it yet.
-        let standing =
+        let availability =
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
-        if member.availability[node] != standing { await set(standing, of: node) }
+        if member.availability[node] != availability { await set(availability, of: node) }
     }
 
     func set(_ availability: MemberAvailability, of node: NodeID) async {
@@ -144,29 +144,29 @@ extension ClusterService {
         handle(.left)
         member.driver.declare(.left)
         // Every member is told by some frame within a few rounds of gossip.
-        try? await Task.sleep(for: Self.farewell)
+        try? await Task.sleep(for: Self.leaveAnnouncementTime)
         member.driver.stop()
     }
 
-    private static let farewell: Duration = .seconds(2)
+    private static let leaveAnnouncementTime: Duration = .seconds(2)
 
     /// Others see in `members` that this one takes no mail.
     package func declare(draining isOn: Bool) async {
         isDrained = isOn
         member?.driver.declare(isOn ? .draining : .alive)
-        await sayLoad()
+        await publishLoad()
     }
 
     // MARK: Time
 
-    func keepTime() async {
+    func runTimer() async {
         var turn = 0
         var watch = ClockWatch()
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.tick)
             guard let member, !Task.isCancelled else { return }
             for (subject, fact) in host?.mailPolicy.knowledge.dueFacts() ?? [] {
-                member.driver.say(fact, about: subject)
+                member.driver.publish(fact, about: subject)
             }
             if watch.wentBack(clock()) { await handle(orders: .clockWentBack(Array(member.orders.known))) }
             await handle(orders: .tick)
@@ -174,7 +174,7 @@ extension ClusterService {
             handle(copies: .tick)
             await handle(history: .tick)
             await takeIntroductions()
-            tellOfStrangers()
+            logUnknownPeers()
             turn += 1
             if turn.isMultiple(of: 60) { self.member?.lines = [:] }
             if turn.isMultiple(of: Int(Self.loadInterval.components.seconds)) {
@@ -183,17 +183,17 @@ extension ClusterService {
         }
     }
 
-    /// Runs beside `keepTime`, which must not wait for a sync every second.
+    /// Runs beside `runTimer`, which must not wait for a sync every second.
     func recordProgress(from stored: ProgressBook, _ driver: ClusterDriver) async {
         var recorder = ProgressRecorder(stored, store: store)
         while (try? await Task.sleep(for: ProgressRecorder.interval)) != nil {
             let marks = await driver.progressMarks
-            let activity = condition == .speaking ? host?.queueActivity : nil
+            let activity = condition == .active ? host?.queueActivity : nil
             if let count = await recorder.record(activity, marks: marks) { driver.progressed(count: count) }
         }
     }
 
-    func sayLoad() async {
+    func publishLoad() async {
         if let load = ownLoad() { await handle(announcements: .changed(load)) }
     }
 
@@ -217,7 +217,7 @@ extension ClusterService {
     private func handle(announcements event: Announcements.Event) async {
         for action in member?.announcements.handle(event, now: clock().uptime) ?? [] {
             switch action {
-            case .publish(let load): member?.driver.say(load, about: MemberLoad.Myself())
+            case .publish(let load): member?.driver.publish(load, about: MemberLoad.Myself())
             case .republish: await republish()
             }
         }
@@ -226,15 +226,15 @@ extension ClusterService {
     private func republish() async {
         guard let member else { return }
         let now = WallClock.now()
-        for order in member.orders.unspoken(now: now) { say(order, now: now) }
-        let spoken = Set(await member.driver.all(AdmissionFact.self).map(\.value.admission))
-        for admission in member.book.all where !spoken.contains(admission) {
-            member.driver.say(AdmissionFact(admission), about: admission.node)
+        for order in member.orders.unspoken(now: now) { publish(order, now: now) }
+        let published = Set(await member.driver.all(AdmissionFact.self).map(\.value.admission))
+        for admission in member.book.all where !published.contains(admission) {
+            member.driver.publish(AdmissionFact(admission), about: admission.node)
         }
     }
 
-    package func say(_ order: Order, now: Timestamp) {
-        member?.driver.say(
+    package func publish(_ order: Order, now: Timestamp) {
+        member?.driver.publish(
             OrderFact(order), about: order.subject, lifetime: order.expires.map { $0 - now })
     }
 }
