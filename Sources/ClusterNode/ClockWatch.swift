@@ -1,19 +1,19 @@
 package import Convergence
 import MailValues
 
-/// Detects that the wall clock was set back: what had expired may be valid again.
+/// Detects that the wall clock was set back, so that expired orders may be valid again.
 ///
-/// Time since the start never jumps, so what the wall gains on it is how far the clock was put ahead.
+/// It compares the wall clock with the uptime, which never jumps.
 package struct ClockWatch: Sendable {
-    /// By less than this nothing ends too early that anybody would miss.
+    /// Smaller steps are ignored.
     static let stepLeast: Duration = .seconds(1)
 
-    /// The most that the wall was ahead of time since the start.
+    /// The largest difference between wall clock and uptime so far.
     private var leadMost: Int64?
 
     package init() {}
 
-    /// To be asked again and again; true once for each time that the clock was put back.
+    /// Call it periodically. Returns true once each time the clock was set back.
     package mutating func wentBack(_ now: ClockReading) -> Bool {
         let lead = now.wall.milliseconds - now.uptime.milliseconds
         guard let most = leadMost, lead < most else {

@@ -5,10 +5,10 @@ import HostSystem
 package import MailValues
 package import Membership
 
-/// Drives this node's part in the cluster: links, time and store on one side, the machine on the other.
+/// Runs `ClusterMachine` with real links, a real clock and the store.
 ///
-/// One loop takes what happens in order and carries out each of the machine's actions before it looks at the
-/// next event: what must be synced before a frame is sent is synced first.
+/// One loop handles the events in order, and performs all actions of an event before the next one. So a sync
+/// that must precede a frame is complete when the frame is sent.
 package actor ClusterDriver: FactPublisher {
     package struct Settings: Sendable {
         package var cluster: ClusterID
@@ -16,13 +16,12 @@ package actor ClusterDriver: FactPublisher {
         package var key: Ed25519PrivateKey
         /// The incarnation that the store has; 0: none.
         package var stored: UInt64
-        /// Whom the store knows as admitted, ourselves among them: a start asks them what they last saw of
-        /// it.
+        /// The stored members, including this node.
         package var members: [ClusterMember]
         package var transport: TransportSettings
         /// The kinds of facts that are carried; nil: none.
         package var facts: FactTable?
-        /// What the node believes of statements that prove themselves; nil: they are not compared.
+        /// The stored orders and admissions. If nil, they are not compared with those of other members.
         package var statements: StatementBook?
         package var progress = ProgressBook()
         package var gossip = GossipSettings()
@@ -55,13 +54,13 @@ package actor ClusterDriver: FactPublisher {
 
     /// What the driver needs from the rest of the node.
     package struct Callbacks: Sendable {
-        /// Returns once the incarnation is on disk, else why it is not.
+        /// Syncs the incarnation to disk. Returns the error, if any.
         package var persist: @Sendable (_ incarnation: UInt64) async -> String?
-        /// The store is older than what others saw: returns once it is noted for the next life that what is queued is not to
-        /// be delivered unasked, else why it is not.
+        /// Called when a restore is detected: holds the queue from the next start on. Returns the error, if
+        /// any.
         package var hold: @Sendable () async -> String?
         package var tell: @Sendable (Output) -> Void
-        /// A frame of the bulk channel, on the transport's own thread: it is handed over and nothing more.
+        /// Receives a frame of the bulk channel on the transport's thread. It must not block.
         package var bulk: @Sendable (LinkFrame) -> Void
 
         package init(
@@ -79,7 +78,7 @@ package actor ClusterDriver: FactPublisher {
 
     private enum Input: Sendable {
         case link(LinkEvent)
-        /// Frames lie on the desk.
+        /// Frames are waiting in the queue.
         case frames
         case tick
         case members([ClusterMember])
@@ -89,11 +88,11 @@ package actor ClusterDriver: FactPublisher {
         case change(Change)
     }
 
-    /// Something that the house wants said.
+    /// A call into the machine, made in order with the other inputs.
     private typealias Change =
         @Sendable (inout ClusterMachine, ClockReading, inout [ClusterAction]) -> Void
 
-    /// How long frames are read before time, links and the house are looked at again.
+    /// How long frames are read before other inputs get their turn.
     private static let framesLongest: Duration = .milliseconds(5)
     private static let inputsAtOnce = 8
 
@@ -111,22 +110,22 @@ package actor ClusterDriver: FactPublisher {
     private var random = SystemRandomNumberGenerator()
     private var timer: (wake: Uptime, task: Task<Void, Never>)?
     private var end: ClusterEnd?
-    /// That a member knows this node was told, or is no news any more.
+    /// Whether `Output.answered` was sent.
     private var isAnswerReported = false
     private var counted = ClusterRefusals()
     private var refusalLog = RefusalLog()
 
-    /// Binds the ports, and lets nobody in until `run`.
+    /// Binds the ports. No member can connect before `run`.
     package init(_ settings: Settings, linkKey: LinkKeyPair, callbacks: Callbacks) throws(TransportError) {
         let (inputs, inbox) = AsyncStream.makeStream(of: Input.self)
         let queue = FrameQueue()
         transport = try GossipTransport(settings.transport, linkKey: linkKey) { event in
-            // Mail on its way to an heir is none of the machine's business, and must not delay it.
+            // Handover traffic bypasses the machine, so that it cannot delay failure detection.
             if case .frame(let frame) = event, frame.channel == .bulk {
                 callbacks.bulk(frame)
                 return
             }
-            // What the house says, and which links stand, is never dropped: a flood must not drown the word that ends it.
+            // Only frames can be dropped, so a flood cannot displace the eviction that ends it.
             if case .frame(let frame) = event {
                 if queue.put(frame) { inbox.yield(.frames) }
                 return
@@ -148,20 +147,20 @@ package actor ClusterDriver: FactPublisher {
             startSettings: settings.start, now: .start)
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
-    /// How this node sees a member, itself among them; nil: it is none.
+    /// The state of a member or of this node; nil if it is not admitted.
     package func state(of node: NodeID) -> MemberState? { machine.state(of: node) }
 
-    /// What is believed of every other member.
+    /// The current claim about each other member.
     package var claims: [Claim] { machine.detector?.claims ?? [] }
 
-    /// What each origin says about a subject.
+    /// Each member's fact about a subject.
     package func said<F: Fact>(_ kind: F.Type, about subject: F.Subject) -> [Said<F>] {
         machine.gossip?.replica.said(kind, about: subject, now: now.uptime) ?? []
     }
 
-    /// All that is said of a kind; a value that cannot be read says nothing.
+    /// All facts of a kind, except those that cannot be decoded.
     package func all<F: Fact>(_ kind: F.Type) -> [(origin: NodeID, subject: F.Subject, value: F)] {
         guard let gossip = machine.gossip else { return [] }
         return gossip.replica.statements(of: F.description.kind, now: now.uptime).compactMap { said in
@@ -172,13 +171,13 @@ package actor ClusterDriver: FactPublisher {
         }
     }
 
-    /// Up to which version we know what a member said.
+    /// The version up to which this node has a member's facts.
     package func mark(of node: NodeID) -> Version? { machine.gossip?.replica.marks[node] }
 
-    /// What the node has heard of itself while it looks for its incarnation; nil once it has one.
+    /// The state of the start; nil once the node has its incarnation.
     package var start: StartInquiry? { machine.start }
 
-    /// The node asks what others saw of it, reaches them, and hears none.
+    /// Whether the node is starting, and can connect to members but gets no replies.
     package var isDeaf: Bool { machine.start?.isDeaf ?? false }
 
     /// The newest progress mark of each other member.
@@ -186,7 +185,7 @@ package actor ClusterDriver: FactPublisher {
 
     package var incarnation: UInt64 { machine.sender.incarnation }
 
-    /// Of these members those that are not known to have what this node says about a subject.
+    /// The members that have not confirmed this node's fact about a subject.
     package func lacking<F: Fact>(
         _ kind: F.Type, about subject: F.Subject, among nodes: Set<NodeID>
     ) -> Set<NodeID> {
@@ -199,9 +198,9 @@ package actor ClusterDriver: FactPublisher {
         return refusals
     }
 
-    // MARK: Telling
+    // MARK: Commands
 
-    /// The admitted set, ourselves among them. Who is missing has been evicted.
+    /// Sets the members, including this node. A missing one counts as evicted.
     package nonisolated func setMembers(_ members: [ClusterMember]) { inbox.yield(.members(members)) }
 
     /// The eviction orders that evicted nodes get when they try to connect.
@@ -217,12 +216,12 @@ package actor ClusterDriver: FactPublisher {
             })
     }
 
-    /// What this node says of itself from now on.
+    /// Sets the state that this node announces.
     package nonisolated func declare(_ state: MemberState, within: Duration? = nil) {
         inbox.yield(.declare(state, within: within))
     }
 
-    /// What members that went had said last, as the store remembers it.
+    /// Loads the stored claims of members that have left.
     package nonisolated func recall(_ claims: [Claim]) { inbox.yield(.recall(claims)) }
 
     /// Sends the members a progress mark. The store must have synced `count` before.
@@ -237,7 +236,7 @@ package actor ClusterDriver: FactPublisher {
             })
     }
 
-    /// What the house believes from now on, from wherever it has it.
+    /// Adds a verified order or admission to those that members compare.
     package nonisolated func keep(_ statement: Statement) {
         inbox.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
     }
@@ -249,12 +248,12 @@ package actor ClusterDriver: FactPublisher {
             })
     }
 
-    /// Asks members how far they know what this node said.
+    /// Asks members which of this node's facts they have.
     package nonisolated func ask(_ nodes: Set<NodeID>) {
         inbox.yield(.change { machine, _, actions in machine.ask(nodes.sorted(), into: &actions) })
     }
 
-    /// Up to which version each origin's own judgements count for nothing, by the operator's word.
+    /// Ignores each of these members' reports up to the given version.
     package nonisolated func setRevoked(_ revoked: [NodeID: Version]) {
         inbox.yield(
             .change { machine, now, actions in
@@ -262,12 +261,12 @@ package actor ClusterDriver: FactPublisher {
             })
     }
 
-    /// Ends `run`. Nobody is told: who goes for good declares so first.
+    /// Ends `run` without notifying the members. To leave, call `declare` first.
     package nonisolated func stop() { inbox.finish() }
 
     // MARK: Running
 
-    /// Takes part until `stop`, or until the node may not any more.
+    /// Runs until `stop`, or until the membership ends.
     package func run() async -> ClusterEnd {
         var taken = 0
         var aside = ContinuousClock.now
@@ -278,8 +277,8 @@ package actor ClusterDriver: FactPublisher {
                 return end
             }
             arm()
-            // Inputs may never end; who asks us something is heard between them, though not after each: to step aside
-            // costs more than most of them. † But a single frame may bring thousands of signatures, half a second of work.
+            // Yield so that queries get through, but not after each input: most cost less than a yield. The
+            // time limit covers a frame with thousands of signatures, which takes half a second.
             taken += 1
             if taken.isMultiple(of: Self.inputsAtOnce) || ContinuousClock.now - aside > Self.framesLongest {
                 await Task.yield()
@@ -303,8 +302,8 @@ package actor ClusterDriver: FactPublisher {
             wall: WallClock.now())
     }
 
-    /// One sleeper at a time, for the moment that the machine names. One that comes too early looks again: with most frames
-    /// the moment only moves on, and to begin sleeping anew costs more than the frame.
+    /// Keeps one timer for the machine's next deadline. An earlier timer stays: most frames only postpone the
+    /// deadline, and a new timer costs more than the frame.
     private func arm() {
         let wake = machine.wake
         if let timer, timer.wake <= wake { return }
@@ -411,7 +410,8 @@ package actor ClusterDriver: FactPublisher {
     private func carryOut() async {
         let actions = actions
         self.actions.removeAll(keepingCapacity: true)
-        // † Before the new incarnation is on the disk: the next life would find nothing amiss, and deliver all of it again.
+        // Hold before the new incarnation is stored. After that, a restart would not detect the restore and
+        // would deliver duplicates.
         if actions.contains(where: \.isOfAnOldStore), let failure = await callbacks.hold() {
             end = .notStored(failure)
             return
@@ -425,12 +425,12 @@ package actor ClusterDriver: FactPublisher {
     private func perform(_ action: ClusterAction) async {
         switch action {
         case .send(let body, let peer):
-            // Without room it is lost, and counted there; the machine is made for that.
+            // If its queue is full, the transport drops and counts the frame. The protocol tolerates loss.
             _ = transport.send(machine.frame(body).octets, to: peer, on: .control)
         case .broadcast(let body, let peers):
             let octets = machine.frame(body).octets
             for peer in peers { _ = transport.send(octets, to: peer, on: .control) }
-        // Who began anew leaves some of these on their way, and nobody lied.
+        // These are normal shortly after a member has restarted.
         case .factRefused(.outdated, _): break
         case .factRefused(let refusal, let bearer):
             counted.facts += 1

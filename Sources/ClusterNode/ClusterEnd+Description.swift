@@ -10,7 +10,7 @@ extension ClusterEnd: CustomStringConvertible {
 }
 
 extension Participation.Condition: CustomStringConvertible {
-    /// As events tell it.
+    /// The values of the event field `condition`.
     var description: String {
         switch self {
         case .starting: "starting"

@@ -7,12 +7,12 @@ package import QueueEngine
 /// A member's join port and member list. An admission is stored before the new node gets the reply.
 package struct ClusterJoinPort: Sendable {
     package struct Outcome: Sendable {
-        /// As it is with the new member in it.
+        /// Includes the new member.
         package var book: AdmissionBook
-        /// To be told to all members, and let in by the transport.
+        /// The caller publishes it, and admits its key to the transport.
         package var admitted: Admission?
         package var refusal: JoinRefusal?
-        /// Nil: nothing can be promised now; the stranger may ask again.
+        /// Nil if the admission could not be stored. The new node may try again.
         package var answer: [UInt8]?
         package var failure: StoreError?
     }
@@ -25,7 +25,7 @@ package struct ClusterJoinPort: Sendable {
         self.store = store
     }
 
-    /// Judges one request, and stores what follows from it before anything is said.
+    /// Checks one request, and stores the admission.
     package func serve(
         _ request: JoinRequest, book: AdmissionBook, introductions: [Introduction], evictions: [Order] = [],
         departed: Set<NodeID> = [], now: Timestamp

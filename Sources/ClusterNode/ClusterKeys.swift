@@ -6,7 +6,7 @@ package import HostSystem
 package struct ClusterKeys: Sendable {
     private let identityFile: KeyStore
     private let linkFile: KeyStore
-    /// While not all members have confirmed it, the next link key lies beside the one in use.
+    /// The new link key during a rotation.
     private let nextFile: KeyStore
 
     package init(folder: String) {
@@ -15,13 +15,13 @@ package struct ClusterKeys: Sendable {
         nextFile = KeyStore(path: "\(folder)/link.next.key", purpose: .link)
     }
 
-    /// Made where there is none yet.
+    /// Creates the key if there is none.
     package func identity() throws(KeyStoreError) -> Ed25519PrivateKey {
         if !identityFile.exists { try identityFile.create(Ed25519PrivateKey.generate()) }
         return try identityFile.load()
     }
 
-    /// This node is another one from now on: its next identity is made when it is asked for.
+    /// Deletes the keys, so that the node gets a new identity.
     func removeAll() throws(KeyStoreError) {
         for file in [nextFile, linkFile, identityFile] { try file.remove() }
     }
@@ -36,10 +36,10 @@ package struct ClusterKeys: Sendable {
 
     func begin(_ next: LinkKeyPair) throws(KeyStoreError) { try nextFile.create(secret: next.secret) }
 
-    /// The next one was never told to anybody.
+    /// Deletes a new link key that was never announced.
     func abandon() throws(KeyStoreError) { try nextFile.remove() }
 
-    /// The next one is the only one from now on.
+    /// Replaces the old link key with the new one.
     func finish() throws(KeyStoreError) { try nextFile.replace(linkFile) }
 
     private static func pair(_ file: KeyStore) throws -> LinkKeyPair {

@@ -5,9 +5,9 @@ package import Membership
 /// A member that the operator admitted, as the driver needs it.
 package struct ClusterMember: Sendable, Hashable {
     package var node: NodeID
-    /// Where it is reached; nil while it has not said so. It may reach us all the same.
+    /// Nil if the member has not announced one. It can still connect to this node.
     package var address: PeerAddress?
-    /// Keys that its links may show: its newest one, and the one before until all have confirmed.
+    /// Its newest key and, during a rotation, the previous one.
     package var linkKeys: Set<LinkKey>
     /// The last incarnation that the store knows of it; 0: none.
     package var incarnation: UInt64
@@ -25,9 +25,9 @@ package enum ClusterEnd: Sendable, Equatable {
     case stopped
     /// Another process with this node's key was first.
     case cloned
-    /// The members will not have us any more: deliver nothing, and say so.
+    /// The node was evicted, and must not deliver.
     case evicted
-    /// Our incarnation could not be stored, so nothing may be said under it.
+    /// The incarnation could not be stored, so the node must not use it.
     case notStored(String)
 }
 
@@ -36,18 +36,18 @@ package struct ClusterRefusals: Sendable, Equatable {
     package var malformed: UInt64 = 0
     package var otherVersion: UInt64 = 0
     package var otherCluster: UInt64 = 0
-    /// It spoke under another name than its link's.
+    /// The frame's sender is not the owner of the link.
     package var otherName: UInt64 = 0
     package var stranger: UInt64 = 0
-    /// Facts that their origin did not say, or may not say.
+    /// Facts with a bad signature or beyond a limit.
     package var facts: UInt64 = 0
-    /// More than one member's share, while we were busy.
+    /// Frames beyond a member's limit in `FrameQueue`.
     package var overflow: UInt64 = 0
-    /// Orders that the operator did not sign, whoever brought them.
+    /// Orders without a valid signature.
     package var orders: UInt64 = 0
-    /// Admissions that nobody may have given.
+    /// Invalid admissions.
     package var admissions: UInt64 = 0
-    /// Of strangers at the join port.
+    /// Refused join requests.
     package var tokens: UInt64 = 0
 
     package init() {}
@@ -64,11 +64,11 @@ package struct ClusterRefusals: Sendable, Equatable {
 package struct ClusterFigures: Sendable, Equatable {
     /// Admitted members by state, this node among them.
     package var members: [MemberState: Int] = [:]
-    /// Of the operator, not lifted, that hold.
+    /// Orders in force.
     package var orderCount = 0
     package var mayDeliver = true
     package var isCloneSeen = false
-    /// Since the links were made; they are made anew with each membership.
+    /// Counted since the membership began in this process.
     package var refusals = ClusterRefusals()
     package var links = TransportStatistics()
 

@@ -3,10 +3,10 @@ package import Membership
 package import QueueEngine
 import QueueHandover
 
-/// What a node must still know of its cluster after a restart: notes beside the queue, synced like mail.
+/// The cluster state that survives a restart.
 ///
-/// It lies in the same store as the mail, so that a store from a backup is as old in the one as in the other:
-/// that is how a restored node is found out.
+/// It is in the same store as the queue, so a backup has both at the same age. That lets the members detect a
+/// restore.
 package struct ClusterStore: Sendable {
     private let store: any QueueStore
     private let lane: any Lane
@@ -19,26 +19,26 @@ package struct ClusterStore: Sendable {
     /// What was stored; nil as long as the node is in no cluster.
     package struct Content: Sendable {
         package var book: AdmissionBook
-        /// Of this node; 0: it has never spoken.
+        /// This node's incarnation; 0 before its first start in a cluster.
         package var incarnation: UInt64 = 0
         package var progress = ProgressBook()
-        /// The last that was seen of others.
+        /// The newest incarnation of each other member.
         package var seen: [NodeID: UInt64] = [:]
-        /// The last word of members that left in order.
+        /// The last claims of members that have left.
         package var departed: [NodeID: Claim] = [:]
-        /// How members were reached last.
+        /// The members' last addresses and keys.
         package var introductions: [Introduction] = []
-        /// How evicted members were reached last.
+        /// The same for evicted members.
         package var evictedLinks: [NodeID: Introduction] = [:]
-        /// The operator's, lifted ones among them.
+        /// Includes lifted orders.
         package var orders: [Order] = []
-        /// It gave its mail away and went: it is a member of nothing until it is let in anew.
+        /// The node has handed its queue over and left.
         package var hasLeft = false
-        /// The members would not have it any more.
+        /// The members have refused this node's key.
         package var isTurnedAway = false
-        /// Until when it promised to open to new nodes.
+        /// The expiry of the last join token.
         package var joinPortUntil: Timestamp?
-        /// Where the members know this node, if it listens elsewhere since and no member has answered it there.
+        /// This node's previous address, until a member has answered at the new one.
         package var formerPlace: LinkContact?
 
         /// Whether the store was used under another identity than this: it is a copy of another node's, or the key is new.
@@ -67,8 +67,8 @@ package struct ClusterStore: Sendable {
     private static let introductionKey = key("introduction/")
     private static let leftKey = key("left")
     private static let orderKey = key("order/")
-    /// † Orders by another operator's key than the first lie apart: version 0.1.0 leaves these alone, and takes a store that has
-    /// one among the others for damaged. So a node can go back to it.
+    /// Orders signed with an additional operator key have their own prefix, which version 0.1.0 ignores.
+    /// Otherwise it would report a damaged store after a downgrade.
     private static let grantedOrderKey = key("granted-order/")
     private static let joinPortKey = key("door")
     private static let formerPlaceKey = key("former-place")
@@ -85,19 +85,19 @@ package struct ClusterStore: Sendable {
         guard let head = notes.first(where: { $0.key == Self.clusterKey })?.value else { return nil }
         guard head.count == ClusterID.sizeOctets + 32,
             let cluster = ClusterID(octets: head.prefix(ClusterID.sizeOctets))
-        else { throw .damaged(detail: "the note of the cluster") }
+        else { throw .damaged(detail: "the cluster record") }
         var content = Content(
             book: AdmissionBook(cluster: cluster, operatorKey: Array(head.dropFirst(ClusterID.sizeOctets))))
         for (key, value) in notes where key != Self.clusterKey {
             guard Self.take(key, value, into: &content) else {
                 throw .damaged(
-                    detail: "a note of the cluster: \(String(decoding: key.prefix(24), as: UTF8.self))")
+                    detail: "a cluster record: \(String(decoding: key.prefix(24), as: UTF8.self))")
             }
         }
         return content
     }
 
-    /// False: damaged. A kind that a later version wrote is left alone.
+    /// Returns false for a damaged record. Ignores kinds that a later version wrote.
     private static func take(_ key: [UInt8], _ value: [UInt8], into content: inout Content) -> Bool {
         if key == incarnationKey {
             guard let number = number(value) else { return false }
@@ -110,7 +110,7 @@ package struct ClusterStore: Sendable {
             content.progress.keep(mark)
         } else if key.starts(with: admissionKey) {
             guard let admission = Admission(decoding: value) else { return false }
-            // Of two under one permit the loser's note stays; it is believed no more than on the wire.
+            // If two admissions use one permit, both stay stored, but only one counts.
             return content.book.take(admission) != .refused
                 || content.book.all.contains { $0.number == admission.number }
         } else if key.starts(with: evictionKey) {
@@ -155,13 +155,14 @@ package struct ClusterStore: Sendable {
 
     // MARK: Writing
 
-    /// The whole book, where the node founds or joins a cluster; what it knew of an earlier one goes, but for its own
-    /// incarnation. So does what it gave away when it left: it is others', and they have forgotten that they took it from
-    /// here, so that nobody could say so any more. Waits for the disk. Nil once it is there, else why not.
+    /// Stores a new membership and waits for the disk. Returns the error, if any.
+    ///
+    /// It deletes the previous membership except the incarnation. It also deletes the messages that were
+    /// handed over, because their receivers no longer have the receipts.
     package func found(
         _ book: AdmissionBook, introductions: [Introduction] = [], orders: [Order] = []
     ) async -> StoreError? {
-        // † First: once this node is a member again its marks would be settled anew, and all of it delivered twice.
+        // Must come first: a new membership would take these messages back and deliver them twice.
         if let error = await LeavingShell.forgetLeaving(in: store) { return error }
         var changes: [QueueChange] = []
         do throws(StoreError) { changes = try removals(exceptIncarnation: true) } catch { return error }
@@ -173,10 +174,10 @@ package struct ClusterStore: Sendable {
         return await commit(changes)
     }
 
-    /// The node is in no cluster from now on. How often it has started stays known: the members may remember it.
+    /// Deletes the membership. Keeps the incarnation, because the members may remember it.
     package func depart() async -> StoreError? { await remove(exceptIncarnation: true) }
 
-    /// The node is in no cluster, and never was.
+    /// Deletes all cluster state.
     package func forget() async -> StoreError? { await remove(exceptIncarnation: false) }
 
     private func remove(exceptIncarnation isKept: Bool) async -> StoreError? {
@@ -227,7 +228,7 @@ package struct ClusterStore: Sendable {
         await commit([Self.change(introduction)])
     }
 
-    /// Where the members knew this node before it listened elsewhere; nil: they know it where it is.
+    /// Stores this node's previous address; nil once the members have the new one.
     package func formerPlace(_ introduction: Introduction?) async -> StoreError? {
         await commit([.note(key: Self.formerPlaceKey, value: introduction?.octets)])
     }
@@ -236,7 +237,7 @@ package struct ClusterStore: Sendable {
         await commit(Self.changes(order))
     }
 
-    /// Orders that this node no longer knows. If the disk refuses that, they go after the next start.
+    /// Deletes orders. If the write fails, the next start deletes them.
     package func forget(_ orders: [Order]) async {
         guard !orders.isEmpty else { return }
         _ = await commit(
@@ -245,14 +246,14 @@ package struct ClusterStore: Sendable {
             })
     }
 
-    /// A join line that was printed is good after a restart too.
+    /// Keeps join tokens valid across a restart.
     package func joinPort(until: Timestamp) async -> StoreError? {
         await commit([
             .note(key: Self.joinPortKey, value: Self.octets(UInt64(clamping: until.milliseconds)))
         ])
     }
 
-    /// This node's own incarnation; nothing may be said under it before.
+    /// Must complete before the node sends anything with this incarnation.
     package func persist(incarnation: UInt64) async -> StoreError? {
         await commit([.note(key: Self.incarnationKey, value: Self.octets(incarnation))])
     }
@@ -291,7 +292,7 @@ package struct ClusterStore: Sendable {
         .note(key: admissionKey + admission.node.octets, value: admission.octets)
     }
 
-    /// One of the two notes about its subject goes.
+    /// Writes the order under one of its subject's two keys, and deletes the other.
     private static func changes(_ order: Order) -> [QueueChange] {
         let octets = OrderFact(order).octets
         return zip(keys(order.subject), [false, true]).map { key, isGranted in
@@ -299,7 +300,7 @@ package struct ClusterStore: Sendable {
         }
     }
 
-    /// Where an order about this may lie: by the first key, and by another.
+    /// The store keys for an order signed with the first operator key, and with an additional one.
     private static func keys(_ subject: Order.Subject) -> [[UInt8]] {
         [orderKey, grantedOrderKey].map { $0 + OrderFact.octets(of: subject) }
     }

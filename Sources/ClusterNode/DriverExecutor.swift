@@ -1,9 +1,9 @@
 import Dispatch
 
-/// A thread for the driver alone.
+/// The driver's own thread.
 ///
-/// On the language's own pool it would wait behind whatever else computes there, and a failure detector that is late
-/// takes living nodes for dead.
+/// On the shared pool the driver would wait behind other work, and a late failure detector reports running
+/// nodes as dead.
 final class DriverExecutor: SerialExecutor {
     private let queue = DispatchQueue(label: "cluster", qos: .userInitiated)
 

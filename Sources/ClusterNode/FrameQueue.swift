@@ -4,19 +4,19 @@ import Synchronization
 
 /// Frames that wait for the driver, in one queue per member.
 ///
-/// † One member must not be able to drown the others' statements, nor to fill our memory: each has room of its own, and the one
-/// that has cost us least time is served first. A flood of frames that are dear to read delays the others by one frame.
+/// Each queue has its own limit, and the member that has used the least time is served first. So a flood from
+/// one member cannot fill the memory, and delays the others by only one frame.
 final class FrameQueue: Sendable {
-    /// What one member may have waiting; beyond it its frames are dropped and counted, as on a bad link.
+    /// Limits per member. Further frames are dropped and counted.
     static let framesMost = 1024
     static let octetsMost = 4 << 20
 
     private struct Backlog: Sendable {
         var frames: [LinkFrame] = []
-        /// Taken already, of `frames`.
+        /// The number of `frames` that were read.
         var taken = 0
         var octets = 0
-        /// What its frames have cost since it had any waiting, above what others had cost by then.
+        /// The time spent on this member's frames, counted from `level`.
         var spent: Duration = .zero
 
         var isEmpty: Bool { taken == frames.count }
@@ -39,15 +39,16 @@ final class FrameQueue: Sendable {
     private struct State: Sendable {
         var backlogs: [NodeID: Backlog] = [:]
         var dropped: UInt64 = 0
-        /// The driver was told that frames wait.
+        /// Whether the driver was notified of waiting frames.
         var isSignalled = false
-        /// What the last frame's member had spent: who comes anew begins there, so that nobody saves up.
+        /// The time spent by the member served last. An idle member resumes here, so that it cannot save up
+        /// time.
         var level: Duration = .zero
     }
 
     private let state = Mutex(State())
 
-    /// Lays a frame down. True: the driver is to be told that frames wait.
+    /// Adds a frame. Returns true if the driver must be notified.
     func put(_ frame: LinkFrame) -> Bool {
         state.withLock { state in
             var backlog = state.backlogs[frame.peer] ?? Backlog()
@@ -66,7 +67,7 @@ final class FrameQueue: Sendable {
         }
     }
 
-    /// The next frame, of the member that has cost least; nil: none waits, and the next one rings again.
+    /// The next frame of the member that has used the least time, if any.
     func take() -> LinkFrame? {
         state.withLock { state in
             let waiting = state.backlogs.filter { !$0.value.isEmpty }
@@ -80,12 +81,12 @@ final class FrameQueue: Sendable {
         }
     }
 
-    /// What a member's frame has cost.
+    /// Records the time spent on a member's frame.
     func charge(_ peer: NodeID, _ cost: Duration) {
         state.withLock { $0.backlogs[peer]?.spent += cost }
     }
 
-    /// Frames for which there was no room.
+    /// The number of frames that exceeded a limit.
     var dropped: UInt64 { state.withLock { $0.dropped } }
 
     func forget(_ peer: NodeID) { state.withLock { $0.backlogs[peer] = nil } }

@@ -1,8 +1,8 @@
 import MailValues
 
-/// To which members this node has a link, and since when it has had none to the others.
+/// Tracks which control links are up, and since when the others are down.
 struct LinkWatch: Sendable {
-    /// Links end and stand again within this, and members that are gone are known to be.
+    /// Enough time for a link to reconnect, or for a failed member to be detected.
     static let patience: Duration = .seconds(15)
 
     private var linked: Set<NodeID> = []
@@ -10,7 +10,7 @@ struct LinkWatch: Sendable {
 
     func contains(_ node: NodeID) -> Bool { linked.contains(node) }
 
-    /// A member to which a link is tried from now on.
+    /// Notes that this node has begun to connect to a member.
     mutating func expect(_ node: NodeID, now: Timestamp) {
         guard !linked.contains(node), missedSince[node] == nil else { return }
         missedSince[node] = now
@@ -31,10 +31,10 @@ struct LinkWatch: Sendable {
         missedSince[node] = nil
     }
 
-    /// Since when there has been none, however short that is; nil: there is one, or none is expected.
+    /// Since when an expected link is down; nil if it is not.
     func silentSince(_ node: NodeID) -> Timestamp? { missedSince[node] }
 
-    /// Since when there has been none to a member that is expected; nil: there is one, or it may yet come.
+    /// The same, but nil until `patience` has passed.
     func missing(_ node: NodeID, now: Timestamp) -> Timestamp? {
         guard let since = missedSince[node], now - since >= Self.patience else { return nil }
         return since

@@ -3,15 +3,15 @@ package import Membership
 package import QueueEngine
 import Synchronization
 
-/// What was ordered of this node while it was in no cluster, and what it took along from a cluster that it left by itself: blocks,
-/// verdicts, and what was taken back. It lies in the store beside the cluster's notes, and stays there when the node enters a
-/// cluster; a newer order of the cluster about the same subject removes it.
+/// Orders that apply to this node only: given outside a cluster, or kept from a cluster that it has left with
+/// its queue.
 ///
-/// † Orders that are over stay until their room is needed: a clock that is ahead when the node starts must not end any for good.
+/// They stay when the node joins a cluster, until a newer order about the same subject replaces them. Expired
+/// orders stay until their space is needed, so that a clock that is ahead cannot delete them.
 package final class LocalOrders: Sendable {
-    /// As many as a cluster holds.
+    /// The same limit as in a cluster.
     package static let countLongest = OrderBook.countLongest
-    /// An order about a member is nothing without its cluster.
+    /// Orders about members have no meaning outside their cluster.
     private static let keptKinds: Set<OrderKind> = [.block, .verdict, .revocation]
 
     private static let prefix = Array("order/".utf8)
@@ -48,14 +48,14 @@ package final class LocalOrders: Sendable {
             loaded[order.subject] = order
             return true
         }
-        if isDamaged { throw .damaged(detail: "a note of an order to this node") }
+        if isDamaged { throw .damaged(detail: "the record of a local order") }
         orders.withLock { $0 = loaded }
     }
 
-    /// Keeps an order from now on; what it replaces is gone. Nil once it is on the disk, else why not.
+    /// Stores an order in place of any about the same subject. Returns the error, if any.
     package func keep(_ order: Order) async -> StoreError? { await keep([order]) }
 
-    /// Keeps a cluster's orders about mail, where none of this node's own is newer. Nil once they are on the disk, else why not.
+    /// Stores a cluster's orders about mail, unless a local one is newer. Returns the error, if any.
     package func adopt(_ cluster: [Order]) async -> StoreError? {
         let newer = orders.withLock { own in
             cluster.filter { order in
@@ -83,8 +83,7 @@ package final class LocalOrders: Sendable {
         return failure
     }
 
-    /// Makes room for an order about a subject: if there is none, half of the orders that are over go, those first that ended
-    /// first. False: as many are in force as there may be.
+    /// At the limit, deletes the older half of the expired orders. Returns false if there is still no space.
     package func reserveSpace(for subject: Order.Subject, now: Timestamp) -> Bool {
         let (hasSpace, gone) = orders.withLock { orders -> (Bool, [Order.Subject]) in
             guard orders[subject] == nil, orders.count >= countMost else { return (true, []) }
@@ -100,12 +99,12 @@ package final class LocalOrders: Sendable {
 
     // MARK: Draining
 
-    /// The last word on whether this node takes mail. Its number is that of the last order of the cluster that it follows.
+    /// The last drain or undrain. It has the number of the last such order from the cluster.
     package var drain: Order? { orders.withLock { $0[Self.drainSubject] } }
 
     private static let drainSubject = Order.Subject(.drain, [])
 
-    /// `number`: of the cluster's order; nil: somebody said it on this node.
+    /// - Parameter number: The number of the cluster's order; nil for a local command.
     package func keepDrain(_ isOn: Bool, reason: String, by who: String, number: UInt64?) async -> StoreError?
     {
         let last = drain
@@ -129,7 +128,7 @@ package final class LocalOrders: Sendable {
         forget(replaced)
     }
 
-    /// If the disk refuses that, they are there again after the next start, and older than what replaced them.
+    /// If the write fails, the orders return after a restart, but the newer ones still take precedence.
     private func forget(_ subjects: [Order.Subject]) {
         guard !subjects.isEmpty else { return }
         store.commit(subjects.map { .note(key: Self.key($0), value: nil) }, lane: lane) { _ in }

@@ -15,12 +15,12 @@ struct RefusalLog {
     }
 
     static let pause: Duration = .seconds(60)
-    /// Members times reasons; beyond it nothing new is told of, and all is counted elsewhere.
+    /// The limit on pairs of member and reason. Further pairs appear only in the metrics.
     private static let entriesMost = 4096
 
     private var entries: [Key: Entry] = [:]
 
-    /// How many to tell of now, this one among them; nil: not now.
+    /// The number of refusals to report now, including this one; nil if no report is due.
     mutating func count(_ reason: String, of bearer: NodeID, now: Uptime) -> UInt64? {
         let key = Key(bearer: bearer, reason: reason)
         guard var entry = entries[key] else {

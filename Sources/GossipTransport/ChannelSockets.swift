@@ -86,7 +86,7 @@ final class ChannelSockets {
         let bound = inward.lastEndpoint
         listeners.append(Listener(endpoint: bound, pair: pair))
         guard let colon = bound.lastIndex(of: ":"), let port = UInt16(bound[colon...].dropFirst()) else {
-            throw .cannotBind(endpoint: endpoint, detail: "it became \(bound)")
+            throw .cannotBind(endpoint: endpoint, detail: "it was bound to \(bound)")
         }
         return port
     }

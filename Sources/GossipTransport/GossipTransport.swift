@@ -49,10 +49,9 @@ package final class GossipTransport: Sendable {
 
     // MARK: Frames
 
-    /// Hands a frame over. False: there is no room for it now, or it is too long for any; it is dropped and
-    /// counted.
+    /// Queues a frame. If the queue is full or the frame too long, drops and counts it and returns false.
     ///
-    /// True promises nothing: a link that falls, a peer that does not read, take what was under way.
+    /// A queued frame can still be lost if the link fails or the peer does not read.
     package func send(_ octets: [UInt8], to node: NodeID, on channel: Channel) -> Bool {
         guard octets.count <= (channel == .control ? frameOctets.control : frameOctets.bulk) else {
             statisticsOfLoop.count { $0[channel].dropped.tooLong += 1 }
@@ -126,12 +125,13 @@ package final class GossipTransport: Sendable {
 
     package func closeJoinPort() { mailbox.put(.closeJoinPort) }
 
-    /// Answers a request to join; he may ask again.
+    /// Answers a join request. The client may then send another.
     package func answer(_ visitor: JoinPortClient, _ octets: [UInt8]) {
         mailbox.put(.answer(visitor, octets))
     }
 
-    private static let stopped = TransportError.libraryFailed(during: "obey", detail: "it was shut down")
+    private static let stopped = TransportError.libraryFailed(
+        during: "run a command", detail: "it was shut down")
 
     // MARK: Counters
 

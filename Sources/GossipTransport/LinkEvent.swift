@@ -3,11 +3,11 @@ package import Membership
 
 /// Where and by which key a member is reached.
 package struct PeerAddress: Hashable, Sendable {
-    /// A number and no name: the library would ask DNS on the thread that serves all links.
+    /// Not a host name: libzmq would resolve it on the thread that serves all links.
     package var address: IPAddress
     package var controlPort: UInt16
     package var bulkPort: UInt16
-    /// What the member's listener shows; another key there is not the member.
+    /// The key that the member's listener must have.
     package var key: LinkKey
 
     package init(address: IPAddress, controlPort: UInt16, bulkPort: UInt16, key: LinkKey) {
@@ -35,11 +35,11 @@ package struct LinkFrame: Sendable, Equatable {
     package let age: Duration
 }
 
-/// A stranger at the join port, and what it sent. It may be nothing but a request to join.
+/// A request from an unknown node at the join port.
 package struct JoinRequest: Sendable, Equatable {
     package let key: LinkKey
     package let octets: [UInt8]
-    /// By which the answer finds him.
+    /// Where to send the reply.
     package let visitor: JoinPortClient
 }
 
@@ -50,7 +50,7 @@ package struct JoinPortClient: Sendable, Hashable {
 }
 
 extension Channel {
-    /// Whether its links stand only while frames go. Probes never wait for a link; mail may.
+    /// Whether links connect only when there are frames to send.
     var isOnDemand: Bool {
         switch self {
         case .control: false
@@ -59,22 +59,21 @@ extension Channel {
     }
 }
 
-/// What the transport tells, on its own thread.
+/// What the transport reports, on its own thread.
 package enum LinkEvent: Sendable, Equatable {
     /// Frames to this member can leave.
     case up(NodeID, Channel)
     case down(NodeID, Channel)
-    /// Nobody used this link for a while, and it is not kept: it comes with the next frame. What was told of it is
-    /// void.
+    /// The link was closed because it was idle. The next frame reconnects it.
     case rested(NodeID, Channel)
-    /// Its machine answers that nobody listens there: the process is gone.
+    /// The member's host refuses the connection: the process is not running.
     case refused(NodeID)
-    /// It will not have our key: we are not, or no longer, a member to it.
+    /// The member refuses this node's key.
     case turnedAway(NodeID)
     case frame(LinkFrame)
     case joinRequest(JoinRequest)
-    /// The time of the join port is over, and it is shut.
+    /// The join port has expired.
     case doorClosed
-    /// A port could not be had back within `after`; we go on trying.
+    /// A port could not be bound again within `after`. The transport keeps trying.
     case deaf(endpoint: String, after: Duration)
 }

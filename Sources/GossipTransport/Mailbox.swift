@@ -54,7 +54,7 @@ final class Mailbox: Sendable {
 
     deinit { Glibc.close(descriptor) }
 
-    /// False: no room, and the frame is dropped and counted.
+    /// If the mailbox is full, drops and counts the frame and returns false.
     func put(_ frame: Outgoing, on channel: Channel) -> Bool {
         let (isTaken, mustWake) = state.withLock { state -> (Bool, Bool) in
             guard !state.isClosed, Self.take(frame, on: channel, &state, limits) else {

@@ -43,7 +43,7 @@ extension TransportLoop {
     /// Listens under a further key on ports of its own; what stands goes on.
     private func rotate(to pair: LinkKeyPair, _ ports: BoundPorts) throws(TransportError) -> BoundPorts {
         guard pairs.count == 1, pairs[0] != pair else {
-            throw .badSetting(name: "link key", detail: "the last change is not at its end")
+            throw .badSetting(name: "link key", detail: "the last rotation is not complete")
         }
         do {
             let bound = try listen(ports, as: pair)

@@ -14,7 +14,7 @@ package struct TransportStatistics: Sendable, Equatable {
 
     /// Frames that went no further, by reason.
     package struct Drops: Sendable, Equatable {
-        /// Ours: the mailbox had no room.
+        /// Outgoing frames dropped because the mailbox was full.
         package var mailboxFull: UInt64 = 0
         /// Ours: no link to that member stands.
         package var notConnected: UInt64 = 0

@@ -70,7 +70,7 @@ package struct Claim: Hashable, Sendable {
     package static let refutationHighest = UInt32(1) << 30
 }
 
-/// Who speaks: each frame carries it, so that each frame is also its sender's newest word about itself.
+/// The sender of a frame. Each frame carries it, and so updates the sender's state.
 package struct Sender: Hashable, Sendable {
     package var node: NodeID
     package var incarnation: UInt64

@@ -40,7 +40,7 @@ package struct Observations: Sendable {
     private let settings: Settings
     private var seen: [Seen] = []
     private var places: [ReputationSubject: Int] = [:]
-    /// Next to be looked at when room is needed.
+    /// The next candidate for eviction.
     private var hand = 0
     /// Subjects that changed enough, oldest first; each is in here at most once.
     private var waiting: [ReputationSubject] = []

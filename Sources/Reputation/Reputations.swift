@@ -1,17 +1,16 @@
 package import Convergence
 package import MailValues
 
-/// What this node counted and what the others told it, as one answer.
+/// Combines this node's counts with the reports of other members.
 ///
-/// Sums are made when something changes, so that to ask costs a few look-ups and a multiplication.
+/// Sums are updated on each change, so a query costs a few lookups and a multiplication.
 package struct Reputations: Sendable {
     private struct Report: Sendable {
         var origin: NodeID
         var counters: Counters
     }
 
-    /// All origins' words about one subject. They decay alike, so what stands here keeps its proportions, and
-    /// only needs the factor since `asOf`.
+    /// All reports about one subject. They decay at the same rate, so one factor since `asOf` is enough.
     private struct Entry: Sendable {
         var reports: [Report]
         var merged: Counters
@@ -28,7 +27,7 @@ package struct Reputations: Sendable {
         observations = Observations(settings: settings)
     }
 
-    /// Goes on under another name, as a node does that joins a cluster; what it counted stays.
+    /// Changes this node's id when it joins a cluster. Its counts stay.
     package mutating func become(_ node: NodeID) {
         self.node = node
         for (subject, var entry) in entries {
@@ -37,7 +36,7 @@ package struct Reputations: Sendable {
         }
     }
 
-    /// Subjects of which anybody said something.
+    /// The number of subjects with reports.
     package var count: Int { entries.count }
 
     // MARK: Counting and telling
@@ -57,14 +56,14 @@ package struct Reputations: Sendable {
         count(kind, of: .network(wide), by: amount, now: now)
     }
 
-    /// What to say to the others now.
+    /// The facts that are due for publishing.
     package mutating func due(
         now: Uptime, countLongest: Int = 1000
     ) -> [(subject: ReputationSubject, fact: ReputationFact)] {
         observations.due(now: now, countLongest: countLongest)
     }
 
-    // MARK: Hearing
+    // MARK: Receiving
 
     package mutating func apply(_ changes: [FactChange], now: Uptime) {
         for change in changes {
@@ -133,15 +132,15 @@ package struct Reputations: Sendable {
         }
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
-    /// What all nodes' words come to; the same on every node that has heard the same.
+    /// The sum of all reports. Nodes with the same reports get the same sum.
     package func merged(_ subject: ReputationSubject, now: Uptime) -> Counters {
         guard let entry = entries[subject] else { return .zero }
         return entry.merged.decayed(by: Decay.factor(milliseconds: now.milliseconds - entry.asOf))
     }
 
-    /// Who said what about a subject; for the operator's eye.
+    /// Each node's report about a subject, for display.
     package func reports(
         about subject: ReputationSubject, now: Uptime
     ) -> [(origin: NodeID, counters: Counters)] {
@@ -150,8 +149,8 @@ package struct Reputations: Sendable {
         return entry.reports.map { ($0.origin, $0.counters.decayed(by: factor)) }
     }
 
-    /// What this node thinks of a subject: of each counter the larger of what it counted itself, up to this
-    /// moment and uncapped, and what all words come to. What it has seen itself nobody talks it out of.
+    /// Rates a subject by the larger of this node's own uncapped count and the sum of reports, for each
+    /// counter. Reports cannot cancel this node's own evidence.
     package func rating(of subject: ReputationSubject, now: Uptime) -> Standing {
         let counted = observations.counters(of: subject, now: now)
         let own = counted.map { Standing($0) }
@@ -175,15 +174,14 @@ package struct Reputations: Sendable {
         return rating
     }
 
-    /// What this node thinks of an address: of itself if it is known, else of its neighbourhood, which must
-    /// have done a good deal before it speaks for one of its own.
+    /// Rates an address by its own counts or, if those are too few, by its network's.
     package func rating(of address: IPAddress, now: Uptime) -> Standing {
         let (narrow, wide) = ReputationSubject.networks(of: address)
         let own = rating(of: .network(narrow), now: now)
         guard own.sureness < Standing.slowSureness else { return own }
         var around = rating(of: .network(wide), now: now)
         guard around.sureness > own.sureness else { return own }
-        // Guilt by neighbourhood slows down and never refuses.
+        // A bad network slows an address down, but never gets it refused.
         around.score = max(around.score, (Standing.refuseScore + Standing.slowScore) / 2)
         return around
     }

@@ -1,10 +1,10 @@
 internal import Convergence
 
-/// What is thought of a subject, and how sure that is.
+/// The reputation score of a subject, with its confidence.
 package struct Standing: Sendable, Equatable {
-    /// From -1 (all bad) to 1 (all good); 0 for a stranger.
+    /// From -1 (all bad) to 1 (all good); 0 if unknown.
     package var score: Float
-    /// From 0 (never heard of) towards 1 with all that was counted.
+    /// The confidence: 0 without data, approaching 1 with more.
     package var sureness: Float
     /// Nodes, this one included, that would slow it down by what they counted themselves.
     package var witnesses: Int
@@ -57,8 +57,7 @@ package struct Standing: Sendable, Equatable {
     var slows: Bool { score <= Self.slowScore && sureness >= Self.slowSureness }
     var refuses: Bool { score <= Self.refuseScore && sureness >= Self.refuseSureness }
 
-    /// What may be done at most. Nobody is refused by one other node's word: it takes two witnesses, or what this
-    /// node has seen itself.
+    /// The strongest permitted action. A refusal needs two nodes' reports, or this node's own evidence.
     package var consequence: Consequence {
         guard slows else { return .none }
         return refuses && (isOwnEvidence || witnesses >= Merge.observersLeast) ? .refuse : .slowDown

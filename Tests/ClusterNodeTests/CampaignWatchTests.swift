@@ -84,7 +84,7 @@ struct CampaignWatchTests {
             fixture.world.reportCampaign()
             await fixture.until { meant.allSatisfy { fixture.hold(of: $0) != nil } }
             #expect(fixture.hold(of: meant[0])?.by == "verdict:\(World.fingerprint)")
-            #expect(fixture.hold(of: meant[0])?.reason == "condemned by anna, order 1: because")
+            #expect(fixture.hold(of: meant[0])?.reason == "marked as a campaign by anna, order 1: because")
             #expect(fixture.store.contents.envelopes[byHand]?.holds.count == 2)
             #expect(others.allSatisfy { fixture.hold(of: $0) == nil })
             fixture.world.revoke(.fingerprint(World.fingerprint))

@@ -175,7 +175,7 @@ struct ClusterDriverTests {
         await stop(Array(nodes[..<2]))
     }
 
-    @Test("the house hears whom it reaches although no mail was handed over, and later who can take none")
+    @Test("control links are reported at once, and bulk links only after their first use")
     func reached() async throws {
         let nodes = try await three()
         let (first, second) = (nodes[0], nodes[1])

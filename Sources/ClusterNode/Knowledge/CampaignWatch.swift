@@ -7,9 +7,10 @@ import Membership
 import QueueEngine
 package import Telemetry
 
-/// Holds what waits in the queue and bears a verdict that came after it, and frees it when nobody condemns it any more.
+/// Holds queued messages of a newly reported campaign, and releases them when no report or order remains.
 ///
-/// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other owners.
+/// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other
+/// owners.
 package final class CampaignWatch: Sendable {
     private enum Call: Sendable {
         case changed([Fingerprint])
@@ -17,16 +18,15 @@ package final class CampaignWatch: Sendable {
         case tick
     }
 
-    /// A verdict is looked up once more after this time: a message may have been on its way into the queue, or out on
-    /// an attempt that fails.
+    /// A campaign is checked again after this many ticks, for messages that were being stored or delivered.
     static let againAfter = 2
-    /// After a start, what was held by a verdict waits so long for somebody to say it again.
+    /// After a start, held messages wait this long for the members to report their campaign again.
     static let reviewAfterStart: Duration = .seconds(600)
 
     private let knowledge: SharedKnowledge
     private let dispatcher: Dispatcher
     private let metrics: NodeMetrics
-    /// What the listener through which a message came does about verdicts.
+    /// The campaign rule of a listener.
     private let rule: @Sendable (String) -> CampaignRule
     private let calls: (stream: AsyncStream<Call>, continuation: AsyncStream<Call>.Continuation)
 
@@ -54,7 +54,7 @@ package final class CampaignWatch: Sendable {
                 calls.continuation.yield(.tick)
             }
         }
-        /// What is to be looked at again, and at the how-manieth tick from now.
+        /// Fingerprints to check again, with the ticks that remain.
         var again: [Fingerprint: Int] = [:]
         for await call in calls.stream {
             switch call {
@@ -76,7 +76,7 @@ package final class CampaignWatch: Sendable {
 
     package func stop() { calls.continuation.finish() }
 
-    /// After a start: what is known already, and what was held before.
+    /// After a start, checks the known campaigns and the messages that are held for one.
     private func lookAround(_ again: inout [Fingerprint: Int]) async {
         for verdict in knowledge.verdicts() where verdict.decision != .none || verdict.revoked != nil {
             await look(at: verdict.fingerprint, &again, isFirst: true)
@@ -98,7 +98,7 @@ package final class CampaignWatch: Sendable {
         again[fingerprint] = isAgainDue ? Self.againAfter : nil
     }
 
-    // MARK: Deeds
+    // MARK: Holding and releasing
 
     /// Whether some could not be held yet.
     private func hold(
@@ -121,15 +121,15 @@ package final class CampaignWatch: Sendable {
         guard !ids.isEmpty else { return false }
         let reason =
             knowledge.campaign(fingerprint)?.revoked.map {
-                "taken back by \($0.by), order \($0.number): \($0.reason)"
+                "revoked by \($0.by), order \($0.number): \($0.reason)"
             }
-            ?? "nobody condemns it any more"
+            ?? "no longer reported as a campaign"
         let order = OperationOrder(.release, by: "\(Dispatcher.verdictHold)\(fingerprint)", reason: reason)
         let report = try await carryOut(order, ids) { [knowledge] item in
             let envelope = item.envelope
             return envelope.fingerprints.contains(fingerprint)
                 && envelope.campaignHold != nil
-                // Another of its fingerprints may be condemned still.
+                // Another of its fingerprints may still belong to a campaign.
                 && knowledge.opinion(of: envelope.fingerprints).decision == .none
         }
         metrics.verdictsFreed.increment(by: report.changed)

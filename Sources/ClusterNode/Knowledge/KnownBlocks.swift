@@ -8,11 +8,11 @@ struct KnownBlocks: Sendable {
     struct Report: Sendable, Equatable {
         var fact: BlockFact
         var stamp: Timestamp
-        /// When this node's own word ends by itself; nil: the cluster says when.
+        /// The expiry of this node's own report; nil if gossip expires it.
         var until: Uptime?
     }
 
-    /// Own words while nobody else bounds them: as many as an origin may say in a cluster.
+    /// The limit outside a cluster, equal to a member's limit inside one.
     static let ownReportsMost = BlockFact.description.bounds.keys
 
     private(set) var reports: [BlockSubject: [NodeID: Report]] = [:]
@@ -46,7 +46,7 @@ struct KnownBlocks: Sendable {
         return true
     }
 
-    /// Drops what is over. Whether there was any.
+    /// Removes expired entries. Returns whether there were any.
     mutating func prune(node: NodeID, now: ClockReading) -> Bool {
         var isChanged = false
         for (subject, order) in orders where order.expires.map({ $0 <= now.wall }) ?? false {
@@ -62,7 +62,7 @@ struct KnownBlocks: Sendable {
         return isChanged
     }
 
-    /// What this node says itself goes on under another name.
+    /// Moves this node's reports to its new id.
     mutating func rename(_ old: NodeID, to new: NodeID) {
         for (subject, said) in reports {
             guard let report = said[old] else { continue }
@@ -85,7 +85,7 @@ struct KnownBlocks: Sendable {
         lengths.add(network, -1)
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
     func order(_ subject: BlockSubject, now: Timestamp) -> Order? {
         orders[subject].flatMap { $0.expires.map { $0 <= now } ?? false ? nil : $0 }
@@ -95,14 +95,14 @@ struct KnownBlocks: Sendable {
         guard let said = reports[subject] else { return BlockFact.merge([]) }
         return BlockFact.merge(
             said.filter { !revoked.contains($0.key) }.map { origin, report in
-                // Of a block nobody asks for the version: who revokes it has it withdrawn.
+                // Blocks need no version, because a revocation withdraws them.
                 Said(
                     origin: origin, version: Version(incarnation: 0, counter: 0), value: report.fact,
                     stamp: report.stamp)
             })
     }
 
-    /// Of the networks about which something is said, those that hold an address, the narrowest first.
+    /// The listed networks that contain an address, the most specific first.
     func networks(around address: IPAddress) -> [BlockSubject] {
         lengths.of(address).map { .network(Network(address, prefixLength: $0)) }.filter {
             reports[$0] != nil || orders[$0] != nil

@@ -3,17 +3,17 @@ import Filtering
 import MailValues
 import Membership
 
-/// The nodes' statements about campaigns, and the operator's verdicts and withdrawals.
+/// The nodes' reports of campaigns, and the operator's orders and revocations.
 struct KnownCampaigns: Sendable {
     struct Report: Sendable, Equatable {
         var fact: CampaignFact
         var counter: UInt64
         var stamp: Timestamp
-        /// When this node's own word ends by itself; nil: the cluster says when.
+        /// The expiry of this node's own report; nil if gossip expires it.
         var until: Uptime?
     }
 
-    /// Own words while nobody else bounds them: as many as an origin may say in a cluster.
+    /// The limit outside a cluster, equal to a member's limit inside one.
     static let ownReportsMost = CampaignFact.description.bounds.keys
 
     private(set) var reports: [Fingerprint: [NodeID: Report]] = [:]
@@ -25,8 +25,7 @@ struct KnownCampaigns: Sendable {
 
     // MARK: Changing
 
-    /// Up to which word of each origin a fingerprint's revocation covers what was said: that counts for nothing when the
-    /// order is over, either.
+    /// The last report of each node that a fingerprint's revocation covers.
     private var covered: [Fingerprint: [NodeID: UInt64]] = [:]
 
     mutating func set(_ report: Report, about fingerprint: Fingerprint, by origin: NodeID) {
@@ -34,14 +33,14 @@ struct KnownCampaigns: Sendable {
         reports[fingerprint, default: [:]][origin] = report
     }
 
-    /// False: it said nothing.
+    /// Returns false if there was no such report.
     mutating func remove(_ fingerprint: Fingerprint, by origin: NodeID) -> Bool {
         guard reports[fingerprint]?.removeValue(forKey: origin) != nil else { return false }
         if reports[fingerprint]?.isEmpty == true { reports[fingerprint] = nil }
         return true
     }
 
-    /// What the origin spoke of.
+    /// Removes a node's reports, and returns their fingerprints.
     mutating func forget(_ origin: NodeID) -> [Fingerprint] {
         reported(by: origin).filter { remove($0, by: origin) }
     }
@@ -75,7 +74,7 @@ struct KnownCampaigns: Sendable {
         return true
     }
 
-    /// Drops what is over, and says what that was about.
+    /// Removes expired entries, and returns their fingerprints.
     mutating func prune(node: NodeID, now: ClockReading) -> [Fingerprint] {
         let ended = Set(
             (Array(orders) + Array(revocations)).filter { $0.value.expires.map { $0 <= now.wall } ?? false }
@@ -99,13 +98,13 @@ struct KnownCampaigns: Sendable {
         }
     }
 
-    // MARK: Asking
+    // MARK: Queries
 
     private static func isOver(_ order: Order?, _ now: Timestamp) -> Bool {
         order?.expires.map { $0 <= now } ?? false
     }
 
-    /// The order that holds about a fingerprint: of one to condemn it and one to take that back, the newer.
+    /// The campaign order or the revocation in force, whichever is newer.
     func order(
         _ fingerprint: Fingerprint, now: Timestamp
     ) -> (ordered: CampaignDecision.Ordered, order: Order?) {

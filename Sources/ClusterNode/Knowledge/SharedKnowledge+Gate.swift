@@ -6,7 +6,7 @@ import Membership
 package import Reputation
 import Synchronization
 
-/// What intake hears.
+/// The queries of intake.
 extension SharedKnowledge: IntakeGate {
     package var edition: UInt64 { changeCounter.edition.load(ordering: .acquiring) }
 
@@ -43,7 +43,7 @@ extension SharedKnowledge.State {
     func opinion(of client: IPAddress, now: ClockReading) -> GateOpinion {
         if settings.protected.contains(client) { return .nothing }
         let around = blocks.networks(around: client)
-        // The narrowest order has the word: who releases a host in a blocked network means that host.
+        // The most specific order wins, so one host in a blocked network can be released.
         for subject in around {
             guard let order = blocks.order(subject, now: now.wall) else { continue }
             return order.isLifted ? .nothing : GateOpinion(.refuse, .order)
@@ -110,17 +110,17 @@ extension SharedKnowledge.State {
         guard decision != .none else { return .nothing }
         let reason: String
         if ordered == .against, let order {
-            reason = "condemned by \(order.by), order \(order.number): \(order.reason)"
+            reason = "marked as a campaign by \(order.by), order \(order.number): \(order.reason)"
         } else {
             let origins = view.origins.keys.sorted().prefix(4).map { $0 == node ? "this node" : "node \($0)" }
-            reason = "a campaign, says \(origins.joined(separator: ", "))"
+            reason = "a campaign, reported by \(origins.joined(separator: ", "))"
         }
         return CampaignOpinion(decision, fingerprint, isOrder: ordered == .against, reason: reason)
     }
 
     // MARK: Counting
 
-    /// What follows, for the others to hear: nil mostly.
+    /// Returns a new block to publish, if there is one.
     fileprivate mutating func count(
         _ kind: Counters.Kind, _ amount: Int, by sender: GateSender, now: ClockReading
     ) -> Announcement? {
@@ -135,7 +135,7 @@ extension SharedKnowledge.State {
         return blockOnOwnEvidence(sender, now: now)
     }
 
-    /// A host of which this node has seen enough is kept out for a while, and the others hear why.
+    /// Blocks a host for a while if this node's own counts are enough.
     private mutating func blockOnOwnEvidence(_ sender: GateSender, now: ClockReading) -> Announcement? {
         let narrow = ReputationSubject.networks(of: sender.client).narrow
         let subject = BlockSubject.network(narrow)

@@ -25,34 +25,34 @@ package struct KnownOrder: Sendable, Equatable {
 /// A host or an account that a node or the operator wants blocked.
 package struct KnownBlock: Sendable, Equatable {
     package var subject: BlockSubject
-    /// Nodes that say so by their own evidence, in order.
+    /// The nodes that report it, sorted.
     package var origins: [NodeID]
     package var since: Timestamp?
     package var evidence: [String]
     package var order: KnownOrder?
-    /// Where it is not acted upon.
+    /// The part that is never blocked.
     package var protection: Protection
     /// What this node does about it where the listener lets it.
     package var consequence: Standing.Consequence
 }
 
-/// What the configuration keeps of a subject from being blocked.
+/// How much of a subject the configuration protects from blocks.
 package enum Protection: Sendable, Equatable {
     case none
-    /// It holds these networks.
+    /// The subject contains these protected networks.
     case partly([Network])
-    /// It lies in these.
+    /// The subject is inside these protected networks.
     case wholly([Network])
 }
 
-/// A campaign that somebody condemns, or the operator took back.
+/// A campaign with a report, an order or a revocation.
 package struct KnownCampaign: Sendable, Equatable {
     package struct Report: Sendable, Equatable {
         package var origin: NodeID
         package var fact: CampaignFact
         /// The second part of its version.
         package var counter: UInt64
-        /// Counts for nothing, by the operator's word.
+        /// Whether the operator has revoked it.
         package var isRevoked: Bool
     }
     package var fingerprint: Fingerprint
@@ -70,7 +70,7 @@ package struct KnownReputation: Sendable, Equatable {
     }
     package var subject: ReputationSubject
     package var rating: Standing
-    /// What all words come to.
+    /// The sum of all reports.
     package var merged: Counters
     /// What this node counted, up to this moment.
     package var own: Counters?
@@ -108,7 +108,7 @@ extension SharedKnowledge {
         }
     }
 
-    /// What this node's configuration keeps of it from being blocked here.
+    /// How much of a subject this node's configuration protects from blocks.
     package func protection(of subject: BlockSubject) -> Protection {
         state.withLock { $0.protection(of: subject) }
     }
@@ -126,7 +126,7 @@ extension SharedKnowledge {
         }
     }
 
-    /// Nodes whose word the operator took back.
+    /// The nodes whose reports the operator has revoked.
     package func revokedOrigins() -> [(origin: NodeID, order: KnownOrder)] {
         let now = clock().wall
         let orders = state.withLock { state in

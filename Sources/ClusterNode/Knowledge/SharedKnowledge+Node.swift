@@ -3,7 +3,7 @@ import HostSystem
 package import MailValues
 
 extension SharedKnowledge {
-    /// The name of a node in no cluster: all zeros, which is nobody's key.
+    /// The id of a node in no cluster: all zeros.
     package static let nobody: NodeID = {
         guard let node = NodeID(octets: [UInt8](repeating: 0, count: NodeID.sizeOctets)) else {
             preconditionFailure("a node's name has as many octets as a name has")
@@ -11,7 +11,7 @@ extension SharedKnowledge {
         return node
     }()
 
-    /// Time since now, and the wall's.
+    /// A clock whose uptime starts now.
     package static func systemClock() -> @Sendable () -> ClockReading {
         let began = ContinuousClock.now
         return {

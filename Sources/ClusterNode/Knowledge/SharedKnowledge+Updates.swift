@@ -6,14 +6,14 @@ import Reputation
 import Synchronization
 
 extension SharedKnowledge {
-    /// Takes what changed among the cluster's facts, this node's own among them.
+    /// Applies changed facts, including this node's own.
     package func apply(_ changes: [FactChange]) {
         let now = clock()
         let (watcher, touched) = state.withLock { state in (state.watcher, state.apply(changes, now: now)) }
         if !touched.isEmpty { watcher?(touched) }
     }
 
-    /// Takes orders that hold, verified by who brings them; lifted ones too. Those known already are passed over.
+    /// Applies orders that the caller has verified, including lifted ones. Skips known orders.
     package func apply(orders: [Order]) {
         let now = clock()
         let (watcher, touched) = state.withLock { state in
@@ -22,7 +22,7 @@ extension SharedKnowledge {
         if !touched.isEmpty { watcher?(touched) }
     }
 
-    /// Has fingerprints looked at again after a while, although nothing was heard of them.
+    /// Schedules another check of these fingerprints.
     func review(_ fingerprints: some Sequence<Fingerprint>, after delay: Duration) {
         let at = clock().uptime + delay
         state.withLock { $0.review(fingerprints, at: at) }
@@ -32,7 +32,7 @@ extension SharedKnowledge {
 extension SharedKnowledge.State {
     fileprivate mutating func apply(_ changes: [FactChange], now: ClockReading) -> [Fingerprint] {
         let revoked = revoked(now: now.wall)
-        // What a node says whose word was taken back is not even counted.
+        // Ignore reports of revoked members.
         reputations.apply(
             revoked.isEmpty
                 ? changes
@@ -48,7 +48,7 @@ extension SharedKnowledge.State {
             case .forgotten(let origin):
                 blocks.forget(origin)
                 markChanged()
-                // One that begins anew says it again in a moment; what it had held must not slip out until then.
+                // A member that restarts reports again soon. The mail stays held until then.
                 review(campaigns.forget(origin), at: now.uptime + settings.reviewDelay)
             }
         }
@@ -95,7 +95,7 @@ extension SharedKnowledge.State {
     }
 
     fileprivate mutating func apply(_ order: Order, now: ClockReading) -> [Fingerprint] {
-        // An order that is over does nothing but take away what it replaces.
+        // An expired order only ends the one that it replaces.
         guard !order.isOver(at: now.wall) || isHeld(order.subject) else { return [] }
         switch order.subject.kind {
         case .block:

@@ -7,24 +7,24 @@ import Synchronization
 
 /// Publishes this node's own facts; without one they stay local.
 package protocol FactPublisher: Sendable {
-    /// Says it to all others, by and by: nobody waits.
+    /// Returns at once. The fact is sent to the members later.
     func publish<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration?)
 }
 
 /// This node's own counts and observations, the reports of other members, and the operator's orders.
 ///
-/// All lanes ask it and the cluster's service feeds it, so it answers under one lock that is held for a few
-/// look-ups.
+/// All lanes read it and `ClusterService` updates it, under one lock that is held for a few lookups.
 package final class SharedKnowledge: Sendable {
     package struct Settings: Sendable, Equatable {
-        /// Never slowed down nor refused, not even by order: a slip there cuts off one's own house.
+        /// Never slowed down or refused, even by order, so that a mistake cannot block the operator's own
+        /// networks.
         package var protected = NetworkSet()
-        /// Whether what others agree on is followed.
+        /// Whether to apply blocks that other members agree on.
         package var follows = true
         package var observations = Observations.Settings()
         /// How long this node keeps a host out by its own evidence.
         package var blockLifetime: Duration = .seconds(24 * 3600)
-        /// How long what a verdict holds stays held although its origin is gone: one that begins anew will say
+        /// How long a campaign's mail stays held after its reporter is gone. A member that restarts reports
         /// it again.
         package var reviewDelay: Duration = .seconds(60)
 
@@ -37,14 +37,14 @@ package final class SharedKnowledge: Sendable {
         var reputations: Reputations
         var blocks = KnownBlocks()
         var campaigns = KnownCampaigns()
-        /// By node: the operator's word that what it says counts for nothing.
+        /// The orders that revoke a member's reports.
         var revokedOrigins: [NodeID: Order] = [:]
         let changeCounter = ChangeCounter()
         var isInCluster = false
         var publisher: (any FactPublisher)?
-        /// Told of each fingerprint of which something changed.
+        /// Called with the fingerprints that have changed.
         var watcher: (@Sendable ([Fingerprint]) -> Void)?
-        /// What is to be looked at again, and when.
+        /// Fingerprints to check again later.
         var reviews: [(at: Uptime, fingerprint: Fingerprint)] = []
 
         mutating func markChanged() { changeCounter.edition.wrappingAdd(1, ordering: .releasing) }
@@ -60,7 +60,7 @@ package final class SharedKnowledge: Sendable {
         }
     }
 
-    /// What is asked for each message, and so without the lock.
+    /// Read for each message, so it is outside the lock.
     final class ChangeCounter: Sendable {
         let edition = Atomic<UInt64>(1)
     }
@@ -69,7 +69,7 @@ package final class SharedKnowledge: Sendable {
     let clock: @Sendable () -> ClockReading
     let state: Mutex<State>
 
-    /// - Parameter node: who this node is; for one in no cluster, any id.
+    /// - Parameter node: This node's id; any id outside a cluster.
     package init(
         node: NodeID, settings: Settings = Settings(), clock: @escaping @Sendable () -> ClockReading
     ) {
@@ -81,7 +81,7 @@ package final class SharedKnowledge: Sendable {
         self.state = Mutex(state)
     }
 
-    /// New settings from now on; how much is remembered is fixed at the start.
+    /// Applies new settings. Table sizes do not change.
     package func adopt(_ settings: Settings) {
         state.withLock {
             $0.settings = settings
@@ -89,8 +89,7 @@ package final class SharedKnowledge: Sendable {
         }
     }
 
-    /// This node is a member, by this name, and has somebody to say its words to the others; what it holds against hosts
-    /// and accounts is said at once. Said again at each beginning, since all that was said before is void then.
+    /// Sets this node's id and publisher, and publishes its own blocks. Call it for each new incarnation.
     package func join(as node: NodeID, publisher: any FactPublisher) {
         let now = clock().uptime
         let reports: [(subject: BlockSubject, fact: BlockFact, lifetime: Duration)] = state.withLock {
@@ -114,27 +113,27 @@ package final class SharedKnowledge: Sendable {
         }
     }
 
-    /// Who is told of each fingerprint of which something changed; one at a time.
+    /// Sets the one callback for changed fingerprints.
     package func watchCampaigns(_ watcher: @escaping @Sendable ([Fingerprint]) -> Void) {
         state.withLock { $0.watcher = watcher }
     }
 
     // MARK: Own observations
 
-    /// What this node counted and should say to the others now.
+    /// The reputation facts that are due for publishing.
     package func dueFacts() -> [(subject: ReputationSubject, fact: ReputationFact)] {
         let now = clock().uptime
         return state.withLock { $0.reputations.due(now: now) }
     }
 
-    /// This node's own evidence against a host or an account, told to the others.
+    /// Records and publishes this node's evidence against a host or an account.
     package func observe(_ fact: BlockFact, about subject: BlockSubject, lifetime: Duration) {
         let now = clock()
         let publisher = state.withLock { $0.observe(fact, about: subject, lifetime: lifetime, now: now) }
         publisher?.publish(fact, about: subject, lifetime: lifetime)
     }
 
-    /// This node's own verdict on a campaign, told to the others.
+    /// Records and publishes a campaign that this node has detected.
     package func observe(_ fact: CampaignFact, about fingerprint: Fingerprint, lifetime: Duration) {
         let now = clock()
         let (publisher, watcher) = state.withLock { state in
@@ -154,7 +153,7 @@ package final class SharedKnowledge: Sendable {
 
     // MARK: Time
 
-    /// Ends what is over, and has looked at again what was put off; once a second is often enough.
+    /// Removes expired entries and runs due reviews. Call it once a second.
     package func tick() {
         let now = clock()
         let (watcher, changed) = state.withLock { state in (state.watcher, state.tick(now: now)) }

@@ -7,21 +7,21 @@ extension Participation {
         guard !isEvicted else {
             throw AdminProblem(
                 .refused, "this node was evicted: no member would accept the order from it",
-                advice: "say it on a member")
+                advice: "run the command on a member")
         }
         guard !hasLeft else {
             throw AdminProblem(
                 .refused, "this node has left its cluster: no member would accept the order from it",
-                advice: "say it on a member")
+                advice: "run the command on a member")
         }
         guard let condition else {
             throw AdminProblem(
                 .refused, "this node is in no cluster, so no operator's key is known here",
-                advice: "`chappe init` makes a cluster, of one node to begin with")
+                advice: "`chappe init` creates a cluster with this node as its first member")
         }
         guard case .ended(let end) = condition else { return }
         throw AdminProblem(
-            .unavailable, "this node takes no part in its cluster: \(end)", advice: "restart the node")
+            .unavailable, "this node is not active in its cluster: \(end)", advice: "restart the node")
     }
 
     /// Why the queue may be delivered by another node, or another process with this node's key, too; nil: it surely is this
@@ -38,14 +38,14 @@ extension Participation {
         case .starting: return "no member had confirmed that this machine is not a copy"
         case .storeIsOld: return "this node's data was restored from an older copy"
         case .ended(.evicted): return "the cluster had evicted this node"
-        case .ended: return "this node took no part in its cluster any more"
+        case .ended: return "this node was no longer active in its cluster"
         case .left: throw Self.outAlready("has left its cluster")
         }
     }
 
     private static func outAlready(_ what: String) -> AdminProblem {
         AdminProblem(
-            .refused, "this node \(what)", advice: "`chappe init` founds a cluster, `chappe join` enters one")
+            .refused, "this node \(what)", advice: "`chappe init` creates a cluster, `chappe join` joins one")
     }
 
     /// Why this node can give its mail to nobody, whoever is there; nil: it may try.
@@ -67,13 +67,13 @@ extension Participation {
 
     private static let evicted = AdminProblem(
         .refused, "this node was evicted from its cluster, and no member accepts mail from it",
-        advice: "`chappe join` it anew, then `chappe leave`; or stop it")
+        advice: "`chappe join` again, then `chappe leave`; or stop it")
     private static let deaf = AdminProblem(
         .refused, "\(deafness): it cannot hand over its mail", advice: "`chappe status` shows what to check")
     private static let old = AdminProblem(
         .refused,
-        "this node's data was restored from an older copy: what it holds may have been delivered since, and would go "
-            + "out again from another node",
+        "this node's data was restored from an older copy: its mail may have been delivered since, and another node "
+            + "would send it again",
         advice:
-            "restart it: everything is held then; look at it, delete what was delivered, then `chappe leave`")
+            "restart it, review the held queue, delete the delivered mail, then run `chappe leave`")
 }

@@ -65,7 +65,7 @@ struct Participation: Sendable {
     static let secondsDeafLongest = 5
     static let deafness = "this node can connect to other members but gets no replies"
     static let restartNeeded =
-        "this node has left its cluster and has to be restarted: what it has queued is held then"
+        "this node has left its cluster and has to be restarted: it then holds its queue"
 
     private let patience: Duration
     private var state = State.outside(.noCluster)

@@ -7,13 +7,13 @@ import MailValues
 import Membership
 import NodeConfiguration
 
-/// What operators ask of the cluster's part of a node.
+/// The cluster commands of the admin API.
 extension ClusterService {
     package func facts() throws(AdminProblem) -> ClusterFacts {
         let identity: Ed25519PrivateKey
         let key: LinkKey
         do { (identity, key) = (try keys.identity(), try member?.newestKey ?? keys.link().key) } catch {
-            throw AdminProblem(.unavailable, "\(error)", advice: "look at the data directory")
+            throw AdminProblem(.unavailable, "\(error)", advice: "check the key files in the data directory")
         }
         let contact = member.flatMap { $0.directory.introduction(of: $0.me)?.contact }
         return ClusterFacts(
@@ -50,7 +50,7 @@ extension ClusterService {
             }
             let state =
                 isSelf ? ownState(load) : MemberRow.State(await member.driver.state(of: node), load)
-            // What it held when it spoke last is others' now.
+            // Its last report counts messages that it has handed over since.
             if state == .left { load = nil }
             rows.append(
                 MemberRow(
@@ -98,7 +98,7 @@ extension ClusterService {
             verdicts: orders.count { $0.subject.kind == .verdict })
     }
 
-    /// What is counted of members and links.
+    /// The metrics of members and links.
     package func figures() async -> ClusterFigures {
         var figures = ClusterFigures()
         guard let member else {
@@ -137,11 +137,12 @@ extension ClusterService {
             record("order-refused", fields: [("by", caller.recordName)])
             throw AdminProblem(
                 .forbidden, "the order is not signed by an operator of this cluster",
-                advice: "`chappe operator list` shows whose keys it obeys; --operator-key FILE names yours")
+                advice:
+                    "`chappe operator list` shows the accepted keys; select yours with --operator-key FILE")
         case .known, .ended:
             throw AdminProblem(
                 .refused, "a newer order about the same subject is in force",
-                advice: "is this machine's clock right?")
+                advice: "check this machine's clock")
         case .taken(let order):
             record("order-given", fields: [("by", caller.recordName), ("number", "\(order.number)")])
             let count = await keep(order, isOurs: true, now: now)
@@ -153,11 +154,11 @@ extension ClusterService {
         }
     }
 
-    /// How long who gave an order waits for the members to have it.
+    /// How long a command waits for the members to confirm an order.
     private static let confirmationTimeout: Duration = .seconds(2)
     private static let confirmationInterval: Duration = .milliseconds(50)
 
-    /// The other members that have an order, and those that have not answered so. Who has left in order needs none.
+    /// Waits for confirmations of an order. Members that have left are in neither set.
     private func tell(_ order: Order) async -> (told: Set<NodeID>, waiting: Set<NodeID>) {
         guard let member else { return ([], []) }
         var others = member.book.members.subtracting([member.me])

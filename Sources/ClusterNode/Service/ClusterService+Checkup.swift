@@ -5,7 +5,7 @@ import MailValues
 import Membership
 import NodeConfiguration
 
-/// What is not as it should be, and the line that mends it.
+/// The cluster's problems and findings for `chappe status` and `chappe doctor`.
 extension ClusterService {
     private static let eviction = NodeStatus.Problem(
         .critical, "this node was evicted from its cluster: it neither delivers nor accepts mail",
@@ -25,8 +25,8 @@ extension ClusterService {
                     .critical,
                     "this node's data was restored from an older copy: it neither delivers nor accepts mail",
                     advice:
-                        "it is a restored copy, and what was delivered since would go twice. Restart the node: then it takes "
-                        + "part again, and all that is queued now is held until you have looked at it"))
+                        "mail delivered since the backup would be sent twice. Restart the node: it then rejoins the "
+                        + "cluster and holds the whole queue for you to review"))
         case .ended(.evicted):
             problems.append(Self.eviction)
         case .ended(let end):
@@ -36,7 +36,9 @@ extension ClusterService {
         problems += copyProblems
         if let deaf = member.unboundEndpoint {
             problems.append(
-                .init(.critical, "cannot listen at \(deaf)", advice: "which process has the port?"))
+                .init(
+                    .critical, "cannot listen at \(deaf)",
+                    advice: "find the process that uses the port: `ss -ltnp`"))
         }
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
@@ -63,7 +65,7 @@ extension ClusterService {
         }
         var findings: [Checkup.Finding] = []
         let rows = await list().members
-        // Who has left in order confirms nothing any more, and nothing waits for it.
+        // Members that have left confirm nothing.
         let behind = rows.filter { $0.state != .left && ($0.load?.set ?? 0) < member.book.number }
         findings.append(
             behind.isEmpty
@@ -72,7 +74,7 @@ extension ClusterService {
                     .degraded,
                     "these members have not stored the newest list of members: "
                         + behind.map(\.name).joined(separator: ", "),
-                    advice: "they get it once they are up and reached"))
+                    advice: "they get it when they are running and reachable"))
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
         let configurations = Set(rows.compactMap(\.load?.configuration))
@@ -90,28 +92,28 @@ extension ClusterService {
             findings.append(
                 .init(
                     .degraded, "the new link key is not confirmed by \(waiting)",
-                    advice: "the old key is good until they have it: start them"))
+                    advice: "start these members; the old key stays valid until they confirm"))
         }
         let refusals = await member.driver.refusals
         let strange = refusals.otherName + refusals.stranger + refusals.facts + refusals.malformed
         findings.append(
             strange == 0
-                ? .init(.ok, "every frame and fact was its sender's own")
+                ? .init(.ok, "no member has sent invalid data")
                 : .init(
                     .degraded,
-                    "\(strange) frames or facts were refused: not their sender's, or not readable",
-                    advice: "the events of kind cluster name them"))
+                    "\(strange) frames or facts were refused as malformed or not authentic",
+                    advice: "the `cluster` events in the event log name the senders"))
         if refusals.otherVersion > 0 {
             findings.append(
                 .init(
                     .degraded, "\(refusals.otherVersion) frames of another version were not understood",
-                    advice: "do all members run the same release? `chappe members`"))
+                    advice: "compare the versions in `chappe members`"))
         }
         if refusals.overflow > 0 {
             findings.append(
                 .init(
                     .degraded, "\(refusals.overflow) frames were dropped: a member sent more than its limit",
-                    advice: "which is it? `chappe members`, and the machine's own figures"))
+                    advice: "check `chappe members` and each member's network traffic"))
         }
         let statistics = member.driver.transport.statistics
         let strangers = statistics.strangers
@@ -128,7 +130,7 @@ extension ClusterService {
                     .ok,
                     "\(statistics.joinPortStrangers) connections to the join port did not know this node's key",
                     advice:
-                        "a token of another member, or from before a change of link keys, or a port scan"
+                        "possible causes: a token for another member, a token from before a key rotation, or a port scan"
                 ))
         }
         if let joinPort = member.joinPort {
@@ -137,7 +139,7 @@ extension ClusterService {
         return findings
     }
 
-    /// Whether this node could stop without something losing its last place.
+    /// Checks whether stopping this node would delay queued mail or leave no node to accept mail.
     package func examineStop(queued: Int) async -> [Checkup.Finding] {
         var findings: [Checkup.Finding] = []
         let obstacle = await leaveObstacle()
@@ -146,8 +148,8 @@ extension ClusterService {
                 ? .init(.ok, "no message is queued here")
                 : .init(
                     .critical, "\(queued) queued messages have no copy elsewhere",
-                    advice: obstacle.map { "they wait here, and cannot be given away: \($0)" }
-                        ?? "they wait here until the node is back; `chappe leave` gives them away"))
+                    advice: obstacle.map { "they stay here and cannot be handed over: \($0)" }
+                        ?? "they wait here until the node is back; `chappe leave` hands them over"))
         guard let member else {
             return findings + [.init(.critical, "no other node accepts mail", advice: "`chappe join-cmd`")]
         }
@@ -157,7 +159,7 @@ extension ClusterService {
         }
         findings.append(
             running > 0
-                ? .init(.ok, "\(running) other members are there")
+                ? .init(.ok, "\(running) other members are running")
                 : .init(.critical, "no other member is available to accept mail", advice: "`chappe members`"))
         return findings
     }

@@ -11,14 +11,14 @@ extension ClusterService {
             case .logCopy(let node, let address):
                 recordLimited(
                     "copy-seen", of: node,
-                    fields: [("at", address.map(Self.place) ?? "a place that it did not name")])
+                    fields: [("at", address.map(Self.place) ?? "an unknown address")])
             case .logOwnCopy(let isRunning): record(isRunning ? "clone-seen" : "clone-gone")
             case .announce: introduce()
             }
         }
     }
 
-    /// This node speaks, so the members know it where it is.
+    /// After a successful start, the members have this node's current address.
     func confirmPlace() async {
         guard member?.formerPlace != nil, condition == .active else { return }
         member?.formerPlace = nil
@@ -28,15 +28,15 @@ extension ClusterService {
     var copyProblems: [NodeStatus.Problem] {
         guard let member else { return [] }
         return member.copies.all(me: member.me).sorted { $0.key < $1.key }.map { node, places in
-            let own = member.directory.introduction(of: node)?.contact.map(Self.place) ?? "an unknown place"
+            let own = member.directory.introduction(of: node)?.contact.map(Self.place) ?? "an unknown address"
             let others = places.map(Self.place).sorted().joined(separator: ", ")
-            let other = others.isEmpty ? "a place that it did not name" : others
+            let other = others.isEmpty ? "an unknown address" : others
             let who = node == member.me ? "this node's key" : "the key of \(name(of: node))"
             return .init(
                 node == member.me ? .critical : .degraded,
                 "another machine runs with a copy of \(who): the member is at \(own), the copy at \(other)",
                 advice:
-                    "stop the copy, remove its node.key and link.key, and let it join as a node of its own")
+                    "stop the copy, remove its node.key and link.key, and join it as a new node")
         }
     }
 
@@ -48,10 +48,11 @@ extension ClusterService {
         return "; it listens at \(Self.place(own)), and the members know it at \(Self.place(former))"
     }
 
-    /// Why a process ends that is not the first one with its key. It is not started again by itself, so these words must do.
+    /// The last message of a copy. The service manager does not restart it, so the text must give the whole
+    /// remedy.
     var exitMessage: String {
         "another process with this node's key runs already\(placesOfCopy). This process ended with status 77 and is not started again. "
             + "If this machine is the copy: remove node.key and link.key from its data directory, start it, and `chappe join` it as a "
-            + "node of its own. If the other one is the copy: stop that one, then start this node"
+            + "new node. If the other one is the copy: stop that one, then start this node"
     }
 }

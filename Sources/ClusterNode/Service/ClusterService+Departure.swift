@@ -1,10 +1,10 @@
 package import AdminProtocol
 import Membership
 
-/// Leaving a cluster by this node's own decision, with its queue: the way out where nobody can sign an order any more.
+/// `chappe leave --keep-queue`: leaving without a handover, which works even if the operator's key is lost.
 ///
-/// † The other members are told nothing. To them a member that *left* has given its queue away, and what it had taken from others has
-/// another owner; this one is silent, until an operator there says what it is.
+/// The members are not notified, because the state `left` means that the queue was handed over. They see this
+/// node as down until an operator evicts it.
 extension ClusterService {
     package func departureDoubt() throws(AdminProblem) -> String? {
         try participation.departureDoubt(isCloneSeen: member?.isCloneSeen == true)
@@ -15,11 +15,12 @@ extension ClusterService {
         return participation.leaveObstacle(isDeaf: isDeaf == true)
     }
 
-    /// Forgets the cluster, but for what its operators ordered about mail. The queue stays; `doubt`: it is held from the next start on,
-    /// which the caller has noted. Returns the cluster's id.
+    /// Deletes the membership, and keeps the queue and the orders about mail. Returns the cluster's id.
+    ///
+    /// If `doubt` is set, the caller has arranged that the queue is held from the next start on.
     package func depart(doubt: String?, by caller: Caller) async throws(AdminProblem) -> String? {
         guard !isEntering else {
-            throw AdminProblem(.refused, "this node is just entering a cluster", advice: "wait a moment")
+            throw AdminProblem(.refused, "this node is joining a cluster", advice: "try again in a moment")
         }
         isEntering = true
         defer { isEntering = false }
@@ -27,18 +28,18 @@ extension ClusterService {
         let orders = member.map { Array($0.orders.known) } ?? stored?.orders ?? []
         let cluster = (member?.book.cluster ?? stored?.book.cluster)?.description
         let mayBeCopy = condition == .starting || member?.isCloneSeen == true
-        // No farewell: it would say that everything has another owner.
+        // Do not announce `left`, which implies a handover.
         await stop()
-        // First: what is ordered twice does no harm, and what is forgotten does.
+        // Copy the orders first: a duplicate is harmless, a lost one is not.
         var failure = await host?.mailPolicy.localOrders.adopt(orders)
         if failure == nil { failure = await store.depart() }
         if let failure {
             throw AdminProblem(
-                .unavailable, "the cluster could not be forgotten: \(failure)",
+                .unavailable, "the cluster membership could not be deleted: \(failure)",
                 advice: "restart the node, then try again")
         }
         if mayBeCopy {
-            // Else it would come back into the cluster in the place of the node that it was copied from.
+            // With the same keys, it could join again in place of the original node.
             do { try keys.removeAll() } catch { throw AdminProblem(.unavailable, "\(error)") }
         }
         record("departed", fields: [("by", caller.recordName), ("queue", doubt == nil ? "kept" : "held")])
@@ -52,7 +53,7 @@ extension ClusterService {
             ? [
                 .init(
                     .critical, Participation.restartNeeded,
-                    advice: "restart the node; then look at what is held (`chappe queue ls --state held`)")
+                    advice: "restart the node; then review the held mail (`chappe queue ls --state held`)")
             ] : []
     }
 }

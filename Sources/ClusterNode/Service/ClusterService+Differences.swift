@@ -5,8 +5,8 @@ import NodeConfiguration
 
 /// Members that are set up differently: a client would be accepted by one of them and refused by another.
 extension ClusterService {
-    /// Sections of the configuration in which others differ from this node, and who they are. Members of version 0.1.0 do not say
-    /// how their sections are.
+    /// The configuration sections that differ from this node's, and on which members. Version 0.1.0 reports
+    /// no sections.
     func differences(_ loads: [NodeID: MemberLoad]) -> [(section: Int, members: [String])] {
         guard let member else { return [] }
         let own = hostLoad.sections

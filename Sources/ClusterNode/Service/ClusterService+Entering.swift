@@ -7,7 +7,7 @@ import Membership
 import QueueEngine
 
 extension ClusterService {
-    /// How long a doorkeeper may take: it writes to its disk before it answers.
+    /// The member syncs the admission to disk before it answers.
     private static let joinTimeout: Duration = .seconds(20)
 
     // MARK: The first node
@@ -20,7 +20,7 @@ extension ClusterService {
         }
         guard let address = try Self.address(request.address) ?? settings.address else {
             throw AdminProblem(
-                .badRequest, "by which address do other nodes reach this one?",
+                .badRequest, "this node has no address for other members to connect to",
                 advice: "chappe init --address A, or cluster.address in the configuration")
         }
         let (identity, pair) = try ownKeys()
@@ -44,19 +44,20 @@ extension ClusterService {
         defer { isEntering = false }
         guard let token = Token(request.token) else {
             throw AdminProblem(
-                .badRequest, "this is no token", advice: "copy the whole line that `chappe join-cmd` printed")
+                .badRequest, "the token is malformed",
+                advice: "copy the whole line that `chappe join-cmd` printed")
         }
         guard WallClock.now() < token.permit.expires else {
             throw AdminProblem(.refused, JoinRefusal.expired.sentence)
         }
         guard let host = IPAddress(request.host), let port = UInt16(exactly: request.port) else {
-            throw AdminProblem(.badRequest, "\(request.host):\(request.port) is no address")
+            throw AdminProblem(.badRequest, "\(request.host):\(request.port) is not an IP address and port")
         }
         let address =
             try Self.address(request.address) ?? settings.address ?? InterfaceAddresses.own(towards: host)
         guard let address else {
             throw AdminProblem(
-                .badRequest, "there is no way to \(host) from here",
+                .badRequest, "there is no route to \(host)",
                 advice: "check the routes, or use --address")
         }
         let (identity, pair) = try ownKeys()
@@ -67,7 +68,7 @@ extension ClusterService {
                 memberOf: nil)
         else { throw Self.badName(name) }
         guard let key = LinkKey(octets: token.linkKey) else {
-            throw AdminProblem(.badRequest, "this is no token")
+            throw AdminProblem(.badRequest, "the token is malformed")
         }
         let answer: [UInt8]
         do throws(JoinPortCallError) {
@@ -83,8 +84,9 @@ extension ClusterService {
             AdminProblem(
                 .unavailable, "\(error)",
                 advice:
-                    "is it the address that `chappe join-cmd` printed, is that node up, no firewall between? "
-                    + "A join port closes with its last token; another `chappe join-cmd` opens it again")
+                    "check the address that `chappe join-cmd` printed, that the member is running, and the firewall. "
+                    + "The join port closes when its last token expires; another `chappe join-cmd` opens it again"
+            )
         case .otherKey:
             AdminProblem(
                 .refused, "\(error)",
@@ -103,7 +105,7 @@ extension ClusterService {
         _ answer: [UInt8], _ attempt: JoinAttempt
     ) throws(AdminProblem) -> JoinAttempt.Welcome {
         do throws(JoinRefusal) { return try attempt.welcome(from: answer, now: WallClock.now()) } catch {
-            throw AdminProblem(.refused, "not let in: \(error.sentence)")
+            throw AdminProblem(.refused, "the join was refused: \(error.sentence)")
         }
     }
 
@@ -115,8 +117,8 @@ extension ClusterService {
         }
         guard !participation.mustRestart else {
             throw AdminProblem(
-                .refused, "what is queued here may have been delivered since, and would go out again",
-                advice: "restart the node: it is held then, until you have looked at it")
+                .refused, "the queued mail may have been delivered already, and would be sent twice",
+                advice: "restart the node: it then holds the queue for you to review")
         }
         isEntering = true
     }
@@ -131,7 +133,7 @@ extension ClusterService {
         }
         do {
             guard let content = try store.load() else {
-                throw AdminProblem(.internalError, "what was stored is not there")
+                throw AdminProblem(.internalError, "the stored membership could not be read back")
             }
             try await begin(content, address: address, isAdmittedNow: true)
         } catch let problem as AdminProblem {
@@ -143,7 +145,7 @@ extension ClusterService {
 
     private func ownKeys() throws(AdminProblem) -> (Ed25519PrivateKey, LinkKeyPair) {
         do { return (try keys.identity(), try keys.link()) } catch {
-            throw AdminProblem(.unavailable, "\(error)", advice: "look at the data directory")
+            throw AdminProblem(.unavailable, "\(error)", advice: "check the key files in the data directory")
         }
     }
 
@@ -153,14 +155,14 @@ extension ClusterService {
 
     private static func badName(_ name: String) -> AdminProblem {
         AdminProblem(
-            .badRequest, "\(name.prefix(80)) is no name of a node",
+            .badRequest, "\(name.prefix(80)) is not a valid node name",
             advice: "letters, digits, dots and hyphens, at most \(Admission.nameOctetsLongest)")
     }
 
     private static func address(_ text: String?) throws(AdminProblem) -> IPAddress? {
         guard let text else { return nil }
         guard let address = IPAddress(text), address != .v4(0), address != .v6(high: 0, low: 0) else {
-            throw AdminProblem(.badRequest, "\(text) is no address by which a node can be reached")
+            throw AdminProblem(.badRequest, "\(text) is not an IP address that other members can connect to")
         }
         return address
     }
@@ -174,19 +176,19 @@ extension ClusterService {
             condition == .active
         else {
             throw AdminProblem(
-                .refused, "this node is in no cluster that could be joined", advice: "`chappe init` first")
+                .refused, "this node is not an active member of a cluster", advice: "`chappe init` first")
         }
         record("door", fields: [("opened_by", caller.recordName), ("seconds", "\(request.seconds)")])
-        // Another token may be underway: the join port stays open for the longer of the two.
+        // An earlier token may still be valid, so the later expiry counts.
         let now = WallClock.now()
         let until = max(member.joinPort?.until ?? now, now + .seconds(request.seconds))
-        // † At a join port with an earlier link key nobody would answer to a line that names the newest.
+        // The token names the newest link key, so the port must use that key.
         if until > member.joinPort?.until ?? now || member.joinPort?.key != member.newestKey {
             do throws(TransportError) { try await openJoinPort(until: until, now: now) } catch {
                 throw AdminProblem(.unavailable, "the join port cannot be opened: \(error)")
             }
             if let failure = await store.joinPort(until: until) {
-                throw AdminProblem(.unavailable, "the promise could not be stored: \(failure)")
+                throw AdminProblem(.unavailable, "the token's expiry could not be stored: \(failure)")
             }
         }
         return DoorAnswer(
@@ -201,7 +203,7 @@ extension ClusterService {
         if let key = member?.newestKey { member?.joinPort = (port, until, key) }
     }
 
-    /// A join line that an earlier life printed is good until it said.
+    /// Reopens the join port if a token from before this start is still valid.
     func reopenJoinPort() async {
         let now = WallClock.now()
         guard let until = member?.tokenExpiry, until > now, member?.joinPort == nil else { return }
@@ -210,7 +212,7 @@ extension ClusterService {
         }
     }
 
-    /// A stranger knocks. Who is let in is on disk before he hears so.
+    /// Handles a join request. The admission is stored before the reply is sent.
     func answer(_ request: JoinRequest) async {
         guard let member else { return }
         let introductions = member.book.members.compactMap { member.directory.introduction(of: $0) }

@@ -7,9 +7,9 @@ package import Membership
 import Reputation
 
 extension ClusterService {
-    /// How often time is looked at: what is due to be said, what is over.
+    /// The interval of periodic work.
     private static let tick: Duration = .seconds(1)
-    /// Others are told how this node fares so often, if it is news to them.
+    /// How often the load is checked for changes.
     private static let loadInterval: Duration = .seconds(5)
 
     func consume(_ outputs: AsyncStream<ClusterDriver.Output>) async {
@@ -30,8 +30,7 @@ extension ClusterService {
             handle(storeIsOld ? .restoreDetected : .started)
             await announceStart()
             if let departed = member?.history.departed.values { member?.driver.recall(Array(departed)) }
-            // Members whom the store knows are there from the first moment on: no change tells of them, and their links
-            // may have come up while this node was still asking.
+            // Stored members cause no change of state, and their links may have come up during the start.
             for node in member?.book.members ?? [] { await updateAvailability(of: node) }
             // The queue may still hold mail that was offered to a member evicted before this start.
             for eviction in member?.book.allEvictions ?? [] { await updateAvailability(of: eviction.node) }
@@ -77,7 +76,7 @@ extension ClusterService {
         }
     }
 
-    /// What was said in an earlier life is void: all of it is said again.
+    /// A new incarnation voids this node's facts, so it publishes them again.
     private func announceStart() async {
         guard let driver = member?.driver, let me = member?.me else { return }
         await handle(announcements: .started)
@@ -107,7 +106,7 @@ extension ClusterService {
         }
     }
 
-    /// Strangers have no name by which to tell of them one by one.
+    /// Logs the number of refused connections, at most once a minute.
     private func logUnknownPeers() {
         guard let member, ContinuousClock.now - member.unknownPeersLogged.at >= .seconds(60) else { return }
         let statistics = member.driver.transport.statistics
@@ -121,7 +120,7 @@ extension ClusterService {
         guard let driver = member?.driver, node != member?.me else { return }
         let state = await driver.state(of: node)
         guard let member else { return }
-        // That it is evicted is the operator's word, which stands in the book: the driver may not know it yet.
+        // The book has an eviction before the driver does.
         let availability =
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
@@ -135,22 +134,22 @@ extension ClusterService {
         if availability == .left { await handle(rotation: .memberLeft) }
     }
 
-    /// Everything has another owner: others hear that this node goes, and then it is a member no more.
+    /// Ends the membership after a complete handover, and notifies the members.
     package func left() async {
         guard let member, condition != .left else { return }
-        // First on disk: who joins again at once must not be taken for gone after a restart.
+        // Store first: a late write could mark a node as gone that has already joined again.
         _ = await store.leave()
         guard self.member?.driver === member.driver, condition != .left else { return }
         handle(.left)
         member.driver.declare(.left)
-        // Every member is told by some frame within a few rounds of gossip.
+        // A few gossip rounds reach all members.
         try? await Task.sleep(for: Self.leaveAnnouncementTime)
         member.driver.stop()
     }
 
     private static let leaveAnnouncementTime: Duration = .seconds(2)
 
-    /// Others see in `members` that this one takes no mail.
+    /// Announces whether this node is drained.
     package func declare(draining isOn: Bool) async {
         isDrained = isOn
         member?.driver.declare(isOn ? .draining : .alive)

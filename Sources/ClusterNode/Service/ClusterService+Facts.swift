@@ -9,7 +9,8 @@ import NodeConfiguration
 import QueueEngine
 
 extension ClusterService {
-    /// Takes what changed among the facts: who is in, how they are reached, what was ordered. The rest is the house's.
+    /// Applies changed facts. The service handles admissions, addresses and orders, and `SharedKnowledge` the
+    /// rest.
     func learn(_ changes: [FactChange]) async {
         host?.mailPolicy.knowledge.apply(changes)
         for change in changes {
@@ -33,7 +34,7 @@ extension ClusterService {
         for order in taken { await keep(order, isOurs: false, now: now) }
     }
 
-    /// Takes what no fact brought: it was hidden from us, or its origin is gone.
+    /// Applies orders and admissions that were found missing in a comparison with another member.
     func learn(_ statements: [Statement], from bearer: NodeID) async {
         for statement in statements {
             switch statement {
@@ -50,7 +51,7 @@ extension ClusterService {
 
     // MARK: Members
 
-    /// An admission proves itself, whoever brought it.
+    /// An admission carries its own signatures, so any member may send it.
     private func take(_ admission: Admission, from origin: NodeID) async {
         guard var book = member?.book else { return }
         switch book.take(admission) {
@@ -60,14 +61,14 @@ extension ClusterService {
             return recordLimited("admission-refused", of: origin)
         case .taken: break
         }
-        // Kept in memory although the disk will not have it: it is said again after a restart.
+        // If the write fails, the members send the admission again after a restart.
         _ = await store.admit(admission)
         _ = member?.book.take(admission)
         member?.driver.keep(.admission(admission))
         await entered(admission)
     }
 
-    /// A new member is linked to, and all see that we have stored it.
+    /// Connects to a new member, and confirms the new member list to all.
     func entered(_ admission: Admission) async {
         _ = member?.directory.take(admission.introduction)
         record("admitted", node: admission.node)
@@ -104,7 +105,7 @@ extension ClusterService {
             updateDriver()
             introduce()
         }
-        // The newest key is the only one, by the member's own word.
+        // The member has retired its old key.
         if let newest = member?.directory.introduction(of: node)?.link.serial, fact.oldestSerial >= newest,
             member?.directory.keys.accepted(of: node).count ?? 0 > 1
         {
@@ -114,11 +115,11 @@ extension ClusterService {
         await handle(rotation: .confirmed(serial: fact.confirmed[me] ?? 0, by: node))
     }
 
-    /// A member that starts elsewhere than we know it says so by the link that it made, which showed its key. What it says as a
-    /// fact comes only once it has heard us.
+    /// A member has sent a new address over its own authenticated link. It cannot publish the address as a
+    /// fact before it gets a reply there.
     func moved(_ node: NodeID, to contact: LinkContact) async {
         guard let known = member?.directory.introduction(of: node), known.contact != contact,
-            // It asks each second; more would only wear out the disk.
+            // It repeats the address every second, so none needs to be kept.
             member?.introductions.admits(from: node) == true
         else { return }
         let introduction = Introduction(link: known.link, contact: contact)
@@ -155,8 +156,8 @@ extension ClusterService {
         await handle(rotation: .evicted(node))
     }
 
-    /// A link key belongs to whoever was heard to claim it first: what an evicted member claimed may be another's, who was not
-    /// believed until now.
+    /// A link key belongs to the first member that claims it. After an eviction, a claim that was refused may
+    /// be valid.
     private func takeFreedKeys() async {
         for said in await member?.driver.all(MemberFact.self) ?? []
         where said.value.introduction.node == said.origin && said.origin != member?.me {

@@ -6,7 +6,7 @@ import Membership
 import QueueEngine
 
 extension ClusterService {
-    /// Keys listen in turn on the first two ports and on the last two: a firewall needs to know no others.
+    /// Successive link keys alternate between two pairs of ports, so firewall rules need not change.
     private var firstPorts: BoundPorts { BoundPorts(control: settings.port, bulk: settings.port + 1) }
     private var secondPorts: BoundPorts { BoundPorts(control: settings.port + 3, bulk: settings.port + 4) }
 
@@ -14,19 +14,19 @@ extension ClusterService {
         control == firstPorts.control ? secondPorts : firstPorts
     }
 
-    /// Where the key in use listens, by what we said of ourselves last: that may already be the next key's place.
+    /// The ports of the current key. During a rotation, the last announcement names those of the new key.
     func ports(of pair: LinkKeyPair, _ own: Introduction?) -> BoundPorts {
         guard let own else { return firstPorts }
         let said = newestPorts(own)
         return own.link.linkKey == pair.key.octets ? said : otherPorts(than: said.control)
     }
 
-    /// Where our newest key listens: where we said last, unless the configuration names others by now.
+    /// The ports of the newest key: as last announced, unless the configuration has changed.
     func newestPorts(_ own: Introduction) -> BoundPorts {
         own.contact?.controlPort == secondPorts.control ? secondPorts : firstPorts
     }
 
-    /// Listens under the next key too. Nil, and recorded, if it cannot.
+    /// Also listens with the new key. On failure, logs it and returns nil.
     func listen(
         under next: LinkKeyPair, besides current: BoundPorts, by driver: ClusterDriver
     ) async -> BoundPorts? {
@@ -38,18 +38,18 @@ extension ClusterService {
         }
     }
 
-    /// Begins to change the key of our links; they stand all the while.
+    /// Starts a rotation of the link key. The links stay up.
     func rotate() async throws -> UInt64 {
         guard let member, let own = member.directory.introduction(of: member.me), let contact = own.contact
         else { throw NodeError("this node is in no cluster") }
         guard !member.rotation.isInProgress else {
-            throw NodeError("the last change of keys is not confirmed by all members yet")
+            throw NodeError("the last key rotation is not confirmed by all members yet")
         }
         let next = try LinkKeyPair.generate()
         let current = BoundPorts(control: contact.controlPort, bulk: contact.bulkPort)
         guard let bound = await listen(under: next, besides: current, by: member.driver) else {
             let other = otherPorts(than: current.control)
-            throw NodeError("the ports \(other.control) and \(other.bulk) could not be had for the next key")
+            throw NodeError("the ports \(other.control) and \(other.bulk) could not be bound for the new key")
         }
         try keys.begin(next)
         let link = LinkCertificate(

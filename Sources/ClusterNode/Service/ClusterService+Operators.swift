@@ -4,13 +4,13 @@ import HostSystem
 import MailValues
 import Membership
 
-/// Whose orders the cluster obeys.
+/// The cluster's operator keys.
 extension ClusterService {
     package func operators() throws(AdminProblem) -> OperatorList {
         guard let member, !participation.isOut else {
             throw AdminProblem(
-                .refused, "this node is in no cluster, so it obeys no operator",
-                advice: "`chappe init` founds a cluster, `chappe join` enters one")
+                .refused, "this node is in no cluster, so it has no operator keys",
+                advice: "`chappe init` creates a cluster, `chappe join` joins one")
         }
         let now = WallClock.now()
         let first = member.book.operatorKey

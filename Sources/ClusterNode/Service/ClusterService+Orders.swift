@@ -5,7 +5,7 @@ import Membership
 import QueueEngine
 
 extension ClusterService {
-    /// An order that holds from now: kept, told, carried out. How many queued messages it concerns here.
+    /// Stores, publishes and applies a new order. Returns the number of queued messages that it affects.
     @discardableResult
     func keep(_ order: Order, isOurs: Bool, now: Timestamp) async -> Int {
         member?.driver.keep(.order(order))
@@ -13,7 +13,7 @@ extension ClusterService {
         if isOurs {
             publish(order, now: now)
         } else {
-            // An older one about the same subject that we said is not to be heard any more.
+            // Stop publishing any older order about the same subject.
             member?.driver.withdraw(OrderFact.self, about: order.subject)
         }
         record(
@@ -59,7 +59,7 @@ extension ClusterService {
         }
     }
 
-    /// Why nobody orders anything of this node alone; nil: it is in no cluster.
+    /// Why this node refuses unsigned orders; nil if it is in no cluster and accepts them.
     package func localOrderObstacle() -> AdminProblem? {
         do throws(AdminProblem) { try participation.checkCommand() } catch {
             return member == nil && !participation.isEvicted && !hasLeft ? nil : error

@@ -11,9 +11,9 @@ extension ClusterService {
         handle(.startChecked(isDeaf: start.isDeaf, isRefused: start.isRefused))
     }
 
-    /// What `status` says of a start that is not over.
+    /// The problem that `chappe status` shows during a start.
     func startProblem() async -> NodeStatus.Problem {
-        guard let member else { return .init(.degraded, "starts") }
+        guard let member else { return .init(.degraded, "is starting") }
         let start = await member.driver.start
         if start?.isDeaf == true {
             return .init(
@@ -21,8 +21,8 @@ extension ClusterService {
                 "can connect to other members but gets no replies: it neither delivers nor accepts mail"
                     + placesOfCopy,
                 advice:
-                    "do they reach the address that `chappe members` shows of this node there? Is this a copied machine? Then "
-                    + "remove node.key and link.key, and let it join as a node of its own, with what it copied held"
+                    "check that they can reach the address that their `chappe members` shows for this node. If this is a copied machine, "
+                    + "remove node.key and link.key, and join it as a new node; the copied mail is then held"
             )
         }
         if start?.isRefused == true {
@@ -31,13 +31,13 @@ extension ClusterService {
                 "a member refuses this node's key, and no other member answers: it neither delivers nor accepts mail",
                 advice:
                     "start the other members: they know whether this node was evicted. If there are none any more, run "
-                    + "`chappe leave --keep-queue`, then `chappe join` it anew"
+                    + "`chappe leave --keep-queue`, then `chappe join` again"
             )
         }
         return .init(
             .degraded,
-            "asks the other members what they last saw of it"
-                + (participation.obstacle == nil ? "" : "; no mail is taken"),
+            "is starting and waits for the other members to answer"
+                + (participation.obstacle == nil ? "" : "; it accepts no mail yet"),
             advice: participation.obstacle)
     }
 }

@@ -10,18 +10,18 @@ import Telemetry
 
 /// Manages this node's membership in at most one cluster.
 ///
-/// It owns what a member must know (who is in, by which keys and where, what the operator ordered), keeps it on disk, and
-/// stands between the driver and the node. Its state is merged from statements that may come in any order, so what
-/// happens while it waits for the disk does no harm.
+/// It passes the driver's output to the values in `Member`, and performs their actions on the store, the
+/// driver and the host. Orders and admissions give the same state in any sequence, so other events may run
+/// while it waits for the disk.
 package actor ClusterService {
     package struct Settings: Sendable {
-        /// Where the keys lie.
+        /// The directory of the key files.
         package var folder: String
-        /// Our own address as others reach it; nil: the one from which we reached the member that let us in.
+        /// The address that other members connect to. If nil, the local address used for joining.
         package var address: IPAddress?
         /// The first of five ports.
         package var port: UInt16
-        /// By which operators know this node; unique in the cluster.
+        /// Unique in the cluster.
         package var name: String
         package var start = StartInquiry.Settings()
 
@@ -89,11 +89,11 @@ package actor ClusterService {
     let clock = SharedKnowledge.systemClock()
     var member: Member?
     private(set) var participation: Participation
-    /// It takes no new sessions, by an operator's word; members are told at each start.
+    /// Whether the node is drained. It announces this at each start.
     var isDrained = false
     /// A cluster is being founded or joined.
     var isEntering = false
-    /// What this part would not believe since the process started; the driver counts the rest.
+    /// Refused orders, admissions and tokens since the process started. The driver counts the rest.
     package var refusals = ClusterRefusals()
     private var running: Task<Void, Never>?
 
@@ -104,30 +104,30 @@ package actor ClusterService {
         keys = ClusterKeys(folder: settings.folder)
     }
 
-    /// Before `start`: whom to tell, and whom to ask.
+    /// Call it before `start`.
     package func attach(_ host: any ClusterHost) { self.host = host }
 
     // MARK: Start and end
 
-    /// Takes the place that the store knows of; a node in no cluster stays alone.
+    /// Continues the stored membership, if there is one.
     package func start(_ content: ClusterStore.Content?) async throws(NodeError) {
         guard let content else { return handle(.loaded(.noCluster)) }
         let identity = try? keys.identity()
         if let identity, content.isForeign(to: identity.node) {
-            // What it knows of a cluster is another's.
+            // The stored membership belongs to another node key.
             if let failure = await store.forget() { throw NodeError("the store: \(failure)") }
             record("another-key")
             return handle(.loaded(.noCluster))
         }
         guard !content.hasLeft else { return handle(.loaded(.left)) }
-        // An order to evict us may never have reached us; then it was the members who turned us away.
+        // The members may have refused this node's key without sending the eviction order.
         if content.isTurnedAway || identity.map({ content.book.isEvicted($0.node) }) == true {
             return handle(.loaded(.evicted))
         }
         try await begin(content, address: settings.address)
     }
 
-    /// Who goes for good has said so before.
+    /// Stops without notifying the members.
     package func stop() async {
         member?.driver.stop()
         await running?.value
@@ -157,12 +157,12 @@ package actor ClusterService {
         }
         let own = directory.introduction(of: identity.node)
         if let begun = next, let own, own.link.linkKey != begun.key.octets {
-            // The last life ended before it told anybody of this key: nobody would have it.
+            // The process ended before it announced this key.
             do throws(KeyStoreError) { try keys.abandon() } catch { throw .part("cluster", error) }
             next = nil
         }
         guard let address = address ?? own?.contact?.address else {
-            throw NodeError("the node is in a cluster and knows no address of its own: set cluster.address")
+            throw NodeError("the node is in a cluster but has no address: set cluster.address")
         }
         let (outputs, outputInbox) = AsyncStream.makeStream(of: ClusterDriver.Output.self)
         let ports = ports(of: pair, own)
@@ -173,7 +173,7 @@ package actor ClusterService {
         let now = WallClock.now()
         for order in content.orders { _ = orders.take(order, now: now) }
         _ = orders.takeDropped()
-        // The disk holds no more of them than the memory.
+        // Delete the orders that the book has dropped.
         let subjects = Set(orders.known.map(\.subject))
         await store.forget(content.orders.filter { !subjects.contains($0.subject) })
         book.removedOperators = orders.removedOperators
@@ -213,8 +213,7 @@ package actor ClusterService {
         updateDriver()
     }
 
-    /// The configuration may name another address or port than the members know: the store has it first, the members hear it from
-    /// this node's own links. Nil: nothing is new.
+    /// Stores a changed address or port from the configuration. Returns nil if nothing has changed.
     private func move(
         to address: IPAddress, _ own: Introduction?, in directory: inout MemberDirectory
     ) async -> LinkContact? {
@@ -223,7 +222,7 @@ package actor ClusterService {
         let place = LinkContact(address: address, controlPort: ports.control, bulkPort: ports.bulk)
         let introduction = Introduction(link: own.link, contact: place)
         guard directory.take(introduction) else { return nil }
-        // What the disk will not have now is said all the same, and found out anew at the next start.
+        // If the write fails, the address is still announced, and the next start stores it.
         _ = await store.introduce(introduction)
         return own.contact == nil ? nil : place
     }
@@ -264,7 +263,7 @@ package actor ClusterService {
     }
 
     private func ended(_ end: ClusterEnd) async {
-        // First on disk: who is let in again at once must not be taken for evicted after a restart.
+        // Store first: a late write could mark a node as evicted that has already joined again.
         if end == .evicted { _ = await store.turnedAway() }
         handle(.ended(end))
     }
@@ -318,7 +317,7 @@ package actor ClusterService {
             address: contact.address, controlPort: contact.controlPort, bulkPort: contact.bulkPort, key: key)
     }
 
-    /// What this node says of its links, and of the others' keys as it has stored them.
+    /// Publishes this node's address and keys, and which keys of other members it has stored.
     func introduce() {
         guard let member, let own = member.directory.introduction(of: member.me) else { return }
         var confirmed: [NodeID: UInt64] = [:]
@@ -331,7 +330,7 @@ package actor ClusterService {
         member.driver.publish(fact, about: MemberLoad.Myself())
     }
 
-    /// Of what one member does to itself: no more lines in a minute than somebody will read.
+    /// Logs at most `linesMost` events a minute about one member.
     func recordLimited(
         _ action: String, of node: NodeID, fields: [(name: StaticString, value: String)] = []
     ) {
@@ -358,7 +357,7 @@ package actor ClusterService {
         if let node { event.add("node", name(of: node)) }
         for field in fields {
             event.add(field.name, field.value)
-            // The first release wrote these numbers as text, and whoever reads that goes on to find it.
+            // The text fields stay for compatibility with version 0.1.0.
             if let name = Self.numberNames["\(field.name)"], let number = Int64(field.value) {
                 event.add(name, .number(number))
             }

@@ -63,7 +63,7 @@ package struct CampaignFact: Fact {
             last: Timestamp(milliseconds: Int64(clamping: numbers[6])), isCertain: numbers[7] != 0)
     }
 
-    /// What the nodes' words come to: who says so at which version, and the sums for people to read.
+    /// The merged reports: their origins and versions, and totals for display.
     package struct View: Sendable, Equatable {
         package var origins: [NodeID: Version] = [:]
         package var seen: UInt64 = 0

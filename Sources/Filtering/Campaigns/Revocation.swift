@@ -1,11 +1,10 @@
 package import Convergence
 package import MailValues
 
-/// What an operator takes back: what was said up to these versions counts for nothing, and until the order is
-/// over no node's own judgement of the subject counts.
+/// The payload of an order that revokes reports.
 ///
-/// It is the payload of an order, so it travels and is verified as one. The versions say what it covers: a
-/// word that was underway when the operator spoke is not what he took back, and is bound all the same.
+/// Reports up to the listed versions are void. Later reports about the subject are ignored until the order
+/// expires.
 package struct Revocation: Sendable, Equatable {
     package enum Subject: Sendable, Hashable {
         /// All that nodes said of one fingerprint.

@@ -1,10 +1,10 @@
 internal import CZeroMQ
 import MailValues
 
-/// The one port where strangers may speak, open while a token lives.
+/// The only port that accepts unknown keys. It is open while a token is valid.
 ///
-/// Whoever knows our link key may enter, under any key of his own; each visitor may say one thing, which is
-/// taken for a request to join, and hear one answer by the same connection.
+/// A client must know this node's link key. It may send one join request, and gets one reply on the same
+/// connection.
 final class JoinPort {
     static let domain = "door"
 
@@ -12,7 +12,7 @@ final class JoinPort {
     let number: UInt64
     let closesAt: Uptime
     var guardian: JoinPortGuard
-    /// Who has spoken and waits for his answer.
+    /// Clients that wait for a reply.
     var visitors: Set<[UInt8]> = []
     private let monitor: SocketMonitor
     private let endpoint: String

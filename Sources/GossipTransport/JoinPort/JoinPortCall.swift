@@ -122,8 +122,7 @@ struct JoinPortCallProgress {
     }
 }
 
-/// Why no answer came. Whoever cannot show that he knows the member's key hears nothing at all: so all that can be said
-/// is how far the call came.
+/// How far a call without an answer got. The member sends nothing to a client that does not know its key.
 package enum JoinPortCallError: Error, Equatable, Sendable, CustomStringConvertible {
     /// No connection: another address, nothing that runs there, a join port that is shut, a firewall.
     case nobody(endpoint: String)
@@ -137,8 +136,8 @@ package enum JoinPortCallError: Error, Equatable, Sendable, CustomStringConverti
         switch self {
         case .nobody(let endpoint): "nothing takes a connection at \(Self.place(endpoint))"
         case .otherKey(let endpoint):
-            "what listens at \(Self.place(endpoint)) does not show the key of the member that this token is for"
-        case .noAnswer(let endpoint): "the member at \(Self.place(endpoint)) was asked and gave no answer"
+            "the server at \(Self.place(endpoint)) does not show the key of the member that this token is for"
+        case .noAnswer(let endpoint): "the member at \(Self.place(endpoint)) did not answer the join request"
         case .failed(let error): "\(error)"
         }
     }

@@ -22,7 +22,7 @@ struct Admissions {
         self.keysPerMember = keysPerMember
     }
 
-    /// False if the key is another's, or there is no room.
+    /// Returns false if the key belongs to another member, or the table is full.
     mutating func admit(_ key: LinkKey, for node: NodeID) -> Bool {
         if let admitted = keys[key] { return admitted.node == node }
         guard nodes.values.count(where: { $0 == node }) < keysPerMember,

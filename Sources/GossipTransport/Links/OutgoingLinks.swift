@@ -25,7 +25,7 @@ struct OutgoingLinks {
     private struct Link {
         let address: PeerAddress
         var connection: Connection
-        /// Of the TCP connection that stands, so that a late word about its forerunner does no harm.
+        /// Identifies the current TCP connection, so that late events of an earlier one are ignored.
         var descriptor: CInt?
         var isUp = false
         /// When something was last heard of it.

@@ -24,8 +24,7 @@ final class RefusalProbe {
         self.descriptor = descriptor
         let code = Self.connect(descriptor, address.address, address.controlPort)
         isRefusedAtOnce = code == ECONNREFUSED
-        // A connection that stands after all is reset and not closed: the listener shall not have to wait for
-        // words.
+        // If the connection succeeds, reset it, so that the listener does not wait for a handshake.
         var hard = linger(l_onoff: 1, l_linger: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &hard, socklen_t(MemoryLayout<linger>.size))
         guard code == EINPROGRESS || code == ECONNREFUSED else { return nil }

@@ -1,8 +1,8 @@
 import MailValues
 
-/// Frames for members whose link is being made: they leave in order as soon as it stands.
+/// Frames that wait for a link to connect, in order.
 ///
-/// What finds no room here is dropped, and counted by who asked.
+/// The caller counts the frames that do not fit.
 struct WaitingFrames {
     private var frames: [NodeID: [Mailbox.Outgoing]] = [:]
     private(set) var octets = 0
@@ -17,7 +17,7 @@ struct WaitingFrames {
         self.octetsMost = octetsMost
     }
 
-    /// False: no room.
+    /// Returns false if the queue is full.
     mutating func add(_ frame: Mailbox.Outgoing) -> Bool {
         guard frames[frame.node]?.count ?? 0 < framesMost, octets + frame.octets.count <= octetsMost else {
             return false

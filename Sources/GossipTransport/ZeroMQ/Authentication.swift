@@ -2,8 +2,7 @@ internal import CZeroMQ
 
 /// The handler that libzmq asks about every handshake (RFC 27/ZAP of ZeroMQ), at `inproc://zeromq.zap.01`.
 ///
-/// It is asked once for each connection and never again: whoever is to lose his right must lose the
-/// connection too.
+/// It is asked once per connection, so withdrawing a key also requires closing the connection.
 struct Authentication: ~Copyable {
     struct Request: Equatable {
         /// Which of our sockets was knocked at.
@@ -18,7 +17,7 @@ struct Authentication: ~Copyable {
         case accept(userID: String)
         /// The other end is told, and makes no further attempt of its own.
         case refuse
-        /// The connection ends without a word.
+        /// The connection is closed without a reply.
         case later
     }
 

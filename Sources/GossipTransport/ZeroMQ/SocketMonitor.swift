@@ -15,7 +15,7 @@ struct SocketMonitor: ~Copyable {
         case turnedAway(endpoint: String)
         /// The other side does not speak as it should. The library makes no further attempt.
         case broken(endpoint: String)
-        /// A handshake ended without a word: another server key, a scan of ports, a time-out.
+        /// A handshake ended without a reason: a wrong server key, a port scan or a timeout.
         case abandoned(endpoint: String)
     }
 
@@ -30,8 +30,8 @@ struct SocketMonitor: ~Copyable {
             | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL
         try watched.report(events, to: endpoint)
         let socket = try ZeroMQSocket(.pair, in: context)
-        // The library waits where its events find no room, and holds a lock that closing a socket needs. So
-        // there is always room; what lies there is what came in since our last turn.
+        // If the event queue is full, libzmq blocks while holding a lock that closing a socket needs. So the
+        // queue has no limit; each turn of the loop empties it.
         socket.set(ZMQ_RCVHWM, 0)
         try socket.connect(endpoint)
         self.socket = socket

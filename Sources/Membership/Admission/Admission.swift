@@ -2,7 +2,7 @@ package import Cryptography
 package import MailValues
 
 /// That a node is a member, in a form that anybody can check: the operator permitted it, the token's holder named
-/// it, the node itself agreed, and the doorkeeper saw that it was in time and the first.
+/// it, the node itself agreed, and the sponsor saw that it was in time and the first.
 package struct Admission: Hashable, Sendable {
     package var permit: Permit
     package var name: String
@@ -19,7 +19,7 @@ package struct Admission: Hashable, Sendable {
     package var number: UInt64 { permit.number }
     package var introduction: Introduction { Introduction(link: link, contact: contact) }
 
-    /// What a new node asks for; the doorkeeper's signature is still missing.
+    /// What a new node asks for; the sponsor's signature is still missing.
     package init(
         _ token: Token, name: String, link: LinkCertificate, contact: LinkContact? = nil,
         identity: Ed25519PrivateKey
@@ -45,7 +45,7 @@ package struct Admission: Hashable, Sendable {
         self.doorkeeperSignature = doorkeeperSignature
     }
 
-    /// The first node of a cluster lets itself in, with a permit that names it as its own doorkeeper.
+    /// The first node of a cluster lets itself in, with a permit that names it as its own sponsor.
     package static func founding(
         _ token: Token, name: String, link: LinkCertificate, contact: LinkContact? = nil,
         identity: Ed25519PrivateKey
@@ -59,7 +59,7 @@ package struct Admission: Hashable, Sendable {
         doorkeeperSignature = doorkeeper.sign(signedOctets(.joinPort))
     }
 
-    /// Whether permit, token and node agree; whether it is in time is the doorkeeper's to say.
+    /// Whether permit, token and node match. The sponsor checks the expiry.
     func isAsked(of operatorKey: [UInt8], in cluster: ClusterID) -> Bool {
         permit.cluster == cluster && permit.isSigned(by: operatorKey) && Self.isName(name)
             && link.isSigned(in: cluster)

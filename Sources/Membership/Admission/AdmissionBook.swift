@@ -3,7 +3,7 @@ package import MailValues
 /// Who is a member: all admissions and evictions, in whatever order they come, give the same set.
 ///
 /// Of an admission and an eviction of one node the higher number holds. A permit brings in one node, whatever its
-/// doorkeeper says: of several, the one with the lowest key.
+/// sponsor says: of several, the one with the lowest key.
 package struct AdmissionBook: Sendable {
     package let cluster: ClusterID
     package let operatorKey: [UInt8]

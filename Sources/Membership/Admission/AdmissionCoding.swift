@@ -30,7 +30,7 @@ extension Token {
         Array(SHA256.digest(of: permit.signature + key.seed + linkKey).prefix(4))
     }
 
-    /// Nil for what is no token, or is not whole any more; whether it is good is the doorkeeper's to say.
+    /// Nil if the text is not a complete token. The sponsor checks its validity.
     package init?(_ text: some StringProtocol) {
         guard text.hasPrefix(Self.prefix), text.utf8.count <= Self.textOctetsLongest else { return nil }
         var letters = text.utf8.dropFirst(Self.prefix.utf8.count).map { letter -> UInt8 in
@@ -180,7 +180,7 @@ extension Introduction {
 
     package var octets: [UInt8] { Membership.octets(of: message) }
 
-    /// Nil for what is none; whether it is the member's word is another question.
+    /// Nil for malformed input. It does not check the signature.
     package init?(decoding octets: [UInt8]) {
         guard octets.count <= Self.octetLimit,
             let message = try? Chappe_Cluster_Introduction(serializedBytes: octets)

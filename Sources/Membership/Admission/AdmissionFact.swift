@@ -1,10 +1,10 @@
 package import Convergence
 package import MailValues
 
-/// An admission on its way: any member may say it, for it proves itself.
+/// An admission as a fact. It carries its own signatures, so any member may publish it.
 ///
-/// The doorkeeper says it at once. What no member says any more is said anew by the lowest of the living, so
-/// that who was away when it happened hears of it.
+/// The sponsor publishes it first. Later the running member with the lowest id republishes it, for members
+/// that were down.
 package struct AdmissionFact: Fact {
     package var admission: Admission
 

@@ -24,10 +24,9 @@ package struct LinkContact: Hashable, Sendable {
     }
 }
 
-/// A member's links as they are now: by which key it is known, and where it is reached.
+/// A member's current link key and address.
 ///
-/// The key is the member's own word. The place is not signed everywhere it is told, and need not be: who
-/// connects there demands the key.
+/// The member signs the key. The address needs no signature, because each connection checks the key.
 package struct Introduction: Hashable, Sendable {
     package var link: LinkCertificate
     package var contact: LinkContact?
@@ -47,7 +46,7 @@ package struct MemberDirectory: Sendable {
 
     package init(cluster: ClusterID) { keys = LinkKeyRing(cluster: cluster) }
 
-    /// False: nothing new, or not the member's word.
+    /// Returns false if nothing has changed or the signature is invalid.
     package mutating func take(_ introduction: Introduction) -> Bool {
         let node = introduction.node
         let held = keys.newest(of: node)

@@ -1,7 +1,7 @@
 package import Cryptography
 package import MailValues
 
-/// Why a node was not let in. Each is a clear word to who holds the token, and teaches nothing of the cluster.
+/// Why a join was refused. No reason reveals anything about the cluster.
 package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
     /// Not a request, or not the operator's token, or bent on the way.
     case wrong = 1
@@ -16,7 +16,7 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
     case nameTaken = 6
     /// The cluster has as many members as it can.
     case full = 7
-    /// The node was evicted by a later word of the operator than this one.
+    /// The token is older than the order that evicted the node.
     case outdated = 8
 
     package var sentence: String {
@@ -24,12 +24,12 @@ package enum JoinRefusal: UInt32, Sendable, CaseIterable, Error {
         case .wrong: "the token is not valid here: ask for a new one with `chappe join-cmd`"
         case .foreign: "the token is for another cluster"
         case .expired: "the token has expired: ask for a new one with `chappe join-cmd`"
-        case .used: "the token was used already: each brings in one node"
+        case .used: "the token was used already: each token admits one node"
         case .otherJoinPort: "the token is for another member: use the address that was printed with it"
         case .nameTaken:
             "a member has this name already: choose another with --name; or if that member is gone for good and this node takes its "
                 + "place, run `chappe force-leave NAME --reason …` on a member first"
-        case .full: "the cluster takes no more members"
+        case .full: "the cluster has reached its member limit"
         case .outdated:
             "the token is older than the order that evicted this node: ask for a new one with `chappe join-cmd`"
         }
@@ -74,7 +74,7 @@ package struct JoinHandler: Sendable {
     ) throws(JoinRefusal) -> Admission? {
         guard var admission = Admission(decoding: request) else { throw .wrong }
         guard admission.permit.cluster == book.cluster else { throw .foreign }
-        // Before anything is said about the token: is it the operator's, and its holder's word?
+        // Check the signatures before revealing anything about the token.
         guard admission.isAsked(of: book.operatorKey, in: book.cluster), book.allows(admission.permit),
             admission.link.linkKey == linkKey
         else {
@@ -88,7 +88,7 @@ package struct JoinHandler: Sendable {
         guard now < admission.permit.expires else { throw .expired }
         // A number below an eviction's would be void at once.
         guard admission.number > book.eviction(of: admission.node) ?? 0 else { throw .outdated }
-        // A member that left is let in again by a newer word of the operator.
+        // A member that has left needs a newer token.
         if let held = book.admission(of: admission.node), held.number >= admission.number { throw .used }
         // The name of a member that has left in order is free.
         if let namesake = book.member(named: admission.name.lowercased(), departed: departed),
@@ -154,14 +154,14 @@ package struct JoinAttempt: Sendable {
         }
     }
 
-    /// Each statement checked against the operator's key that came with the token. What the doorkeeper leaves out the others bring,
+    /// Each statement checked against the operator's key that came with the token. What the sponsor leaves out the others bring,
     /// as soon as one of them is linked (`StatementExchange`).
     package func welcome(from answer: [UInt8], now: Timestamp) throws(JoinRefusal) -> Welcome {
         guard let answer = JoinAnswer(decoding: answer) else { throw .wrong }
         switch answer {
         case .refused(let refusal): throw refusal
-        // That somebody was evicted is the operator's word alone: who believed the doorkeeper's could be kept from
-        // all honest members for ever.
+        // Only signed orders count as evictions. Otherwise the sponsor could cut the new node off from all
+        // other members.
         case .welcome(let admissions, _, let introductions, let orders):
             let (cluster, operatorKey) = (token.permit.cluster, token.permit.operatorKey)
             var statements = StatementBook(

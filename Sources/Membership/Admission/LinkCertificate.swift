@@ -1,7 +1,7 @@
 package import Cryptography
 package import MailValues
 
-/// A node's word that this is the key of its links. Of two, the one with the higher serial is newer.
+/// A link key, signed by its node. The higher serial is newer.
 package struct LinkCertificate: Hashable, Sendable {
     package var node: NodeID
     /// A CURVE key, 32 octets.
@@ -49,10 +49,10 @@ package struct LinkKeyRing: Sendable {
 
     package init(cluster: ClusterID) { self.cluster = cluster }
 
-    /// Accepts a newer key of a member at once. False: not its word, or not newer.
+    /// Accepts a member's newer key. Returns false if it is invalid or not newer.
     package mutating func take(_ certificate: LinkCertificate) -> Bool {
         if let held = keys[certificate.node]?.newest, certificate.serial <= held.serial { return false }
-        // One key, one member: else who is evicted could lend his place.
+        // Each key belongs to one member, so that an evicted node cannot connect as another.
         guard certificate.isSigned(in: cluster),
             owner(of: certificate.linkKey) ?? certificate.node == certificate.node
         else { return false }

@@ -1,17 +1,17 @@
 package import Cryptography
 package import MailValues
 
-/// The operator's leave to bring one node in at one member's join port, before a moment.
+/// The operator's permission for one node to join at one member, the sponsor, before a deadline.
 ///
-/// It names a key of its own; who holds the secret half of it proves so by signing, and shows it to nobody. So a
-/// doorkeeper that was taken over cannot bring in whom it likes.
+/// The new node proves with a signature that it has the permit's secret key, and never sends that key. So a
+/// compromised sponsor cannot admit a different node.
 package struct Permit: Hashable, Sendable {
     package var cluster: ClusterID
     /// The cluster's first one, whichever signed.
     package var operatorKey: [UInt8]
     package var tokenKey: [UInt8]
     package var doorkeeper: NodeID
-    /// Above all numbers that the operator gave before; of several words about a node the highest holds.
+    /// Higher than that of all earlier permits and orders. The highest number about a node applies.
     package var number: UInt64
     package var expires: Timestamp
     package var signature: [UInt8]
@@ -39,10 +39,10 @@ package struct Permit: Hashable, Sendable {
 package struct Token: Sendable {
     package let permit: Permit
     package let key: Ed25519PrivateKey
-    /// The doorkeeper's link key, 32 octets.
+    /// The sponsor's link key, 32 octets.
     package let linkKey: [UInt8]
 
-    /// Signs a new one. `number` is above all that this operator gave; milliseconds of his clock do well.
+    /// Signs a new token. `number` must exceed all earlier ones; the time in milliseconds works.
     package init(
         cluster: ClusterID, operator operatorKey: Ed25519PrivateKey, doorkeeper: NodeID, linkKey: [UInt8],
         number: UInt64, expires: Timestamp, using random: inout some RandomNumberGenerator

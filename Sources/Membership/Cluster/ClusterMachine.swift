@@ -2,10 +2,10 @@ package import Convergence
 package import Cryptography
 package import MailValues
 
-/// One node's part in the cluster: its start, then its failure detector and its facts, and who may be heard at all.
+/// One node's cluster protocol: the start, failure detection, gossip, and the check of each frame's sender.
 ///
-/// The node drives it with real links and real time, the simulation with made-up ones. Frames arrive decoded, with
-/// the member to whom the link belongs; what is to be sent leaves without its header, which `frame(_:)` adds.
+/// The node runs it with real links and time, the simulation with virtual ones. Frames arrive decoded, with
+/// the owner of their link. Actions carry only a frame's body; `frame(_:)` adds the header.
 package struct ClusterMachine: Sendable {
     package enum Event: Sendable {
         case tick
@@ -13,14 +13,14 @@ package struct ClusterMachine: Sendable {
         case frame(Frame, from: NodeID, age: Duration)
         case linkUp(NodeID)
         case linkDown(NodeID)
-        /// The machine answers and the process is gone.
+        /// The member's host refuses the connection: the process is not running.
         case linkRefused(NodeID)
-        /// The member will not have our key.
+        /// The member refuses this node's key.
         case turnedAway(NodeID)
         /// The admitted set, with the last incarnation that the store knows of each (0: none).
         case admitted([NodeID: UInt64])
         case declare(MemberState, within: Duration?)
-        /// What members that left had said last, as the store remembers it; after `started`.
+        /// The stored claims of members that have left. Send it after `started`.
         case recalled([Claim])
         /// The store has synced this progress count.
         case progressed(count: UInt64)
@@ -39,9 +39,9 @@ package struct ClusterMachine: Sendable {
     private var inquiry: StartInquiry?
     /// Nil while the node has not found its incarnation.
     package private(set) var detector: Detector?
-    /// What others say, and what we say; nil until this node has its incarnation, or where no facts are carried.
+    /// Nil until this node has its incarnation, or if it has no fact table.
     package private(set) var gossip: Gossip?
-    /// What members hold of statements that prove themselves is compared with this; nil where there are none.
+    /// Compares orders and admissions with other members; nil without a statement book.
     package private(set) var exchange: StatementExchange?
     package private(set) var progress: ProgressBook
     private var ownMark: ProgressMark?
@@ -53,12 +53,12 @@ package struct ClusterMachine: Sendable {
     private var revoked: [NodeID: Version] = [:]
     private var admitted: [NodeID: UInt64]
     private var linked: Set<NodeID> = []
-    /// Where processes say they are that we do not take for the member: the last one of each member.
+    /// The last address of a possible copy of each member.
     private var otherPlaces: [NodeID: (nonce: UInt64, contact: LinkContact)] = [:]
     private var turnedAwayBy: Set<NodeID> = []
-    /// Since when enough members have turned us away that we may have been evicted.
+    /// Since when enough members refuse this node's key to suggest an eviction.
     private var turnedAwaySince: Uptime?
-    /// A link that is turned away once may have met its peer between two keys: it is tried again meanwhile.
+    /// How long refusals must last. A single one can occur during a key rotation.
     package static let turnedAwayLeast: Duration = .seconds(3)
 
     /// `key` is the node's identity; `stored` is the incarnation that the store has, 0 if none; `nonce` is drawn
@@ -102,7 +102,7 @@ package struct ClusterMachine: Sendable {
         return detector.state(of: member)
     }
 
-    /// What the node has heard of itself while it looks for its incarnation; nil once it has one.
+    /// The state of the start; nil once the node has its incarnation.
     package var start: StartInquiry? { inquiry }
 
     package var sender: Sender {
@@ -162,7 +162,7 @@ package struct ClusterMachine: Sendable {
         }
     }
 
-    // MARK: Who is heard
+    // MARK: Checking the sender
 
     private func refusal(of frame: Frame, from peer: NodeID) -> FrameRefusal? {
         if frame.cluster != cluster { return .otherCluster }
@@ -193,8 +193,8 @@ package struct ClusterMachine: Sendable {
             return
         }
         guard now >= since + Self.turnedAwayLeast else { return }
-        // † One that lies can turn us away, and one whom it deceived: a newcomer that was not told of us. Where two have us, one
-        // of them at least is neither; and they let go of us as soon as they hear that we are out.
+        // A compromised member and a new one that it misled can both refuse this node. So two working links
+        // outweigh the refusals. After a real eviction, those links close too.
         guard linked.subtracting(turnedAwayBy).count < 2 else {
             turnedAwaySince = now
             return
@@ -248,16 +248,15 @@ package struct ClusterMachine: Sendable {
         }
     }
 
-    /// † Whether a member's word that it is elsewhere is heeded: not while it is where we know it, or a copy of its machine would
-    /// draw the links to itself. There its key is demanded, so a link that stands is to it. A copy that asked meanwhile is not
-    /// heeded later either, when the member is started anew.
+    /// Whether to accept a new address. It is refused while the member runs at the old one, and always from a
+    /// known copy, so that a copy cannot take over the member's links.
     private func mayHaveMoved(_ sender: Sender) -> Bool {
         !linked.contains(sender.node) && state(of: sender.node)?.isPresent != true
             && detector?.isCopy(sender) != true
     }
 
-    /// † A copy that took this node's place leaves the members with links to a place where nobody is: they hear this node, and answer
-    /// there. So it says again where it is, as a start does; but only if it was a member before, which no copy can say of itself.
+    /// Repeats this node's address if no replies arrive: the members may still send to a copy that has
+    /// stopped. Only a process that was acknowledged before does this.
     private mutating func sayWhere(_ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let contact, now >= nextContact else { return }
         nextContact = now + Self.contactInterval
@@ -280,8 +279,8 @@ package struct ClusterMachine: Sendable {
             .copyAsks(sender.node, at: place?.nonce == sender.nonce ? place?.contact : nil))
     }
 
-    /// How long a start says where it is. Who is not heard for so long may be a copy, and is not to come in when the member is
-    /// away for a moment: where it is none, another start helps.
+    /// How long a starting node sends its address. One without replies for so long may be a copy, and must
+    /// not take over when the member restarts.
     package static let contactLongest: Duration = .seconds(60)
 
     /// Hands the event to the machine of this phase.
@@ -370,7 +369,7 @@ extension ClusterMachine {
 // MARK: Facts
 
 extension ClusterMachine {
-    /// Says something, here at once and elsewhere soon.
+    /// Publishes a fact of this node.
     package mutating func say<F: Fact>(
         _ fact: F, about subject: F.Subject, lifetime: Duration? = nil, now: ClockReading,
         into actions: inout [ClusterAction]
@@ -379,7 +378,7 @@ extension ClusterMachine {
         try gossip?.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
     }
 
-    /// Takes back what this node said.
+    /// Withdraws a fact of this node.
     package mutating func withdraw<F: Fact>(
         _ kind: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [ClusterAction]
     ) {
@@ -387,18 +386,18 @@ extension ClusterMachine {
         gossip?.withdraw(kind, about: subject, now: now, into: &actions)
     }
 
-    /// Asks members how far they know what this node said.
+    /// Asks members which of this node's facts they have.
     package mutating func ask(_ nodes: [NodeID], into actions: inout [ClusterAction]) {
         gossip?.ask(nodes, into: &actions)
     }
 
-    /// Of these members those that are not known to have what this node says under a key.
+    /// The members that have not confirmed this node's fact with this key.
     package func lacking(_ key: FactKey, among nodes: Set<NodeID>) -> Set<NodeID> {
         guard let gossip, let version = gossip.replica.version(of: key, by: node) else { return nodes }
         return nodes.filter { gossip.known[$0].map { $0 < version } ?? true }
     }
 
-    /// Sets up to which version each origin's own judgements count for nothing, by the operator's word.
+    /// Ignores each of these members' reports up to the given version.
     package mutating func setRevoked(
         _ revoked: [NodeID: Version], now: Uptime, into actions: inout [ClusterAction]
     ) {
@@ -406,8 +405,8 @@ extension ClusterMachine {
         gossip?.setRevoked(revoked, now: now, into: &actions)
     }
 
-    /// Begins to say facts in an incarnation. What was said in the one before is void everywhere: who said it says
-    /// it again, after `started` or `storeIsOld`.
+    /// Starts gossip for a new incarnation. That voids this node's earlier facts, so the caller publishes
+    /// them again.
     private mutating func speak(as incarnation: UInt64, _ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let table else { return }
         var gossip = Gossip(
@@ -431,7 +430,7 @@ extension ClusterMachine {
         }
     }
 
-    /// The house believes this statement, from wherever it has it: others are to hear of it, however it may be hidden.
+    /// Adds a verified order or admission to those that members compare.
     package mutating func keep(_ statement: Statement, now: ClockReading) {
         exchange?.keep(statement, now: now)
     }
@@ -441,7 +440,7 @@ extension ClusterMachine {
         _ actions: inout [ClusterAction]
     ) {
         if isOwnEviction(message, clock) { return actions.append(.evicted) }
-        // Who has not found its incarnation yet says nothing.
+        // A node without an incarnation does not reply.
         guard gossip != nil, let outcome = exchange?.receive(message, from: peer, now: clock) else { return }
         if !outcome.news.isEmpty { actions.append(.statements(outcome.news, bearer: peer)) }
         if outcome.refused > 0 { actions.append(.statementRefused(bearer: peer)) }
@@ -458,7 +457,7 @@ extension ClusterMachine {
         return book.admissions.isEvicted(node)
     }
 
-    /// Facts go to whom a link stands and who is not known dead; looked at only when it is wanted.
+    /// Updates the gossip peers if they have changed: linked members that are not dead and have not left.
     private mutating func tellPeers(_ now: Uptime) {
         guard arePeersNew, gossip != nil else { return }
         arePeersNew = false
@@ -485,7 +484,7 @@ extension ClusterMachine {
 /// Why a frame was not acted on. Its sender is not told.
 package enum FrameRefusal: String, Sendable, Hashable, CaseIterable {
     case otherCluster
-    /// It speaks under another name than its link's.
+    /// Its sender is not the owner of the link.
     case otherName
     /// Not, or no longer, a member.
     case stranger

@@ -80,7 +80,7 @@ extension Detector {
         return lastNumber
     }
 
-    /// What rides along: first of all whatever `target` should contradict.
+    /// The claims to add to a frame, starting with any that `target` should refute.
     mutating func ridingClaims(to target: NodeID) -> [Claim] {
         var claims: [Claim] = []
         if let place = places[target], members[place].claim.state.isJudgement {
@@ -150,7 +150,7 @@ extension Detector {
         waiting.append(probe)
     }
 
-    /// Some members that are there, by chance.
+    /// Picks running members at random.
     func pick(_ count: Int, without target: NodeID, _ random: inout some RandomNumberGenerator) -> [NodeID] {
         guard !members.isEmpty else { return [] }
         var picked: [NodeID] = []
@@ -171,7 +171,7 @@ extension Detector {
         guard let place = places[peer] else { return }
         members[place].refusedSince = nil
         waiting.removeAll { $0.target == peer && $0.stage == .refused }
-        // Also to one that is alive: what we said before this link was there, it has not heard.
+        // Also for a running member, which has missed what was sent before the link came up.
         let isGone = members[place].claim.state == .dead || members[place].claim.state == .left
         if !isGone || !settings.omitted.contains(.deadAreProbed) { sendProbe(peer, &actions) }
     }

@@ -77,7 +77,7 @@ extension Detector {
             hearElder(sender, place, now, &actions)
             return false
         }
-        // Who asked has begun: the next start that asks is no copy for that.
+        // The process that asked has started, so the next one that asks need not be a copy.
         if known.nonce != sender.nonce { members[place].askers = [] }
         members[place].nonce = sender.nonce
         members[place].heard = max(known.heard ?? Uptime.start, now - age)
@@ -86,7 +86,7 @@ extension Detector {
         if sender.incarnation > known.claim.incarnation { members[place].elderSince = nil }
         if sender.claim.outweighs(known.claim) {
             var claim = sender.claim
-            // How long it may be away stands in its rumour; until that comes, what we know stands.
+            // The remaining time comes with its rumour. Keep the known value until then.
             if claim.state == .parked { claim.remaining = known.claim.remaining }
             apply(claim, now, &random, &actions)
             members[place].nonce = sender.nonce
@@ -123,8 +123,8 @@ extension Detector {
         actions.append(.send(.probing(.cloned(nonce: later)), to: sender.node))
     }
 
-    /// Who starts asks. One that asks while the member goes on speaking is a copy of it, and may not hear us: our answers go where
-    /// the member is. So the member is told.
+    /// A process that tries to start while the member runs is a copy. Replies go to the member's address, so
+    /// the member is notified.
     private mutating func hearAsker(
         _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {
@@ -135,7 +135,7 @@ extension Detector {
             members[place].askers.removeAll { $0.nonce == sender.nonce }
             return
         }
-        // † Each for itself: where a copy had asked, a restart of the member within the window was taken for the copy, and ended.
+        // Tracked per process, so that a restart of the member is not mistaken for an earlier copy.
         guard let since = known.askers.first(where: { $0.nonce == sender.nonce })?.since else {
             members[place].askers = known.askers.suffix(Self.copiesKept - 1) + [(sender.nonce, now)]
             return
@@ -151,7 +151,7 @@ extension Detector {
     /// Copies of one member that are remembered, the newest.
     private static let copiesKept = 8
 
-    /// Whether a start of a member asked while the member went on speaking, and so is a copy of it.
+    /// Whether this process tried to start while the member was running.
     func isCopy(_ sender: Sender) -> Bool {
         places[sender.node].map { members[$0].copies.contains(sender.nonce) } ?? false
     }
@@ -163,9 +163,11 @@ extension Detector {
             state: member.claim.state, heardAgo: member.nonce == 0 ? nil : member.heard.map { now - $0 })
     }
 
-    /// A later start than ours was seen. If it is silent, our store is old; if it is alive, it is a clone and goes.
+    /// Handles a report of a later start of this node. If that process is silent, this node was restored; if
+    /// it runs, it is a copy.
     ///
-    /// † One member alone, taken over, must not make us hold our mail: two say so, where there are two.
+    /// Two members must agree, if there are two, so that a compromised one cannot make this node hold its
+    /// mail.
     private mutating func hearLastSeen(
         _ seen: LastSeen, from teller: NodeID, _ now: Uptime, _ actions: inout [ClusterAction]
     ) {

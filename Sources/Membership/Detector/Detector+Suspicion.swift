@@ -46,7 +46,7 @@ extension Detector {
                 continue
             }
             if let heard = members[place].heard, now - heard < settings.silenceShortest {
-                // It spoke, and has not heard yet what is said of it. Once more, from then.
+                // It has sent a frame, but has not received the suspicion yet. Restart the timeout from then.
                 members[place].suspicion?.began = heard + settings.silenceShortest - suspicion.timeout
                 members[place].suspicion?.wasAsked = false
                 continue
@@ -68,10 +68,10 @@ extension Detector {
 
     // MARK: Claims
 
-    /// Takes in what a member said of another; what is new goes on to others.
+    /// Applies a member's claim about another member, and passes on what is new.
     ///
-    /// † What one member alone says of another makes us doubt and ask, and no more: it may have been taken over, or be deaf.
-    /// Only that which the other said itself, or signed, or which two say, moves its numbers or ends it.
+    /// One member may be compromised or cut off, so its claim only causes suspicion. Anything more needs the
+    /// subject's own frame or signature, or a second member.
     mutating func hear(
         _ claim: Claim, from teller: NodeID, now: Uptime, _ random: inout some RandomNumberGenerator,
         _ actions: inout [ClusterAction]
@@ -88,7 +88,7 @@ extension Detector {
         if isOfThisNumber, claim.state == .dead, hasOwnEvidence(place) {
             return apply(claim, now, &random, &actions)
         }
-        // Who was heard lately can speak for itself.
+        // A member that sent a frame recently can report its own state.
         let witnesses = isHeardLately(place, now) ? 2 : min(2, witnessCount(without: place))
         if let agreed = unconfirmed.agreed(claim, by: teller, above: known, witnesses: witnesses),
             !isBuriedAlive(agreed, now)
@@ -99,8 +99,7 @@ extension Detector {
         doubt(place, accuser: claim.accuser ?? teller, now, &random, &actions)
     }
 
-    /// Starts are counted one by one, and nobody misses a million of them: such a number was made up, and who took it for its
-    /// own could never count on.
+    /// Rejects jumps of a million starts, which could exhaust the incarnation numbers.
     static func isPlausible(_ incarnation: UInt64, after known: UInt64) -> Bool {
         incarnation <= Claim.incarnationHighest && (incarnation <= known || incarnation - known <= 1 << 20)
     }
@@ -110,7 +109,8 @@ extension Detector {
         members[place].refusedSince != nil || members[place].unansweredSince != nil
     }
 
-    /// Who is said to be dead and was heard lately is not: a deaf node would bury the whole cluster.
+    /// Whether a claim calls a member dead that sent a frame recently. A node that receives nothing would
+    /// claim that of all.
     private func isBuriedAlive(_ claim: Claim, _ now: Uptime) -> Bool {
         guard claim.state == .dead, let place = places[claim.node] else { return false }
         return members[place].refusedSince == nil && claim.incarnation == members[place].claim.incarnation
@@ -121,7 +121,7 @@ extension Detector {
         members[place].heard.map { now - $0 < settings.heardLately } ?? false
     }
 
-    /// Those who could bear witness about a member.
+    /// The number of members that could confirm a claim.
     func witnessCount(without place: Int?) -> Int {
         members.indices.count { $0 != place && members[$0].claim.state.isPresent }
     }
@@ -138,7 +138,7 @@ extension Detector {
         apply(claim, now, &random, &actions)
     }
 
-    /// What a member has signed is as good as its own frame, but for when.
+    /// A signed fact proves the member's incarnation, but not that it still runs.
     mutating func prove(
         _ member: NodeID, _ incarnation: UInt64, _ now: Uptime, _ random: inout some RandomNumberGenerator,
         _ actions: inout [ClusterAction]
@@ -171,7 +171,8 @@ extension Detector {
             suspects.append(claim.node)
             confirmIfSilent(place, now, &random, &actions)
         }
-        // That one has joined, each sees for itself: a thousand rumours at the first start would drown all others.
+        // Each node sees a join itself. Rumours about joins would displace all others when a large cluster
+        // starts.
         if old.state == .joining, claim.state == .alive, claim.refutation == 0 {
             return actions.append(.changed(claim.node, from: .joining, to: .alive))
         }
@@ -216,7 +217,7 @@ extension Detector {
         push(&random, &actions, about: claim.node)
     }
 
-    /// Who has tried in vain itself says so.
+    /// Confirms a suspicion if this node's own probe has failed too.
     private mutating func confirmIfSilent(
         _ place: Int, _ now: Uptime, _ random: inout some RandomNumberGenerator,
         _ actions: inout [ClusterAction]
@@ -229,7 +230,7 @@ extension Detector {
         addAccuser(claim, place, now, &random, &actions)
     }
 
-    /// Tells a few at once; the rest hear it from them, and from what rides along.
+    /// Sends a claim to a few members at once. The rest get it by gossip.
     private mutating func push(
         _ random: inout some RandomNumberGenerator, _ actions: inout [ClusterAction], about member: NodeID
     ) {
@@ -242,12 +243,13 @@ extension Detector {
 
     // MARK: About ourselves
 
-    /// Contradicts what is wrong. What is said of a later start of ours is asked about first: it may be a clone.
+    /// Refutes a wrong claim about this node. A claim of a later start is checked first, because it may be a
+    /// copy.
     private mutating func hearOfSelf(
         _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator,
         _ actions: inout [ClusterAction]
     ) {
-        // Nobody knows a higher number than we have said: who says one lies, and would drive ours to its end.
+        // Ignore a higher number than this node has sent: it is forged, and could exhaust the counter.
         guard claim.incarnation == incarnation, claim.refutation == refutation,
             refutation < Claim.refutationHighest, claim.outweighs(ownClaim)
         else { return }

@@ -3,8 +3,8 @@ package import MailValues
 /// The failure detector of one node: SWIM (Das, Gupta, Motivala 2002) with Lifeguard's corrections (Dadgar,
 /// Phillips, Currey 2018), over ordered links.
 ///
-/// One member is probed at a time, in an order shuffled anew each round. Silence makes it suspect, suspicion that
-/// nobody contradicts makes it dead, and whoever is wrongly suspected contradicts by a higher number.
+/// It probes one member at a time, in random order. A silent member becomes suspect, and then dead unless it
+/// refutes the suspicion with a higher number.
 package struct Detector: Sendable {
     package let node: NodeID
     package let settings: DetectorSettings
@@ -12,7 +12,7 @@ package struct Detector: Sendable {
     package private(set) var incarnation: UInt64
     package let nonce: UInt64
     package internal(set) var refutation: UInt32 = 0
-    /// What this node says of itself.
+    /// The state that this node announces.
     package internal(set) var ownState: MemberState
     /// Lifeguard's local health: 0 is good, and each step makes our own waits one time longer.
     package internal(set) var health = 0
@@ -29,7 +29,7 @@ package struct Detector: Sendable {
     var suspects: [NodeID] = []
     var deadCount = 0
     var rumours = Rumours()
-    /// Digest of what is believed of all, kept up with each change.
+    /// A digest of all claims, updated with each change.
     var view: UInt64 = 0
     var lastNumber: UInt32 = 0
     var nextProbe: Uptime
@@ -38,22 +38,22 @@ package struct Detector: Sendable {
     var parkedRemaining: Duration?
     /// The moment of the event that is being handled.
     var clock: Uptime
-    /// Members that said we are the clone.
+    /// Members that report this process as a copy.
     var stopRequesters: Set<NodeID> = []
-    /// Members that said another is the clone of us.
+    /// Members that report another process as a copy of this one.
     var cloneReporters: Set<NodeID> = []
-    /// What single members say of others, beyond what these said themselves.
+    /// Claims that only one other member supports.
     var unconfirmed = UnconfirmedClaims()
-    /// Members that say they saw a later start of ours, or another process with our number: which, and whether it is alive.
+    /// Members' reports of a later start of this node, or of another process with its incarnation.
     var laterStarts: [NodeID: LaterStart] = [:]
     /// When each member first answered a probe of this process, and so took it for the newest one with its key.
     var acknowledged: [NodeID: Uptime] = [:]
 
-    /// What a member says of a later start of ours.
+    /// A member's report of a later start of this node.
     struct LaterStart: Sendable {
         var incarnation: UInt64
         var isAlive: Bool
-        /// It heard that start itself, after it had taken this process for the newest: so that one was a copy.
+        /// The member saw that start after it had acknowledged this process, so that start was a copy.
         var isOfCopy: Bool
     }
 
@@ -72,9 +72,9 @@ package struct Detector: Sendable {
         var toldAt: Uptime?
         /// Since when frames of an older start come beside those of this one.
         var elderSince: Uptime?
-        /// Processes with its key that ask what we saw of it, the newest, and since when each does.
+        /// The latest processes with its key that try to start, and since when.
         var askers: [(nonce: UInt64, since: Uptime)] = []
-        /// The nonces of those that asked while it went on speaking.
+        /// The nonces of those that tried while the member was running.
         var copies: [UInt64] = []
     }
 
@@ -107,14 +107,13 @@ package struct Detector: Sendable {
         case received(ProbeMessage, from: Sender, age: Duration)
         case linkUp(NodeID)
         case linkRefused(NodeID)
-        /// The admitted set, with the last incarnation that the store knows of each (0: none). Who is missing was
-        /// evicted.
+        /// The members, each with its stored incarnation or 0. A missing one was evicted.
         case admitted([NodeID: UInt64])
         /// What this node now is: alive, draining, parked for a while, or left.
         case declare(MemberState, within: Duration?)
-        /// Heard in an earlier life of this node: it counts, and is told, as if heard now.
+        /// Claims from the store, handled as if just received.
         case recalled([Claim])
-        /// The member has signed something in this incarnation, whoever brought it: so it has started that often.
+        /// The member has signed a fact with this incarnation.
         case proven(NodeID, incarnation: UInt64)
     }
 
@@ -135,12 +134,12 @@ package struct Detector: Sendable {
         clock = now
     }
 
-    /// What every frame of this node says of its sender.
+    /// The sender field of this node's frames.
     package var sender: Sender {
         Sender(node: node, incarnation: incarnation, nonce: nonce, refutation: refutation, state: ownState)
     }
 
-    /// What is believed of a member; nil if it is not admitted.
+    /// The state of a member; nil if it is not admitted.
     package func state(of member: NodeID) -> MemberState? {
         if member == node { return ownState }
         return places[member].map { members[$0].claim.state }
@@ -149,10 +148,10 @@ package struct Detector: Sendable {
     /// How often a member has started, as far as is believed; nil if it is not admitted.
     func incarnation(of member: NodeID) -> UInt64? { places[member].map { members[$0].claim.incarnation } }
 
-    /// What is believed of every other member.
+    /// The current claim about each other member.
     package var claims: [Claim] { members.map(\.claim) }
 
-    /// How many things are kept in mind for a while: probes, rumours, accusers.
+    /// The number of temporary entries: probes, rumours and accusers.
     package var burden: Int {
         waiting.count + rumours.count + unconfirmed.count + laterStarts.count
             + suspects.reduce(0) { sum, suspect in
@@ -163,7 +162,7 @@ package struct Detector: Sendable {
     /// Whether some member has taken this process for the newest one with its key.
     var wasAcknowledged: Bool { !acknowledged.isEmpty }
 
-    /// Since when nothing came from the member itself; nil if nothing ever did since this node's start.
+    /// When the last frame came from the member; nil if none has since this node started.
     package func heard(_ member: NodeID) -> Uptime? { places[member].flatMap { members[$0].heard } }
 
     package mutating func handle(
@@ -209,7 +208,7 @@ package struct Detector: Sendable {
         let known = Set(members.map(\.claim.node))
         for (newcomer, incarnation) in all.sorted(by: { $0.key < $1.key })
         where newcomer != node && !known.contains(newcomer) {
-            // One that the store knows was there: silence may count against it. One that never spoke joins.
+            // A member that has run before can become suspect. Any other is still joining.
             let state: MemberState = incarnation == 0 ? .joining : .alive
             members.append(
                 Member(claim: Claim(node: newcomer, incarnation: incarnation, state: state)))
@@ -243,7 +242,7 @@ package struct Detector: Sendable {
         health = min(max(health + steps, 0), settings.healthMultiplierHighest - 1)
     }
 
-    /// A wait of ours, longer in bad health.
+    /// Scales a timeout by the local health.
     func own(_ wait: Duration) -> Duration { health == 0 ? wait : wait * (health + 1) }
 
     mutating func restart(as incarnation: UInt64) {
@@ -254,7 +253,7 @@ package struct Detector: Sendable {
         }
     }
 
-    // MARK: Own word
+    // MARK: Own state
 
     var ownClaim: Claim {
         Claim(
@@ -281,7 +280,7 @@ package struct Detector: Sendable {
         }
         actions.append(.changed(node, from: before, to: state))
         rumours.add(ownClaim)
-        // Rare, and said to everybody: who goes cannot repeat it.
+        // Sent to all members, because a node that leaves cannot repeat it.
         for member in members where member.claim.state.isPresent {
             actions.append(.send(.probing(.rumours([ownClaim])), to: member.claim.node))
         }

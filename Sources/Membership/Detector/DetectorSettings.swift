@@ -20,12 +20,11 @@ package struct DetectorSettings: Sendable, Equatable {
     /// The same while nobody agrees.
     package var suspicionLongest: Duration = .milliseconds(9_000)
     package var confirmationCount = 3
-    /// So long before the end of a suspicion the suspect is asked by each for itself: nobody is buried on
-    /// hearsay.
+    /// This long before a suspicion ends, each member probes the suspect itself.
     package var lastProbeLead: Duration = .milliseconds(1_500)
     /// Silence before which nobody dies, unless its machine says that the process is gone.
     package var silenceShortest: Duration = .milliseconds(4_000)
-    /// Who was heard within this time does not die by somebody else's word.
+    /// A member that sent a frame within this time is not marked dead on another member's report.
     package var heardLately: Duration = .milliseconds(3_000)
     /// Connections refused for so long, and no helper that reaches it: the process is gone.
     package var refusalWait: Duration = .milliseconds(1_000)
@@ -52,7 +51,7 @@ package struct DetectorSettings: Sendable, Equatable {
     package init() {}
 }
 
-/// Rules that were paid for: without each, a simulation shows what breaks.
+/// Rules that a simulation can switch off, to show what fails without them.
 package enum DetectorRule: Sendable, CaseIterable {
     /// Each second one dead member is probed; otherwise two healed sides keep each other dead for ever.
     case deadAreProbed

@@ -1,9 +1,9 @@
 import MailValues
 
-/// What others say of a member that the member itself did not say to us, until enough of them say it.
+/// Claims about a member that came from only one other member.
 ///
-/// A member's number of starts and of refutations, and whether it leaves, are its own to say. One node that was taken over
-/// could otherwise declare any other gone, or give it a number that the other can never reach again.
+/// They need a second source. Otherwise a compromised node could report any member as gone, or give it a
+/// number that it can never exceed.
 struct UnconfirmedClaims: Sendable {
     private struct Statement: Sendable {
         var teller: NodeID
@@ -15,8 +15,7 @@ struct UnconfirmedClaims: Sendable {
 
     var count: Int { statements.count }
 
-    /// What this and the statements of others come to: the lesser of two claims is what both tellers vouch for, since each
-    /// claim outweighs all below it. Nil: this teller stands alone.
+    /// The lesser of two members' claims, which both support; nil if there is no second one.
     mutating func agreed(_ claim: Claim, by teller: NodeID, above known: Claim, witnesses: Int) -> Claim? {
         guard witnesses > 1 else {
             statements[claim.node] = nil

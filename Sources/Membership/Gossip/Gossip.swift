@@ -2,10 +2,10 @@ package import Convergence
 package import Cryptography
 package import MailValues
 
-/// Facts on their way: what we say is signed and pushed, what others say is verified and applied, and what
-/// was missed is asked for in rounds.
+/// Spreads facts: signs and pushes this node's, verifies and applies those of others, and repairs gaps in
+/// rounds.
 ///
-/// Nothing that a frame says is acted on before its origin's signature was seen to hold.
+/// No fact is applied before its origin's signature is verified.
 package struct Gossip: Sendable {
     package struct Statistics: Sendable, Equatable {
         package var said = 0
@@ -24,23 +24,23 @@ package struct Gossip: Sendable {
     private let key: Ed25519PrivateKey
     private let settings: GossipSettings
     private var verifier: FactVerifier
-    /// Whom we reach now.
+    /// The reachable members.
     private var peers: [NodeID] = []
-    /// Those of them whose round is still to come, the next one last. † All in turn, and not each time one by chance: what one
-    /// peer hides another brings, after a time that has a bound.
+    /// The peers still to be asked, the next one last. Asking all in turn limits how long one peer can hide a
+    /// fact.
     private var turns: [NodeID] = []
-    /// What we hold of statements that prove themselves.
+    /// The checksums of this node's orders and admissions.
     package var statements: StatementSums?
     /// Our urgent statements that are not pushed yet, by counter.
     private var urgent: [(counter: UInt64, key: FactKey)] = []
     private var sealedLast: Uptime?
     private var roundNext: Uptime
-    /// Until then rounds follow each other closely: there was news, or a sign of some.
+    /// Rounds are more frequent until then, because something has changed.
     private var stirredUntil: Uptime
-    /// Our marks when we showed them last.
+    /// The checksum of the last digest sent.
     private var summaryShown: UInt64?
     private var turn = 0
-    /// Up to which of our statements each peer lacks nothing, as it showed last.
+    /// The version up to which each peer has confirmed this node's facts.
     package private(set) var known: [NodeID: Version] = [:]
 
     /// `key` is the node's identity, `incarnation` that of this start.
@@ -63,12 +63,12 @@ package struct Gossip: Sendable {
         return min(roundNext, sealedLast + settings.sealInterval)
     }
 
-    /// Signatures that were checked; for whoever asks where the time goes.
+    /// The number of signatures verified.
     package var signatureChecks: Int { verifier.checks }
 
     // MARK: The set of members
 
-    /// Sets who is admitted: what others said is forgotten with them.
+    /// Sets the members, and removes the facts of all other nodes.
     package mutating func setMembers(_ members: Set<NodeID>, into actions: inout [ClusterAction]) {
         var changes: [FactChange] = []
         replica.setMembers(members, into: &changes)
@@ -78,25 +78,25 @@ package struct Gossip: Sendable {
         tell(changes, into: &actions)
     }
 
-    /// Sets whom we reach.
+    /// Sets the reachable members.
     package mutating func setPeers(_ peers: Set<NodeID>, now: Uptime) {
         let before = Set(self.peers)
         self.peers = peers.filter { replica.isMember($0) }.sorted()
         turns.removeAll { !peers.contains($0) }
-        // Who is new, or was away, comes next.
+        // New and returning peers come first.
         let new = self.peers.filter { !before.contains($0) }
         turns += new
         if !new.isEmpty { stir(now: now) }
     }
 
-    /// There is news, or a sign that somebody lacks some: rounds follow each other closely for a while.
+    /// Makes rounds more frequent for a while.
     package mutating func stir(now: Uptime) {
         stirredUntil = now + settings.stirredFor
         roundNext = min(roundNext, now + settings.roundInterval)
     }
 
-    /// Sets up to which version each origin's own judgements count for nothing, by the operator's word; while an
-    /// order binds whatever the origin may yet say, that is the highest version there is.
+    /// Ignores each of these members' reports up to the given version. The highest version also covers future
+    /// reports.
     package mutating func setRevoked(
         _ revoked: [NodeID: Version], now: Uptime, into actions: inout [ClusterAction]
     ) {
@@ -105,9 +105,9 @@ package struct Gossip: Sendable {
         tell(changes, into: &actions)
     }
 
-    /// Asks members how far they know us; their answers come into `known`, and who lacks something gets it.
+    /// Asks members for their digests. The answers update `known`, and missing facts are sent.
     package func ask(_ nodes: [NodeID], into actions: inout [ClusterAction]) {
-        // Who shows another sum than ours answers with its digest: so this one is nobody's.
+        // A deliberately wrong checksum makes each member answer with its digest.
         if !nodes.isEmpty {
             actions.append(.broadcast(.facts(.summary(~replica.digest().summary)), to: nodes))
         }
@@ -118,9 +118,9 @@ package struct Gossip: Sendable {
         known[peer] = Version(incarnation: entry.incarnation, counter: entry.mark)
     }
 
-    // MARK: Saying
+    // MARK: Publishing
 
-    /// Says something: here at once, elsewhere when the batch is signed.
+    /// Publishes a fact. It applies here at once, and is sent when its batch is signed.
     package mutating func say<F: Fact>(
         _ fact: F, about subject: F.Subject, lifetime: Duration? = nil, now: ClockReading,
         into actions: inout [ClusterAction]
@@ -130,7 +130,7 @@ package struct Gossip: Sendable {
         said(F.key(subject), changes, now: now, into: &actions)
     }
 
-    /// Takes back what we said.
+    /// Withdraws a fact of this node.
     package mutating func withdraw<F: Fact>(
         _: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [ClusterAction]
     ) {
@@ -176,7 +176,7 @@ package struct Gossip: Sendable {
         turn = Int(random.next() & 0xFFFF)
         let digest = replica.digest()
         let summary = digest.summary
-        // While nothing happens, a sum of eight octets says so.
+        // If nothing has changed, an eight-octet checksum is enough.
         let isQuiet = summary == summaryShown
         summaryShown = summary
         let message =
@@ -213,10 +213,9 @@ package struct Gossip: Sendable {
         if !frame.isEmpty { actions.append(.broadcast(.facts(.push(frame)), to: peers)) }
     }
 
-    // MARK: Hearing
+    // MARK: Receiving
 
-    /// What a peer sent. `peer` is the member whose link it came by, not what the frame claims; `age` is how long
-    /// the frame was on its way as far as anybody knows.
+    /// Handles a message. `peer` is the owner of the link, and `age` the estimated time in transit.
     package mutating func receive(
         _ message: GossipMessage, from peer: NodeID, age: Duration = .zero, now: ClockReading,
         into actions: inout [ClusterAction]
@@ -247,7 +246,7 @@ package struct Gossip: Sendable {
                 delta.facts = delta.facts.map { $0.older(by: age) }
                 apply(delta, from: peer, now: now, into: &actions)
             }
-            // Only who brought us further is asked for more: else two could ask each other for ever.
+            // Ask for more only after progress, or two nodes could ask each other for ever.
             if isCut, replica.marks != before {
                 actions.append(.broadcast(.facts(.digest(replica.digest(), asks: false)), to: [peer]))
             }
@@ -275,7 +274,7 @@ package struct Gossip: Sendable {
         guard let head = verifier.signed(delta.head) else { return refuse(.signature, peer, into: &actions) }
         let (proven, isWhole) = prove(delta.facts, from: peer, into: &actions)
         guard isWhole, proven.allSatisfy({ $0.record.seal?.batch.origin == delta.origin }) else {
-            // What is bent would be a hole in the range, so this range moves no mark.
+            // A refused fact leaves a gap, so the range must not advance the mark.
             return apply(pushed: proven, from: peer, now: now, into: &actions)
         }
         var changes: [FactChange] = []
@@ -288,10 +287,9 @@ package struct Gossip: Sendable {
         tell(changes, into: &actions)
     }
 
-    /// The statements that are news and their origins' own, and whether none had to be refused.
+    /// Returns the new, verified facts, and whether none was refused.
     ///
-    /// What could teach nothing is left out before it is proven: that spares the proof of all that a push
-    /// brought already, and what is not proven is never applied.
+    /// Known facts are skipped without verification.
     private mutating func prove(
         _ facts: [TravellingFact], from peer: NodeID, into actions: inout [ClusterAction]
     ) -> (proven: [TravellingFact], isWhole: Bool) {
@@ -313,8 +311,8 @@ package struct Gossip: Sendable {
             case .failure(let refusal):
                 refuse(refusal, peer, into: &actions)
                 isWhole = false
-                // Its bearer did not prove it either, so it is broken or lies. Each further check would cost us what the
-                // frame cost it nothing to write: ten thousand bad signatures fit into one.
+                // The sender should have verified it, so it is faulty or hostile. Stop here: one frame can
+                // hold ten thousand bad signatures.
                 break proving
             }
         }

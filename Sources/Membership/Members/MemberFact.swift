@@ -1,14 +1,14 @@
 package import Convergence
 package import MailValues
 
-/// How a member is reached now, by its own word, and whose newest link keys it knows.
+/// A member's address and link key, and which keys of other members it has stored.
 package struct MemberFact: Fact {
     package var introduction: Introduction
     /// Of each other member the serial of the newest key that this one has stored: a key is given up once all
     /// members have confirmed the one after it.
     package var confirmed: [NodeID: UInt64]
-    /// The oldest serial under which its links may still come: what is older is good no longer. † Its own word alone says so:
-    /// that all have confirmed the newest key others may know before it does, and would turn it away.
+    /// The serial of the oldest valid link key. Only the member raises it: others may see all confirmations
+    /// while it still uses the old key.
     package var oldestSerial: UInt64
     /// What its version understands beyond the first release.
     package var abilities = Abilities()

@@ -1,7 +1,7 @@
 package import Convergence
 package import MailValues
 
-/// How a member fares, by its own account. Others show it, and choose heirs and holders by it.
+/// A member's own report of its queue, disk and configuration.
 package struct MemberLoad: Fact {
     package var queuedMessages: UInt64 = 0
     package var queuedOctets: UInt64 = 0

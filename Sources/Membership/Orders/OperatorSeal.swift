@@ -1,10 +1,10 @@
 package import Cryptography
 package import MailValues
 
-/// An operator's key at work, with the proof that the cluster obeys it.
+/// An operator key, with the proof that the cluster accepts it.
 ///
-/// The cluster's first key needs none. Every other key was granted by one that the cluster obeyed before. What it signs carries
-/// those grants with it, so a word proves itself to whoever knows the first key, in whatever order words arrive.
+/// The cluster's first key needs no proof. Every other key was granted by an earlier one. A signature
+/// includes these grants, so the first key is enough to verify it.
 package struct OperatorSigner: Sendable {
     /// The public half of the cluster's first key.
     package let root: [UInt8]
@@ -102,10 +102,10 @@ struct OperatorSeal {
     }
 }
 
-/// Operators' keys that the cluster obeys no more.
+/// Operator keys that were removed.
 ///
-/// † What such a key signed before is still good, and nobody can tell by a number or a date when something was signed: the holder of a
-/// stolen key writes what he likes there. So the order that removes a key lists each of its signatures that counts.
+/// Their earlier signatures stay valid. A stolen key can sign any number or date, so the order that removes a
+/// key lists each signature that still counts.
 package struct RemovedOperators: Sendable {
     private var kept: [[UInt8]: Set<[UInt8]>] = [:]
 

@@ -19,7 +19,7 @@ package struct OrderKind: RawRepresentable, Hashable, Sendable {
     package static let operatorKey = OrderKind(rawValue: 4)
     /// A network or an account is blocked for all nodes; lifted, it is released and no node's own block of it counts.
     package static let block = OrderKind(rawValue: 16)
-    /// A fingerprint is condemned by hand.
+    /// The operator marks a fingerprint as a campaign.
     package static let verdict = OrderKind(rawValue: 17)
     /// What was said of a fingerprint, or by a node, is taken back.
     package static let revocation = OrderKind(rawValue: 18)
@@ -39,10 +39,9 @@ package struct OrderKind: RawRepresentable, Hashable, Sendable {
     }
 }
 
-/// The word of the operator, signed with his key. Obeyed alone, by whomever it was brought.
+/// A command signed with an operator key. It is valid whichever member sends it.
 ///
-/// Of several about the same subject the one with the highest number holds, so an order is lifted by a newer
-/// one and never by being forgotten.
+/// Of several orders about one subject, the highest number applies. Only a newer order lifts one.
 package struct Order: Hashable, Sendable {
     package struct Subject: Hashable, Sendable {
         package var kind: OrderKind
@@ -55,7 +54,7 @@ package struct Order: Hashable, Sendable {
     }
 
     package var subject: Subject
-    /// Above all that the operator ever gave; milliseconds of his clock when he signed do well.
+    /// Higher than that of all earlier orders; usually the signing time in milliseconds.
     package var number: UInt64
     /// Whether it takes back what an older one of this subject ordered.
     package var isLifted: Bool

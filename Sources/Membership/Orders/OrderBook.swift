@@ -3,8 +3,8 @@ package import MailValues
 
 /// The operator's orders as this node obeys them.
 ///
-/// An order once verified stays until a newer one or its end, although the node that brought it restarts or
-/// leaves: it is the operator's word, and no node's. The book is stored, and read again at start.
+/// A verified order stays until it is replaced or expires, even if the member that sent it restarts or
+/// leaves. The book is stored, and read again at start.
 package struct OrderBook: Sendable {
     package enum Taking: Sendable, Equatable {
         /// Holds from now.

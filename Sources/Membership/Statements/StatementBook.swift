@@ -22,7 +22,7 @@ package struct StatementBook: Sendable {
         /// It was not known, and changes what holds.
         case taken
         case known
-        /// It does not prove itself, or there is no room.
+        /// Its signature is invalid, or the book is full.
         case refused
     }
 

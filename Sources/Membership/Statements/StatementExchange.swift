@@ -35,7 +35,7 @@ package struct StatementExchange: Sendable {
     /// What rides along with each round of gossip.
     package mutating func sums(now: ClockReading) -> StatementSums { book.sums() }
 
-    /// The house believes this one: it came as a fact, at the join port, or from the operator.
+    /// Adds a statement that the node has verified.
     package mutating func keep(_ statement: Statement, now: ClockReading) {
         _ = book.take(statement, now: now.wall)
     }
@@ -111,7 +111,7 @@ package struct StatementExchange: Sendable {
         }
     }
 
-    // MARK: Hearing
+    // MARK: Receiving
 
     package struct Outcome: Sendable {
         package var reply: StatementMessage?

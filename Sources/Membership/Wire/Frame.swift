@@ -12,7 +12,7 @@ package struct Frame: Hashable, Sendable {
         case probing(ProbeMessage)
         case facts(GossipMessage)
         case statements(StatementMessage)
-        /// Where the sender is reached, by its own word.
+        /// The sender's address.
         case contact(LinkContact)
         /// A mark of the sender, or one of the receiver that the sender has kept.
         case progress(ProgressMark)

@@ -19,7 +19,7 @@ import Synchronization
 extension RelayNode: ClusterBackend {
     package func clusterFacts() async throws(AdminProblem) -> ClusterFacts {
         var facts = try await cluster.facts()
-        // What the operator orders next is above what was ordered of this node alone, too.
+        // The next order's number must also exceed those of local orders.
         if let newest = localOrders.newest { facts.newestOrder = max(facts.newestOrder ?? 0, newest) }
         return facts
     }
@@ -52,7 +52,7 @@ extension RelayNode: ClusterBackend {
         let wasLeaving = leaving.withLock { $0 }?.progress.isUnderWay == true
         let wasGone = await cluster.hasLeft
         try await body()
-        // Its doors were closed when it left, or when it was about to.
+        // Leaving has closed the listeners.
         if wasGone || wasLeaving {
             try await drain(false, reason: "in a cluster again", by: caller.recordName)
         }
@@ -68,7 +68,7 @@ extension RelayNode: ClusterBackend {
         return answer
     }
 
-    /// What this node will not do of an order to block.
+    /// The part of a block that this node's configuration overrides.
     func protection(from order: Order) -> OrderAnswer.Protection? {
         guard order.subject.kind == .block, !order.isLifted,
             let subject = BlockSubject(octets: order.subject.octets)

@@ -30,7 +30,7 @@ extension RelayNode {
             guard store.holdAtNextOpening(by: "departure", reason: doubt) else {
                 throw AdminProblem(
                     .unavailable, "the queue could not be held, and nothing was changed",
-                    advice: "is the data directory writable?")
+                    advice: "check that the data directory is writable")
             }
         }
         await endLeaving()

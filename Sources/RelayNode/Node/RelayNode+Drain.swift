@@ -21,12 +21,11 @@ extension RelayNode {
         return try await drain(isOn, reason: reason, by: caller.recordName)
     }
 
-    /// Obeys an order of the cluster's operator, as far as that makes sense here. One that was obeyed in an earlier run may have
-    /// been followed by a word on this node.
+    /// Applies an order once. After a restart it must not override a later local command.
     func drain(_ isOn: Bool, by order: Order) async {
         guard order.number > localOrders.drain?.number ?? 0 else { return }
         let who = "order \(order.number) of \(order.by)"
-        // Where no mail may be taken for another reason, the order holds once that is over: it comes only once.
+        // Other obstacles do not refuse the order, because it is not repeated when they end.
         if !isOn, await leavingObstacle() != nil {
             return record(drain: isOn, reason: order.reason, by: who, isRefused: true)
         }
@@ -45,11 +44,12 @@ extension RelayNode {
         if inForce.withLock({ $0.isDraining }) { await beginDrain() }
     }
 
-    /// Why this node does not take mail again at a word; nil: it does.
+    /// Why `chappe undrain` is refused; nil if it is not.
     func undrainObstacle() async -> AdminProblem? {
         if let problem = await leavingObstacle() { return problem }
         return intake.bar.why.map {
-            AdminProblem(.refused, "no mail is taken: \($0)", advice: "`chappe status` says what to do")
+            AdminProblem(
+                .refused, "this node accepts no mail: \($0)", advice: "`chappe status` says what to do")
         }
     }
 
@@ -58,13 +58,13 @@ extension RelayNode {
         if progress?.isUnderWay == true {
             return AdminProblem(
                 .refused, "this node is leaving its cluster, and accepts no mail",
-                advice: "`chappe leave --stay` ends that")
+                advice: "`chappe leave --stay` cancels the leave")
         }
         let hasLeft = await cluster.hasLeft
         if hasLeft || progress?.phase == .left {
             return AdminProblem(
                 .refused, "this node has left its cluster, and accepts no mail",
-                advice: "`chappe join` it anew, or `chappe init` a cluster of its own")
+                advice: "`chappe join` again, or create a new cluster with `chappe init`")
         }
         return nil
     }
@@ -96,7 +96,7 @@ extension RelayNode {
             queuedMessages: queuedMessages)
     }
 
-    /// The answer does not wait for the last session: who drains looks how far it is.
+    /// Returns without waiting for open sessions.
     private func beginDrain() async {
         await closeListeners(forGood: false)
         let grace = inForce.withLock { $0.plan.configuration.shutdownGrace }

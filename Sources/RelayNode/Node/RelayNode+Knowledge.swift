@@ -79,7 +79,7 @@ extension RelayNode {
             let known = knowledge.reputation(of: subject)
             guard known.own != nil || !known.reports.isEmpty else { continue }
             var reports: [ReputationReport.Word] = []
-            // Our own count, up to this moment, says more than what we last told.
+            // The current count is newer than this node's last report.
             if let own = known.own { reports.append(.init(name: "here", counters: Self.counters(own))) }
             for report in known.reports {
                 reports.append(

@@ -10,9 +10,9 @@ import QueueEngine
 import Reputation
 import Telemetry
 
-/// Blocks and verdicts that an operator orders: of the cluster, or of this node while it is in none.
+/// Orders about blocks and campaigns, from the cluster or given locally.
 extension RelayNode {
-    /// Obeys orders of the cluster about blocks and verdicts. How many queued messages they concern.
+    /// Returns the number of queued messages that the orders affect.
     package func obey(_ orders: [Order]) -> Int {
         localOrders.replace(by: orders)
         return apply(orders)
@@ -25,7 +25,7 @@ extension RelayNode {
         }
     }
 
-    /// What was ordered in an earlier run.
+    /// Loads and applies the stored local orders.
     func obeyLocalOrders() throws(NodeError) {
         do throws(StoreError) { try localOrders.load() } catch {
             throw NodeError(
@@ -52,8 +52,8 @@ extension RelayNode {
         let order = try Self.order(request, above: localOrders.newest ?? 0, by: caller, now: now)
         guard localOrders.reserveSpace(for: order.subject, now: now) else {
             throw AdminProblem(
-                .refused, "\(LocalOrders.countLongest) orders are in force, which is the most",
-                advice: "give orders an end: `chappe host release SUBJECT --for 1s` makes room for another")
+                .refused, "\(LocalOrders.countLongest) orders are in force, which is the limit",
+                advice: "let an order expire: `chappe host release SUBJECT --for 1s`")
         }
         if let failure = await localOrders.keep(order) {
             throw AdminProblem(
@@ -79,13 +79,15 @@ extension RelayNode {
         let longest = Order.daysLongest
         if let seconds = request.seconds, !(1...longest * 86_400).contains(seconds) {
             throw AdminProblem(
-                .badRequest, "an order holds for a second at least, and for \(longest) days at most")
+                .badRequest, "an order must last between 1 second and \(longest) days")
         }
         let order = Order(
             local: subject, number: max(newest &+ 1, UInt64(clamping: now.milliseconds)),
             isLifted: request.isLifted ?? false, by: request.by ?? caller.recordName, reason: request.reason,
             payload: payload, expires: request.seconds.map { now + .seconds($0) })
-        guard let order else { throw AdminProblem(.badRequest, "the order is longer than orders may be") }
+        guard let order else {
+            throw AdminProblem(.badRequest, "the order's subject, author or reason is too long")
+        }
         return order
     }
 

@@ -4,15 +4,15 @@ package import MailValues
 /// What the operator has ordered about a subject, if anything.
 package enum Ordered: Sendable, Hashable, CaseIterable {
     case nothing
-    /// Blocked, or condemned.
+    /// The operator has blocked it.
     case against
     /// Released, or acquitted: until the order is over no node's own judgement counts.
     case `for`
 }
 
-/// What a node may do about a block, given what it has heard.
+/// What a node may do about a block.
 ///
-/// One other node's word alone never refuses anybody: the node may be misconfigured, or taken over.
+/// One other node's report never causes a refusal, because that node may be misconfigured or compromised.
 package enum BlockDecision: Int, Sendable, Comparable {
     case none
     /// Slow down and look twice: what one other node says.
@@ -27,7 +27,7 @@ package enum BlockDecision: Int, Sendable, Comparable {
     package static func decide(
         _ view: BlockFact.View, at node: NodeID, ordered: Ordered, isProtected: Bool, follows: Bool
     ) -> BlockDecision {
-        if isProtected { return .none }  // not even by order: a slip there cuts off one's own house
+        if isProtected { return .none }  // not even by order: a mistake would block our own networks
         switch ordered {
         case .for: return .none
         case .against: return .refuse
