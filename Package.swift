@@ -48,6 +48,8 @@ let formats: [Target] = [
 
 /// Decisions, without I/O.
 let engines: [Target] = [
+    // SPF, DKIM, DMARC and ARC
+    library(2, "MailAuthentication", on: ["MailValues", "MessageFormat", "DNSRecords", "Cryptography"]),
     // Spam campaigns
     library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
     // Reputation and blocks of hosts and accounts
@@ -69,7 +71,7 @@ let flows: [Target] = [
         3, "Intake",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "Telemetry",
-            "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
+            "MailAuthentication", "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
         ]),
     // From the queue to the next hop
     library(
@@ -99,7 +101,7 @@ let inputOutput: [Target] = [
         5, "SMTPTransport",
         on: ["COpenSSL", "CLibevent", "MailValues", "SMTPProtocol", "Cryptography", "Threads", "SmallFiles"]),
     // The validating resolver
-    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords"]),
+    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords", "SmallFiles"]),
     // The queue in RocksDB
     library(
         5, "QueueStorage",
@@ -165,8 +167,8 @@ let programs: [Target] = [
         "chappe",
         on: [
             "MailValues", "Convergence", "Cryptography", "AdminProtocol", "Filtering", "Reputation",
-            "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Threads", "QueueStorage", "AdminClient",
-            "HostSystem", "NodeConfiguration", arguments,
+            "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Threads", "SmallFiles", "QueueStorage",
+            "AdminClient", "HostSystem", "NodeConfiguration", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
     program("simulate", on: ["ClusterSimulation", arguments]),
@@ -212,6 +214,7 @@ let suites: [Target] = [
     tests("CryptographyTests", on: ["Cryptography"]),
     tests("TelemetryTests", on: ["Telemetry"]),
     tests("AdminProtocolTests", on: ["AdminProtocol"]),
+    tests("MailAuthenticationTests", on: ["MailAuthentication", "TestSupport"]),
     tests("FilteringTests", on: ["Filtering"]),
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
@@ -232,17 +235,12 @@ let suites: [Target] = [
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),
     tests("HostSystemTests", on: ["HostSystem", "TestSupport"]),
-    tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport"]),
+    tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport", yams]),
     tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
     tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
     tests("RelayNodeTests", on: ["RelayNode", "TestSupport", "ConfigurationSupport"]),
-    tests(
-        "ChappeTests",
-        on: [
-            "Filtering", "Reputation", "Membership", "QueueStorage", "HostSystem", "chappe", "AdminSupport",
-            arguments,
-        ]),
+    tests("ChappeTests", on: ["Membership", "NodeConfiguration", "chappe", "AdminSupport", arguments]),
     tests("EndToEndTests", on: ["chapped", "chappe", "sendmail"]),
     tests("TidyTests"),
 ]
