@@ -27,6 +27,7 @@ extension Configuration {
                 cluster share them.
                 The `reputation` setting of each listener selects the action. This section applies to all listeners.
                 """)
+            Setting("filter", section: \.filter, FilterConfiguration.settings, "Checks of incoming messages.")
             CredentialConfiguration.section
             Setting(
                 "relay", group: relaySettings,

@@ -17,6 +17,7 @@ package struct Configuration: Sendable {
     package var authentication = AuthenticationConfiguration()
     package var intake = IntakeConfiguration()
     package var gate = GateConfiguration()
+    package var filter = FilterConfiguration()
     /// `accounts` is empty here; `NodePlan` reads the account file.
     package var relay: RelaySettings
     /// Users and passwords for next hops, by the name that routes give.

@@ -29,6 +29,12 @@ struct ConfigurationSafetyTests {
         arguments: [
             Case("listeners: [{kind: mx, address: 127.0.0.1:25}]", nil),
             Case(
+                "filter: {authentication: {enabled: true}}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
+                nil),
+            Case(
+                "filter: {authentication: {enabled: true, timeout: 5m}}\nlimits: {answer-timeout: 5m}\n"
+                    + "listeners: [{kind: mx, address: 127.0.0.1:25}]", "would defer mail when DNS is slow"),
+            Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, tls: none}]",
                 "warning: the listener `mx` offers no TLS"),
             Case(

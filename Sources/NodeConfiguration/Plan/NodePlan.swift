@@ -185,7 +185,9 @@ package struct NodePlan: Sendable {
         return IntakePolicy(
             hostname: configuration.hostname, postmaster: configuration.postmaster,
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
-            slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit)
+            slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
+            judge: MailAuthenticationJudge(
+                configuration.filter.authentication, hostname: configuration.hostname))
     }
 
     // MARK: Delivery

@@ -1,3 +1,4 @@
+import Intake
 import MailValues
 import RoutingPolicy
 import SMTPProtocol
@@ -27,8 +28,20 @@ extension ConfigurationReader {
             }
             checkAuthentication(listener, section, configuration)
             checkRights(listener, section, configuration.relay)
+            checkTimeouts(listener, section, configuration.filter)
             configuration.listeners.append(listener)
         }
+    }
+
+    private func checkTimeouts(
+        _ listener: ListenerConfiguration, _ section: Section, _ filter: FilterConfiguration
+    ) {
+        guard filter.authentication.isEnabled, filter.authentication.timeout >= listener.limits.answerTimeout
+        else { return }
+        problems.error(
+            at: section.place,
+            "\(listener.label) would defer mail when DNS is slow; set `filter.authentication.timeout` below its "
+                + "`limits.answer-timeout`")
     }
 
     private func checkTLS(_ listener: ListenerConfiguration, _ section: Section, _ tls: TLSConfiguration) {

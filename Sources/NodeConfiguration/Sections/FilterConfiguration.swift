@@ -1,0 +1,34 @@
+package import Intake
+import MailValues
+
+/// Checks of complete messages.
+package struct FilterConfiguration: Sendable, Equatable {
+    package var authentication = MailAuthenticationSettings()
+    package init() {}
+
+    static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting(
+                "authentication", section: \.authentication, MailAuthenticationSettings.settings,
+                """
+                SPF, DKIM, DMARC, ARC and reverse DNS checks for mail from clients that may not relay. The node adds \
+                an Authentication-Results header, and `chappe explain` shows the results. It refuses no mail \
+                because of them.
+                """)
+        }
+    }
+}
+
+extension MailAuthenticationSettings {
+    static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting("enabled", \.isEnabled, .flag, "run the checks")
+            Setting(
+                "trusted-sealers", list: \.trustedSealers, .domain,
+                "domains of forwarders and mailing lists whose ARC seals the node validates")
+            Setting(
+                "timeout", \.timeout, .duration(from: "1s", to: "5m"),
+                "time for all checks of a message; unfinished checks report temperror")
+        }
+    }
+}
