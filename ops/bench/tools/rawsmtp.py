@@ -99,7 +99,7 @@ class Message:
     def field(self, name):
         """Value of a header field, unfolded; None if there is none."""
         head = self.content.split(b"\r\n\r\n", 1)[0]
-        found = re.search(rb"(?im)^" + name.encode() + rb":[ \t]*((?:.*(?:\r\n[ \t].*)*))", head)
+        found = re.search(rb"(?im)^" + name.encode() + rb":[ \t]*([^\r\n]*(?:\r\n[ \t][^\r\n]*)*)", head)
         return found and re.sub(r"\r\n[ \t]+", " ", found.group(1).decode("utf-8", "replace")).strip()
 
     @property
