@@ -41,7 +41,7 @@ package enum AccountFile {
         for line in file.lines {
             guard let account = try parse(line) else { continue }
             guard seen.insert(account.name).inserted else {
-                throw AccountFileError(line: line.number, problem: "the account is there twice")
+                throw AccountFileError(line: line.number, problem: "the account is listed twice")
             }
             accounts.append(account)
         }
@@ -58,9 +58,9 @@ package enum AccountFile {
         guard fields.count == 3 else {
             throw wrong("expected a name, a verifier and senders, found \(fields.count) fields")
         }
-        guard let name = PreparedName(first) else { throw wrong("the first field is no account name") }
+        guard let name = PreparedName(first) else { throw wrong("the first field is not an account name") }
         guard let verifier = ScramVerifier(text: fields[1]) else {
-            throw wrong("the second field is no verifier")
+            throw wrong("the second field is not a password verifier")
         }
         let senders = fields[2].split(separator: ",").filter { $0 != "-" }.map(String.init)
         guard senders.allSatisfy(isSender) else {

@@ -31,7 +31,7 @@ extension DNSError: CustomStringConvertible {
         case .noSuchName: "DNS knows no such name"
         case .temporary(let detail): detail
         case .bogus(let detail): "DNSSEC validation failed: \(detail)"
-        case .badName: "it is not a name that DNS could know"
+        case .badName: "it is not a valid DNS name"
         }
     }
 }

@@ -161,7 +161,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         }
         guard let login = named.login else { return .accept }
         guard let name = PreparedName(login) else {
-            return .refuse(Reply(501, EnhancedStatus(5, 5, 4), "LOGIN is no account name"))
+            return .refuse(Reply(501, EnhancedStatus(5, 5, 4), "LOGIN is not an account name"))
         }
         return refusal(ofAccount: name.text).map(Answer.refuse) ?? .accept
     }

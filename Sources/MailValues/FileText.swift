@@ -42,7 +42,7 @@ package struct FileText: Sendable, Equatable {
         let plain = try Self.decoded(file)
         if let zero = plain.firstIndex(of: 0) {
             let line = plain[..<zero].count { $0 == 0x0A } + 1
-            throw Problem(line: line, message: "a NUL character: this is no text file")
+            throw Problem(line: line, message: "a NUL character: this is not a text file")
         }
         if String(validating: plain, as: UTF8.self) != nil {
             octets = Self.withPlainLineEnds(plain)

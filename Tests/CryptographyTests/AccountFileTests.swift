@@ -62,7 +62,7 @@ import Testing
     @Test("a name that is there twice is refused, however it is written")
     func refusesTwice() {
         let text = "alice \(Self.verifier) *\nALICE \(Self.verifier) -\n"
-        #expect(throws: AccountFileError(line: 2, problem: "the account is there twice")) {
+        #expect(throws: AccountFileError(line: 2, problem: "the account is listed twice")) {
             try AccountFile.parse(Array(text.utf8))
         }
     }

@@ -52,7 +52,7 @@ struct FileTextTests {
 
     @Test("what is no text is refused with its line")
     func refuses() {
-        #expect(throws: FileText.Problem(line: 2, message: "a NUL character: this is no text file")) {
+        #expect(throws: FileText.Problem(line: 2, message: "a NUL character: this is not a text file")) {
             try FileText(Array("a\nb\0\0\0c\n".utf8))
         }
         let undefined = #expect(throws: FileText.Problem.self) { try FileText([0x61, 0x0A, 0x81]) }

@@ -64,7 +64,7 @@ extension IntakeSession {
             return Reply(552, EnhancedStatus(5, 3, 4), "Header section too long")
         }
         if edit.receivedCount >= policy.hopLimit {
-            return Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: this message goes in circles")
+            return Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: mail loop detected")
         }
         if let account = transaction.standing.account, let reply = authorRefusal(edit, account) {
             return reply

@@ -139,7 +139,7 @@ enum GateReplies {
     static func content(_ policy: IntakePolicy) -> Reply {
         Reply(
             550, EnhancedStatus(5, 7, 1),
-            "This message is known as unwanted and is not taken\(whomToAsk(policy))")
+            "This message matches a known spam campaign\(whomToAsk(policy))")
     }
 
     static let later = Reply(421, EnhancedStatus(4, 7, 0), "Too many slow sessions, try later")

@@ -100,7 +100,7 @@ extension ClientSession {
     /// clear, which is what an attacker wants.
     mutating func interrupted(_ actions: inout [ClientAction]) {
         actions.removeAll { $0 == .startTLS }
-        fail(.broken(detail: "words in clear behind the reply to STARTTLS"), &actions)
+        fail(.broken(detail: "unencrypted data after the reply to STARTTLS"), &actions)
     }
 
     /// No reply is owed from here on.
@@ -178,7 +178,7 @@ extension ClientSession {
             sendLine(base64: Array(credentials.password.utf8), now: now, &actions)
         case .scram(let sent) where code == 334 && sent < 3:
             guard let challenge = parser.text.withUnsafeBytes({ Base64.decode($0) }) else {
-                return breakOff(detail: "a challenge that is no base64", &actions)
+                return breakOff(detail: "the challenge is not base64", &actions)
             }
             deadline = now + timeouts.opening
             actions.append(.authenticate(challenge: challenge))

@@ -135,7 +135,7 @@ package struct ClientSession: Sendable {
 
     /// 421 to an idle client, or words that nobody asked for: in both cases this connection has no more use.
     private mutating func unsolicited(_ actions: inout [ClientAction]) {
-        breakOff(detail: "the peer spoke unasked", &actions)
+        breakOff(detail: "the peer sent a reply without a command", &actions)
     }
 
     // MARK: Transactions

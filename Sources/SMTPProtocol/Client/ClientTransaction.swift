@@ -431,7 +431,7 @@ struct ClientTransaction: Sendable {
     private static let unsendableRecipient = Reply(
         553, EnhancedStatus(5, 1, 3), "Recipient address cannot be sent")
     private static let tooManyRecipients = Reply(
-        452, EnhancedStatus(4, 5, 3), "More recipients than the host takes at once")
+        452, EnhancedStatus(4, 5, 3), "More recipients than the host accepts at once")
 }
 
 extension ClientTransaction.Phase {

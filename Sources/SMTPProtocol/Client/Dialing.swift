@@ -186,7 +186,7 @@ extension DialError: CustomStringConvertible {
         case .tlsNotOffered: "the host offers no TLS, and TLS is required"
         case .tlsFailed(let detail): "TLS failed: \(detail)"
         case .broken(let detail), .timedOut(let detail): detail
-        case .clearPasswordNotAllowed: "the host takes the password only without encryption"
+        case .clearPasswordNotAllowed: "the host accepts the password only without encryption"
         }
     }
 }

@@ -26,7 +26,7 @@ package enum ReplyError: Error, Sendable, Equatable, CustomStringConvertible {
     /// For the log.
     package var detail: String {
         switch self {
-        case .malformed: "the peer sent something that is no SMTP reply"
+        case .malformed: "the peer sent something that is not an SMTP reply"
         case .lineTooLong: "a line of a reply does not end"
         case .tooManyLines: "a reply does not end"
         }

@@ -20,7 +20,7 @@ package enum PathError: Error, Equatable, Sendable {
 extension PathError: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .syntax: "the address has no valid form"
+        case .syntax: "the address has invalid syntax"
         case .localPartTooLong: "the part before the @ is too long"
         case .domainTooLong: "the domain is too long"
         case .pathTooLong: "the address is too long"

@@ -9,19 +9,20 @@ extension Reply {
     static let chunkTaken = Reply(250, EnhancedStatus(2, 0, 0), "chunk taken")
     static let startContent = Reply(354, nil, "end with <CR><LF>.<CR><LF>")
     static let goodbye = Reply(221, EnhancedStatus(2, 0, 0), "goodbye")
-    static let help = Reply(214, EnhancedStatus(2, 0, 0), "RFC 5321 says it all")
-    static let cannotVerify = Reply(252, EnhancedStatus(2, 5, 0), "send some mail, it will be tried")
+    static let help = Reply(214, EnhancedStatus(2, 0, 0), "see RFC 5321")
+    static let cannotVerify = Reply(
+        252, EnhancedStatus(2, 5, 0), "cannot verify the address, but will attempt delivery")
     static let beginHandshake = Reply(220, EnhancedStatus(2, 0, 0), "begin TLS")
     static let authenticated = Reply(235, EnhancedStatus(2, 7, 0), "authenticated")
 
     static let shuttingDown = Reply(421, EnhancedStatus(4, 3, 2), "this node is stopping, try again")
-    static let timedOut = Reply(421, EnhancedStatus(4, 4, 2), "waited too long")
-    static let sessionOver = Reply(421, EnhancedStatus(4, 4, 2), "the session has lasted long enough")
+    static let timedOut = Reply(421, EnhancedStatus(4, 4, 2), "timeout exceeded")
+    static let sessionOver = Reply(421, EnhancedStatus(4, 4, 2), "session time limit reached")
     static let tooManyErrors = Reply(421, EnhancedStatus(4, 7, 0), "too many errors")
     static let tooManyIdleCommands = Reply(421, EnhancedStatus(4, 7, 0), "too many commands without mail")
-    static let tooManyTransactions = Reply(421, EnhancedStatus(4, 7, 0), "enough messages for one session")
-    static let houseFailed = Reply(451, EnhancedStatus(4, 3, 0), "cannot say now, try later")
-    static let houseSilent = Reply(421, EnhancedStatus(4, 3, 0), "cannot say now, try later")
+    static let tooManyTransactions = Reply(421, EnhancedStatus(4, 7, 0), "too many messages in one session")
+    static let houseFailed = Reply(451, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
+    static let houseSilent = Reply(421, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
     static let tooManyRecipients = Reply(452, EnhancedStatus(4, 5, 3), "too many recipients")
 
     static let unknownCommand = Reply(500, EnhancedStatus(5, 5, 1), "command unknown")
@@ -29,7 +30,7 @@ extension Reply {
     static let lineTooLong = Reply(500, EnhancedStatus(5, 5, 2), "line too long")
     static let notImplemented = Reply(502, EnhancedStatus(5, 5, 1), "command not implemented")
     static let syntax = Reply(501, EnhancedStatus(5, 5, 4), "syntax error in parameters")
-    static let noName = Reply(501, EnhancedStatus(5, 5, 4), "say who you are: a domain or an address literal")
+    static let noName = Reply(501, EnhancedStatus(5, 5, 4), "a domain or an address literal is required")
     static let helloFirst = Reply(503, EnhancedStatus(5, 5, 1), "say EHLO first")
     static let badSequence = Reply(503, EnhancedStatus(5, 5, 1), "bad sequence of commands")
     static let mailFirst = Reply(503, EnhancedStatus(5, 5, 1), "MAIL first")
@@ -92,12 +93,12 @@ enum CommandError: Error, Equatable, CustomStringConvertible {
         }
     }
 
-    private static let badSender = Reply(501, EnhancedStatus(5, 1, 7), "sender address has no valid form")
+    private static let badSender = Reply(501, EnhancedStatus(5, 1, 7), "sender address has invalid syntax")
     private static let longSender = Reply(501, EnhancedStatus(5, 1, 7), "sender address too long")
     private static let badRecipient = Reply(
-        501, EnhancedStatus(5, 1, 3), "recipient address has no valid form")
+        501, EnhancedStatus(5, 1, 3), "recipient address has invalid syntax")
     private static let longRecipient = Reply(501, EnhancedStatus(5, 1, 3), "recipient address too long")
-    private static let utf8 = Reply(553, EnhancedStatus(5, 6, 7), "such an address takes SMTPUTF8")
+    private static let utf8 = Reply(553, EnhancedStatus(5, 6, 7), "this address requires SMTPUTF8")
     private static let unknown = Reply(555, EnhancedStatus(5, 5, 4), "parameter not known here")
     private static let repeated = Reply(501, EnhancedStatus(5, 5, 4), "parameter given twice")
     private static let bad = Reply(501, EnhancedStatus(5, 5, 4), "parameter not understood")

@@ -15,7 +15,7 @@ extension TLSIdentity {
         let names = leaf.names
         guard let wanted = hostname.aLabel?.name else { return nil }
         guard !names.isEmpty else {
-            return "\(name) has no name that counts (subjectAltName), so clients that verify refuse it; "
+            return "\(name) has no subjectAltName, so clients that verify refuse it; "
                 + "see: openssl x509 -noout -text -in \(name)"
         }
         // RFC 9525 §6.3: a star stands for exactly one label.
@@ -30,7 +30,7 @@ extension TLSIdentity {
         for (number, (certificate, issuer)) in zip(chain, chain.dropFirst()).enumerated()
         where !issuer.certificate.issued(certificate.certificate) {
             return
-                "certificate \(number + 2) in \(name) did not sign certificate \(number + 1): they stand in the wrong "
+                "certificate \(number + 2) in \(name) did not sign certificate \(number + 1): they are in the wrong "
                 + "order, or one is missing. The node's own comes first, then each one's issuer; see: "
                 + "openssl storeutl -noout -text -certs \(name)"
         }

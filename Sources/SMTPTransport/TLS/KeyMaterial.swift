@@ -43,7 +43,7 @@ enum KeyMaterial: Equatable {
     func problem(asCertificate file: String) -> String? {
         switch self {
         case .certificate: nil
-        case .request: "it is the request for a certificate; the answer of the authority belongs here"
+        case .request: "it is the request for a certificate; use the certificate that the authority issued"
         case .key, .keyWithPassword, .keyInDER, .sshKey:
             "it holds a private key alone; are `certificate` and `key` exchanged?"
         case .publicKey: "it holds a public key alone"
@@ -59,7 +59,7 @@ enum KeyMaterial: Equatable {
         switch self {
         case .key: nil
         case .keyWithPassword:
-            "the key has a password, and nobody is there to type it; run: openssl pkey -in \(file) -out \(file).plain"
+            "the key has a password, which a service cannot ask for; run: openssl pkey -in \(file) -out \(file).plain"
         case .certificate: "it holds a certificate and no key; are `certificate` and `key` exchanged?"
         case .request:
             "it is the request for a certificate; the key was made together with it, in another file"

@@ -19,7 +19,7 @@ package enum TLSConfigurationError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .unreadable(let file, let reason): "cannot read \(file): \(reason)"
         case .keyNotPrivate(let file, let mode):
-            "\(file) has mode 0\(String(mode, radix: 8)): others than its owner may read this key; chmod 600 it"
+            "\(file) has mode 0\(String(mode, radix: 8)): other users can read this key; chmod 600 it"
         case .noIdentity: "a listener with TLS needs at least one certificate"
         case .badCertificate(let name, let reason): "no certificate in \(name): \(reason)"
         case .badKey(let name, let reason): "no usable key for \(name): \(reason)"
@@ -28,7 +28,7 @@ package enum TLSConfigurationError: Error, Equatable, CustomStringConvertible {
                 + "openssl x509 -noout -pubkey -in \(name), openssl pkey -pubout -in KEY"
         case .wrongOrder(let name, let place):
             "the key belongs to certificate \(place) in \(name), which must be the first: write the node's own "
-                + "certificate, then its issuer's (cat own.pem issuer.pem > chain.pem); their order shows "
+                + "certificate, then its issuer's (cat own.pem issuer.pem > chain.pem); to see their order, run: "
                 + "openssl storeutl -noout -text -certs \(name)"
         case .badAuthorities(let reason): "no certificate authority: \(reason)"
         case .library(let reason): "OpenSSL: \(reason)"

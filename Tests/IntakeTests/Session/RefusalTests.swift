@@ -113,7 +113,7 @@ struct RefusalTests {
         let house = IntakeFixture()
         let guest = house.guest()
         guest.hello()
-        let bad = Reply(501, EnhancedStatus(5, 1, 3), "recipient address has no valid form")
+        let bad = Reply(501, EnhancedStatus(5, 1, 3), "recipient address has invalid syntax")
         guest.session.refused(bad, .hello("two words"))
         guest.session.refused(bad, .sender("<a b@example.org>"))
         guest.mail("x@example.org")
@@ -144,7 +144,7 @@ struct RefusalTests {
         #expect(guest.send(hop + hop + message)?.text != nil)
         let answer = guest.send(hop + hop + hop + message)
         let id = house.queue.contents.ledger.keys.first { house.queue.contents.envelopes[$0] == nil }
-        let text = "Too many hops: this message goes in circles (id \(id?.description ?? ""))"
+        let text = "Too many hops: mail loop detected (id \(id?.description ?? ""))"
         #expect(
             answer
                 == .refuse(Reply(554, EnhancedStatus(5, 4, 6), text))

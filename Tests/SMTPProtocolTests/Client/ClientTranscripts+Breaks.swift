@@ -180,7 +180,7 @@ extension ClientTranscript {
                 C: \("")
                 C: Hello
                 C: .
-                * finished unusable: lost the peer spoke unasked after dot
+                * finished unusable: lost the peer sent a reply without a command after dot
                 * close
                 """),
         ClientTranscript(

@@ -70,7 +70,7 @@ extension ClientTranscript {
                 * ready
                 """),
         ClientTranscript(
-            title: "words in clear behind the 220 to STARTTLS end the session", target: target(tls: .may),
+            title: "unencrypted data after the 220 to STARTTLS end the session", target: target(tls: .may),
             text: """
                 > connected
                 S: 220 x
@@ -81,7 +81,7 @@ extension ClientTranscript {
                 S: 220 go
                 S: 250-x
                 S: 250 AUTH PLAIN
-                * failed broken(detail: "words in clear behind the reply to STARTTLS")
+                * failed broken(detail: "unencrypted data after the reply to STARTTLS")
                 * close
                 """),
         ClientTranscript(
@@ -297,7 +297,7 @@ extension ClientTranscript {
                 S: 220 x
                 S: 250 y
                 C: EHLO us.example
-                * failed broken(detail: "the peer spoke unasked (at EHLO)")
+                * failed broken(detail: "the peer sent a reply without a command (at EHLO)")
                 * close
                 """),
         ClientTranscript(

@@ -296,7 +296,7 @@ extension ClientTranscript {
                 C: Hello
                 C: .
                 S: 250 queued
-                * finished usable: delivered 250 queued; refused 452 4.5.3 More recipients than the host takes at once (RCPT)
+                * finished usable: delivered 250 queued; refused 452 4.5.3 More recipients than the host accepts at once (RCPT)
                 """),
         ClientTranscript(
             title: "a peer that takes one message hears QUIT after it",

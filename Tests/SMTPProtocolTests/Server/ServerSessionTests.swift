@@ -94,7 +94,7 @@ struct ServerSessionTests {
         session.handle(.answered(2, .accept), now: Timestamp(seconds: 0), into: &actions)
         actions = []
         session.handle(.answered(3, answer), now: Timestamp(seconds: 0), into: &actions)
-        #expect(actions == [.send(Reply(451, EnhancedStatus(4, 3, 0), "cannot say now, try later"))])
+        #expect(actions == [.send(Reply(451, EnhancedStatus(4, 3, 0), "temporary local problem, try later"))])
         #expect(!session.isInTransaction)
     }
 
@@ -263,7 +263,7 @@ struct ServerSessionTests {
         }
         #expect(talk.isClosed)
         #expect(talk.aborted == 1)
-        #expect(talk.sentText.hasSuffix("421 4.4.2 waited too long\r\n"))
+        #expect(talk.sentText.hasSuffix("421 4.4.2 timeout exceeded\r\n"))
     }
 
     @Test("a house that never answers does not keep the client for ever")
@@ -272,7 +272,7 @@ struct ServerSessionTests {
         #expect(talk.session.deadline == talk.now + .seconds(540))
         talk.now = talk.now + .seconds(540)
         talk.handle(.deadlinePassed)
-        #expect(talk.sentText == "421 4.3.0 cannot say now, try later\r\n")
+        #expect(talk.sentText == "421 4.3.0 temporary local problem, try later\r\n")
         #expect(talk.isClosed)
     }
 

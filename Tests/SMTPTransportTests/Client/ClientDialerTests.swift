@@ -184,7 +184,7 @@ struct ClientDialerTests {
             .init(offers: ["STARTTLS"], replies: [("STARTTLS", "220 go\r\n\(words)")]))
         for mode in [DialTarget.TLSMode.may, .require] {
             let error = await failure(dialer(try TLSClientContext()), target(server.port, tls: mode))
-            #expect(error == .broken(detail: "words in clear behind the reply to STARTTLS"))
+            #expect(error == .broken(detail: "unencrypted data after the reply to STARTTLS"))
         }
         try await server.untilClosed()
         // A ClientHello would stand here as a command.

@@ -134,7 +134,7 @@ struct ServerHandlerTests {
         let server = try await HouseServer { $0.limits.commandTimeout = .milliseconds(50) }
         let client = try await server.connect()
         #expect(try await client.reply()?.hasPrefix("220 ") == true)
-        #expect(try await client.reply() == "421 4.4.2 waited too long")
+        #expect(try await client.reply() == "421 4.4.2 timeout exceeded")
         #expect(try await client.reply() == nil)
         await server.stop()
     }
