@@ -25,7 +25,7 @@ final class Process {
     var rate = 1.0
     var isPoweredOff = false
     var frozenSince: Int64?
-    /// Until a deed lets it move again.
+    /// Until a step lets it move again.
     var isHeld = false
     /// It passes on nothing that others said, and says that there is nothing.
     var isHiding = false

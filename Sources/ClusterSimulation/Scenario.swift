@@ -39,7 +39,7 @@ package struct Scenario: Codable, Sendable, Equatable {
         package var drift: Double?
     }
 
-    package enum Deed: String, Codable, Sendable {
+    package enum Action: String, Codable, Sendable {
         /// Part the nodes in two: `nodes`, or those from place 0 to `share` of them, and the rest.
         case cut
         case heal
@@ -75,7 +75,7 @@ package struct Scenario: Codable, Sendable, Equatable {
         package var at: Double
         /// The moment is this much later at most, by chance.
         package var spread: Double?
-        package var `do`: Deed
+        package var `do`: Action
         package var node: Int?
         package var nodes: [Int]?
         package var share: Double?

@@ -51,7 +51,7 @@ extension World {
             processes[index].frozenSince == nil
         else { return }
         let subject = UInt32(news.count)
-        let isTimed = isWhole && now > lastDeed + 10_000_000
+        let isTimed = isWhole && now > lastStep + 10_000_000
         var fact = News(origin: index, incarnation: incarnation, saidAt: now, isTimed: isTimed)
         var lifetime: Duration?
         if let longest = scenario.factLifetime {
@@ -107,7 +107,7 @@ extension World {
 
     private func hear(_ subject: Int, of origin: NodeID, at index: Int) {
         let fact = news[subject]
-        let isQuiet = isWhole && now > lastDeed + Self.quiet
+        let isQuiet = isWhole && now > lastStep + Self.quiet
         if processes[index].gone.contains(UInt32(subject)) {
             risen =
                 risen
@@ -121,7 +121,7 @@ extension World {
         figures.factsKnown.append((now - fact.saidAt) / 1_000)
     }
 
-    /// So long after a deed, or after a word, everybody is to know.
+    /// So long after a step, or after a word, everybody is to know.
     static let quiet: Int64 = 10_000_000
 
     /// What a node still shows although it is gone; nil if nothing.

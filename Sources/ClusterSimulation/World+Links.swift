@@ -125,7 +125,7 @@ extension World {
 
     // MARK: Standing still
 
-    /// `stays`: until it is thawed by a deed, however short a stall it had meanwhile.
+    /// `stays`: until it is thawed by a step, however short a stall it had meanwhile.
     func freeze(_ index: Int, stays: Bool) {
         guard processes[index].isRunning else { return }
         if stays { processes[index].isHeld = true }

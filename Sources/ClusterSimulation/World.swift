@@ -38,7 +38,7 @@ package final class World {
     /// Which process answers to a node, as seen by another process: an address is where it was heard from.
     var routes: [Int: Int] = [:]
     var steps: [Scenario.Step] = []
-    var lastDeed: Int64 = 0
+    var lastStep: Int64 = 0
     var lookAt = Int64.max
     package internal(set) var figures = Figures()
     package internal(set) var broken: BrokenPromise?
@@ -136,8 +136,8 @@ package final class World {
             guard now >= lookAt else { return }
             lookAt = .max
             see(.look)
-            // Closely while something was just done, and then not until the next deed.
-            if now - lastDeed < 60_000_000 { look(at: now + 250_000) }
+            // Closely while something was just done, and then not until the next step.
+            if now - lastStep < 60_000_000 { look(at: now + 250_000) }
         }
     }
 

@@ -7,7 +7,7 @@ import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
-/// The house behind one session: answers the machine's questions and carries its message to the store.
+/// The `MailReceiver` of one session: answers the machine's questions and carries its message to the store.
 ///
 /// Used on the session's lane alone; completions of the store come back on that lane.
 final class IntakeSession: MailReceiver, @unchecked Sendable {
@@ -55,7 +55,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     }
 
     /// What the session has proved about its client.
-    var standing: ClientIdentity {
+    var clientIdentity: ClientIdentity {
         ClientIdentity(
             address: facts.client, listener: kind, account: account,
             certificateFingerprint: facts.tls?.peerFingerprint,
@@ -190,11 +190,11 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, sender: command.reversePath)
             return refuse(reply, stage: .store)
         }
-        if let reply = policy.relay.senderDecision(command.reversePath, client: standing) {
+        if let reply = policy.relay.senderDecision(command.reversePath, client: clientIdentity) {
             record(refusal: reply, sender: command.reversePath)
             return refuse(reply, stage: .mail)
         }
-        transaction = Transaction(command, standing: standing)
+        transaction = Transaction(command, clientIdentity: clientIdentity)
         return paced(.accept, ticket, asker)
     }
 
@@ -206,11 +206,12 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     }
 
     private func recipient(_ command: RecipientCommand) -> Answer {
-        guard let sender = transaction?.mail.reversePath, let standing = transaction?.standing else {
+        guard let sender = transaction?.mail.reversePath, let clientIdentity = transaction?.clientIdentity
+        else {
             return .refuse(Reply(503, EnhancedStatus(5, 5, 1), "MAIL first"))
         }
         let command = kind == .mx ? command : command.completed(with: policy.hostname)
-        switch policy.relay.recipientDecision(command, sender: sender, client: standing) {
+        switch policy.relay.recipientDecision(command, sender: sender, client: clientIdentity) {
         case .accept(let right, let mailbox):
             transaction?.right = right
             transaction?.add(command, as: mailbox)

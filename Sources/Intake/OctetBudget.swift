@@ -20,7 +20,7 @@ package final class OctetBudget: Sendable {
 
     package var inUse: Int { used.load(ordering: .sequentiallyConsistent) }
 
-    /// Counts octets in. False: the limit is passed, and the caller should stop reading and `waitForRoom`.
+    /// Counts octets in. False: the limit is passed, and the caller should stop reading and `waitForMemory`.
     package func add(_ octets: Int) -> Bool {
         used.wrappingAdd(octets, ordering: .sequentiallyConsistent).newValue <= limit
     }
@@ -32,12 +32,12 @@ package final class OctetBudget: Sendable {
         if before > limit && before - octets <= limit { releaseAll() }
     }
 
-    /// Runs `resume` on `lane` once there is room again.
+    /// Runs `resume` on `lane` once memory is free again.
     ///
     /// Returns false if the waiting sessions alone would then exceed the limit, so that they would wait for each other for
     /// ever. The caller must release its `octets` instead.
     @discardableResult
-    package func waitForRoom(
+    package func waitForMemory(
         holding octets: Int = 0, on lane: any Lane, _ resume: @escaping @Sendable () -> Void
     ) -> Bool {
         let mayWait = waiting.withLock { waiting in

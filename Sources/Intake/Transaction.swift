@@ -7,7 +7,7 @@ import SMTPProtocol
 struct Transaction {
     let mail: MailCommand
     /// Who spoke at MAIL; AUTH and STARTTLS cannot come within a transaction.
-    let standing: ClientIdentity
+    let clientIdentity: ClientIdentity
     var recipients: [Recipient] = []
     var right: Right?
     var provisional: SharedRight?
@@ -16,9 +16,9 @@ struct Transaction {
     /// An alias leads to an address that only SMTPUTF8 can name.
     var needsUTF8 = false
 
-    init(_ mail: MailCommand, standing: ClientIdentity) {
+    init(_ mail: MailCommand, clientIdentity: ClientIdentity) {
         self.mail = mail
-        self.standing = standing
+        self.clientIdentity = clientIdentity
     }
 
     mutating func add(_ command: RecipientCommand, as mailbox: Mailbox) {

@@ -128,7 +128,7 @@ package struct Reputations: Sendable {
     private func merge(_ entry: inout Entry) {
         entry.merged = .cappedSum(entry.reports.map(\.counters))
         entry.witnesses = entry.reports.count {
-            $0.origin != node && Standing($0.counters).slows
+            $0.origin != node && Rating($0.counters).slows
         }
     }
 
@@ -151,9 +151,9 @@ package struct Reputations: Sendable {
 
     /// Rates a subject by the larger of this node's own uncapped count and the sum of reports, for each
     /// counter. Reports cannot cancel this node's own evidence.
-    package func rating(of subject: ReputationSubject, now: Uptime) -> Standing {
+    package func rating(of subject: ReputationSubject, now: Uptime) -> Rating {
         let counted = observations.counters(of: subject, now: now)
-        let own = counted.map { Standing($0) }
+        let own = counted.map { Rating($0) }
         guard let entry = entries[subject] else {
             guard var own else { return .stranger }
             own.witnesses = own.slows ? 1 : 0
@@ -162,12 +162,12 @@ package struct Reputations: Sendable {
         }
         let heard = entry.merged.decayed(by: Decay.factor(milliseconds: now.milliseconds - entry.asOf)).lanes
         guard let counted, let own else {
-            var rating = Standing(Counters(lanes: heard))
+            var rating = Rating(Counters(lanes: heard))
             rating.witnesses = entry.witnesses
             return rating
         }
         let lanes = counted.lanes.replacing(with: heard, where: counted.lanes .< heard)
-        var rating = Standing(Counters(lanes: lanes))
+        var rating = Rating(Counters(lanes: lanes))
         rating.witnesses = entry.witnesses + (own.slows ? 1 : 0)
         rating.isOwnEvidence = own.refuses
         if own.slows { rating.score = min(rating.score, own.score) }
@@ -175,14 +175,14 @@ package struct Reputations: Sendable {
     }
 
     /// Rates an address by its own counts or, if those are too few, by its network's.
-    package func rating(of address: IPAddress, now: Uptime) -> Standing {
+    package func rating(of address: IPAddress, now: Uptime) -> Rating {
         let (narrow, wide) = ReputationSubject.networks(of: address)
         let own = rating(of: .network(narrow), now: now)
-        guard own.sureness < Standing.slowSureness else { return own }
+        guard own.sureness < Rating.slowSureness else { return own }
         var around = rating(of: .network(wide), now: now)
         guard around.sureness > own.sureness else { return own }
         // A bad network slows an address down, but never gets it refused.
-        around.score = max(around.score, (Standing.refuseScore + Standing.slowScore) / 2)
+        around.score = max(around.score, (Rating.refuseScore + Rating.slowScore) / 2)
         return around
     }
 }

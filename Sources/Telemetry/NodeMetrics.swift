@@ -16,7 +16,7 @@ package final class NodeMetrics: Sendable {
     package let gateRefused: CounterTable<GateCause>
     package let gateSlowed: CounterTable<GateCause>
     package let gateNoted: CounterTable<GateCause>
-    package let verdictDeeds: CounterTable<VerdictDeed>
+    package let campaignActions: CounterTable<CampaignAction>
     package let verdictsHeld: Counter
     package let verdictsFreed: Counter
 
@@ -90,7 +90,7 @@ package final class NodeMetrics: Sendable {
         case accepted, refused, limited, cancelled, busy
     }
     package enum GateCause: String, CaseIterable, Sendable { case order, own, agreed, word, reputation }
-    package enum VerdictDeed: String, CaseIterable, Sendable { case noted, held, rejected }
+    package enum CampaignAction: String, CaseIterable, Sendable { case noted, held, rejected }
     package enum RefusalStage: String, CaseIterable, Sendable {
         case connection, hello, authentication, mail, recipient, content, store
     }
@@ -142,7 +142,7 @@ package final class NodeMetrics: Sendable {
             "chappe_gate_noted_total",
             "Clients and accounts accepted despite a block or a bad reputation, by cause.",
             label: "cause")
-        verdictDeeds = r.counters(
+        campaignActions = r.counters(
             "chappe_verdict_messages_total", "Incoming messages that matched a campaign, by action.",
             label: "deed")
         verdictsHeld = r.counter(

@@ -83,9 +83,9 @@ struct ValueTests {
         #expect(leave.reason.isEmpty)
         let task: StoreTaskRequest = try read("{}")
         #expect(task.directory == nil)
-        let joinPort: DoorRequest = try read(#"{"seconds":60}"#)
+        let joinPort: JoinPortRequest = try read(#"{"seconds":60}"#)
         #expect(joinPort.seconds == 60)
-        #expect(throws: DecodingError.self) { let _: DoorRequest = try read("{}") }
+        #expect(throws: DecodingError.self) { let _: JoinPortRequest = try read("{}") }
     }
 
     @Test("a node is as ill as its worst problem")

@@ -43,7 +43,7 @@ struct ClusterRouteTests {
             _ =
                 try client.send(FoundRequest(token: "t", name: "n", address: nil), to: "cluster/init")
                 as MemberList
-            _ = try client.send(DoorRequest(seconds: 60), to: "cluster/door") as DoorAnswer
+            _ = try client.send(JoinPortRequest(seconds: 60), to: "cluster/door") as JoinPortAnswer
             _ =
                 try client.send(
                     JoinRequestBody(host: "192.0.2.1", port: 7948, token: "t", name: nil, address: nil),
@@ -55,7 +55,7 @@ struct ClusterRouteTests {
             _ = try client.get("leave") as LeaveProgress
         }
         #expect(
-            cluster.deeds == [
+            cluster.actions == [
                 "init n - by \(me)", "join port 60 by \(me)", "join 192.0.2.1 7948 - - by \(me)",
                 "order by \(me)",
                 "link key by \(me)", "leave by \(me): old machine", "stay by \(me): no",
@@ -79,7 +79,7 @@ struct ClusterRouteTests {
         #expect(list.members.map(\.name) == ["relay-1", "relay-2"] && list.schema == AdminAPI.schema)
         #expect(checks.map(\.health) == [.degraded, .degraded])
         #expect(mark.counter == 400)
-        #expect(cluster.deeds == ["reputation of signer example.org"])
+        #expect(cluster.actions == ["reputation of signer example.org"])
     }
 
     @Test("refuses what cannot be meant, and tells the node nothing")
@@ -87,12 +87,14 @@ struct ClusterRouteTests {
         let cluster = cluster()
         let codes = try await AdminHarness.serving(FakeBackend(), cluster: cluster) { client in
             [
-                codeOf { _ = try client.send(DoorRequest(seconds: 0), to: "cluster/door") as DoorAnswer },
+                codeOf {
+                    _ = try client.send(JoinPortRequest(seconds: 0), to: "cluster/door") as JoinPortAnswer
+                },
                 codeOf {
                     _ =
                         try client.send(
-                            DoorRequest(seconds: AdminAPI.joinPortSecondsLongest + 1), to: "cluster/door")
-                        as DoorAnswer
+                            JoinPortRequest(seconds: AdminAPI.joinPortSecondsLongest + 1), to: "cluster/door")
+                        as JoinPortAnswer
                 },
                 codeOf { _ = try client.send(LeaveRequest(reason: " "), to: "leave") as LeaveProgress },
                 codeOf { _ = try client.octets("cluster/mark") },
@@ -101,7 +103,7 @@ struct ClusterRouteTests {
             ]
         }
         #expect(codes == Array(repeating: .badRequest, count: codes.count))
-        #expect(cluster.deeds.isEmpty)
+        #expect(cluster.actions.isEmpty)
     }
 
     @Test("passes on why the node does not obey")

@@ -117,7 +117,7 @@ struct RouteTests {
                 QueueChangeRequest(filter: filter, reason: "  a\n campaign "), to: "queue/\(action.rawValue)")
         }
         #expect(answer.matched == 1 && answer.changed == 1 && answer.ids == [id])
-        #expect(backend.deeds == ["\(action.rawValue) 1 by \(me): a campaign"])
+        #expect(backend.actions == ["\(action.rawValue) 1 by \(me): a campaign"])
     }
 
     @Test("changes nothing without a filter or without a reason")
@@ -136,7 +136,7 @@ struct RouteTests {
             }
         }
         #expect(problems == [.badRequest, .badRequest, .badRequest])
-        #expect(backend.deeds.isEmpty)
+        #expect(backend.actions.isEmpty)
     }
 
     @Test("a filter with a name that it does not know changes nothing")
@@ -153,7 +153,7 @@ struct RouteTests {
         }
         #expect(problem?.code == .badRequest)
         #expect(problem?.message.contains("campaign") == true)
-        #expect(backend.deeds.isEmpty)
+        #expect(backend.actions.isEmpty)
     }
 
     @Test("a body that is too long or no JSON is refused")
@@ -176,7 +176,7 @@ struct RouteTests {
         let backend = backend()
         let octets = try await AdminHarness.serving(backend) { try $0.octets("queue/\(id)/raw") }
         #expect(octets == Array("Subject: x\r\n\r\nbody\r\n".utf8))
-        #expect(backend.deeds == ["raw \(id) by \(me)"])
+        #expect(backend.actions == ["raw \(id) by \(me)"])
     }
 
     @Test("gives them to nobody else")
@@ -187,7 +187,7 @@ struct RouteTests {
             problemOf { _ = try client.octets("queue/\(id)/raw") }
         }
         #expect(problem?.code == .forbidden)
-        #expect(backend.deeds.isEmpty)
+        #expect(backend.actions.isEmpty)
     }
 
     @Test("explains with the lines as they were written, and one bad line hides no other")
@@ -242,7 +242,7 @@ struct RouteTests {
             _ = try client.get("selftest") as SelftestFacts
         }
         #expect(
-            backend.deeds == [
+            backend.actions == [
                 "reload by \(me)", "drain by \(me): kernel", "undrain by \(me): done", "backup /b by \(me)",
                 "verify - by \(me)",
             ])

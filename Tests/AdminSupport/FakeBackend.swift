@@ -18,7 +18,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
         package var failure: AdminProblem?
         package var unreadiness: String?
         /// What changed something, in words.
-        package var deeds: [String] = []
+        package var actions: [String] = []
     }
 
     private let state = Mutex(State())
@@ -29,7 +29,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
         try state.withLock { try body(&$0) }
     }
 
-    package var deeds: [String] { state.withLock { $0.deeds } }
+    package var actions: [String] { state.withLock { $0.actions } }
 
     private func read<Result: Sendable>(_ body: (inout State) -> Result) throws(AdminProblem) -> Result {
         let (failure, result) = state.withLock { ($0.failure, body(&$0)) }
@@ -86,7 +86,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
 
     package func rawMessage(_ id: QueueID, for caller: Caller) async throws(AdminProblem) -> RawMessage? {
         let pieces = try read { state in
-            state.deeds.append("raw \(id) by \(caller.recordName)")
+            state.actions.append("raw \(id) by \(caller.recordName)")
             return state.raw[id.description]
         }
         guard let pieces else { return nil }
@@ -103,7 +103,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
             filter.all = false
             let fitting = state.entries.filter { filter.matches($0, now: state.now) }
             if !request.dryRun {
-                state.deeds.append(
+                state.actions.append(
                     "\(action.rawValue) \(fitting.count) by \(caller.recordName): \(request.reason)")
             }
             let isKept = action == .hold || action == .retry
@@ -138,7 +138,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
 
     package func reloadConfiguration(by caller: Caller) async throws(AdminProblem) -> ConfigurationReport {
         try read { state in
-            state.deeds.append("reload by \(caller.recordName)")
+            state.actions.append("reload by \(caller.recordName)")
             return state.report
         }
     }
@@ -147,7 +147,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
         _ isOn: Bool, reason: String, by caller: Caller
     ) async throws(AdminProblem) -> DrainAnswer {
         try read { state in
-            state.deeds.append("\(isOn ? "drain" : "undrain") by \(caller.recordName): \(reason)")
+            state.actions.append("\(isOn ? "drain" : "undrain") by \(caller.recordName): \(reason)")
             return DrainAnswer(
                 isDraining: isOn, sessions: 3, activeDeliveries: 1, queuedMessages: state.entries.count)
         }
@@ -157,7 +157,7 @@ package final class FakeBackend: AdminBackend, HealthSource {
         _ task: StoreTask, _ request: StoreTaskRequest, by caller: Caller
     ) async throws(AdminProblem) -> StoreTaskAnswer {
         try read { state in
-            state.deeds.append("\(task.rawValue) \(request.directory ?? "-") by \(caller.recordName)")
+            state.actions.append("\(task.rawValue) \(request.directory ?? "-") by \(caller.recordName)")
             return StoreTaskAnswer(task: task, isSound: true, lines: ["done"])
         }
     }

@@ -7,7 +7,7 @@ package final class FakeCluster: ClusterBackend {
     package struct State: Sendable {
         package var facts: ClusterFacts
         package var list: MemberList
-        package var joinPort = DoorAnswer(
+        package var joinPort = JoinPortAnswer(
             host: "192.0.2.1", port: 7948, until: Moment(Timestamp(seconds: 1_800_003_600)))
         package var answer = OrderAnswer(number: 0, told: [], notReached: [], messages: 0)
         package var rotation = RotationAnswer(serial: 2, waiting: [])
@@ -22,7 +22,7 @@ package final class FakeCluster: ClusterBackend {
         package var operators = OperatorList(keys: [], behind: [])
         package var failure: AdminProblem?
         /// What changed something, in words.
-        package var deeds: [String] = []
+        package var actions: [String] = []
         /// Orders in base64, and tokens, as they came.
         package var orders: [String] = []
         package var tokens: [String] = []
@@ -57,7 +57,7 @@ package final class FakeCluster: ClusterBackend {
         try state.withLock { try body(&$0) }
     }
 
-    package var deeds: [String] { state.withLock { $0.deeds } }
+    package var actions: [String] { state.withLock { $0.actions } }
 
     private func read<Result: Sendable>(_ body: (inout State) -> Result) throws(AdminProblem) -> Result {
         let (failure, result) = state.withLock { ($0.failure, body(&$0)) }
@@ -73,17 +73,18 @@ package final class FakeCluster: ClusterBackend {
 
     package func found(_ request: FoundRequest, by caller: Caller) async throws(AdminProblem) -> MemberList {
         try read { state in
-            state.deeds.append(
+            state.actions.append(
                 "init \(request.name ?? "-") \(request.address ?? "-") by \(caller.recordName)")
             state.tokens.append(request.token)
             return state.list
         }
     }
 
-    package func openDoor(_ request: DoorRequest, by caller: Caller) async throws(AdminProblem) -> DoorAnswer
-    {
+    package func openJoinPort(
+        _ request: JoinPortRequest, by caller: Caller
+    ) async throws(AdminProblem) -> JoinPortAnswer {
         try read { state in
-            state.deeds.append("join port \(request.seconds) by \(caller.recordName)")
+            state.actions.append("join port \(request.seconds) by \(caller.recordName)")
             return state.joinPort
         }
     }
@@ -91,7 +92,7 @@ package final class FakeCluster: ClusterBackend {
     package func join(_ request: JoinRequestBody, by caller: Caller) async throws(AdminProblem) -> MemberList
     {
         try read { state in
-            state.deeds.append(
+            state.actions.append(
                 "join \(request.host) \(request.port) \(request.name ?? "-") \(request.address ?? "-") "
                     + "by \(caller.recordName)")
             state.tokens.append(request.token)
@@ -101,7 +102,7 @@ package final class FakeCluster: ClusterBackend {
 
     package func obey(_ request: OrderRequest, by caller: Caller) async throws(AdminProblem) -> OrderAnswer {
         try read { state in
-            state.deeds.append("order by \(caller.recordName)")
+            state.actions.append("order by \(caller.recordName)")
             state.orders.append(request.order)
             return state.answer
         }
@@ -111,7 +112,7 @@ package final class FakeCluster: ClusterBackend {
         _ request: LocalOrderRequest, by caller: Caller
     ) async throws(AdminProblem) -> OrderAnswer {
         try read { state in
-            state.deeds.append("order to this node by \(caller.recordName)")
+            state.actions.append("order to this node by \(caller.recordName)")
             state.localOrders.append(request)
             return state.answer
         }
@@ -119,7 +120,7 @@ package final class FakeCluster: ClusterBackend {
 
     package func rotateLinkKey(by caller: Caller) async throws(AdminProblem) -> RotationAnswer {
         try read { state in
-            state.deeds.append("link key by \(caller.recordName)")
+            state.actions.append("link key by \(caller.recordName)")
             return state.rotation
         }
     }
@@ -135,7 +136,7 @@ package final class FakeCluster: ClusterBackend {
     package func leave(
         _ isOn: Bool, reason: String, by caller: Caller
     ) async throws(AdminProblem) -> LeaveProgress {
-        try read { $0.deeds.append("\(isOn ? "leave" : "stay") by \(caller.recordName): \(reason)") }
+        try read { $0.actions.append("\(isOn ? "leave" : "stay") by \(caller.recordName): \(reason)") }
         return try await leaveProgress()
     }
 
@@ -149,7 +150,7 @@ package final class FakeCluster: ClusterBackend {
 
     package func depart(reason: String, by caller: Caller) async throws(AdminProblem) -> DepartureAnswer {
         try read { state in
-            state.deeds.append("departure by \(caller.recordName): \(reason)")
+            state.actions.append("departure by \(caller.recordName): \(reason)")
             return state.departure
         }
     }
@@ -166,7 +167,7 @@ package final class FakeCluster: ClusterBackend {
 
     package func reputation(of subject: String) async throws(AdminProblem) -> ReputationReport {
         try read { state in
-            state.deeds.append("reputation of \(subject)")
+            state.actions.append("reputation of \(subject)")
             return state.report
         }
     }

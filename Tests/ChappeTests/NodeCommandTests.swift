@@ -194,7 +194,7 @@ struct NodeCommandTests {
         #expect(try await CommandRun.of(["drain"], backend).outcome == .usage)
         let run = try await CommandRun.of(["drain", "--reason", "new kernel"], backend)
         #expect(run.output == "draining: 3 sessions, 1 being delivered, 0 in the queue\n")
-        #expect(backend.deeds.count == 1)
+        #expect(backend.actions.count == 1)
         #expect(try await CommandRun.of(["undrain"], backend).output.hasPrefix("accepting mail"))
     }
 
@@ -202,9 +202,9 @@ struct NodeCommandTests {
     func careful() async throws {
         let backend = FakeBackend()
         #expect(try await CommandRun.of(["store", "upgrade"], backend).outcome == .refused)
-        #expect(backend.deeds.isEmpty)
+        #expect(backend.actions.isEmpty)
         #expect(try await CommandRun.of(["store", "upgrade", "--yes"], backend).outcome == .ok)
-        #expect(backend.deeds.count == 1)
+        #expect(backend.actions.count == 1)
         #expect(
             try CommandRun.here(["store", "repair", "/nowhere"], answer: "n").errors.contains(
                 "nothing was changed"))

@@ -104,7 +104,7 @@ struct QueueCommandTests {
         let backend = FakeBackend.holding(2)
         let run = try await CommandRun.of(["queue", action, "--all"], backend)
         #expect(run.outcome == (isWanted ? .usage : .ok))
-        #expect(backend.deeds.isEmpty == isWanted)
+        #expect(backend.actions.isEmpty == isWanted)
         if isWanted { #expect(run.errors.contains("--reason is missing")) }
     }
 
@@ -113,7 +113,7 @@ struct QueueCommandTests {
         let backend = FakeBackend.holding(2)
         let run = try await CommandRun.of(["queue", "delete", "--reason", "x"], backend)
         #expect(run.outcome == .usage)
-        #expect(backend.deeds.isEmpty)
+        #expect(backend.actions.isEmpty)
     }
 
     @Test("a dry run says what would be, and changes nothing")
@@ -122,7 +122,7 @@ struct QueueCommandTests {
         let run = try await CommandRun.of(
             ["queue", "delete", "--domain", "example.org", "--dry-run"], backend)
         #expect(run.output == "would delete 200 messages\n")
-        #expect(run.outcome == .ok && backend.deeds.isEmpty)
+        #expect(run.outcome == .ok && backend.actions.isEmpty)
     }
 
     @Test("a short id that several messages begin with changes none of them")
@@ -130,7 +130,7 @@ struct QueueCommandTests {
         for extra in [[], ["--dry-run"]] {
             let backend = FakeBackend.holding(5)
             let run = try await CommandRun.of(["queue", "delete", "01JC", "--reason", "x"] + extra, backend)
-            #expect(run.outcome == .refused && backend.deeds.isEmpty)
+            #expect(run.outcome == .refused && backend.actions.isEmpty)
             #expect(run.errors.contains("5 messages begin with 01JC"))
         }
     }
@@ -146,7 +146,7 @@ struct QueueCommandTests {
             let backend = FakeBackend.holding(count)
             let run = try await CommandRun.of(arguments + extra, backend, answer: answer)
             #expect(run.outcome == outcome)
-            #expect(backend.deeds.count == (outcome == .ok ? 1 : 0))
+            #expect(backend.actions.count == (outcome == .ok ? 1 : 0))
         }
     }
 
@@ -156,7 +156,7 @@ struct QueueCommandTests {
         let run = try await CommandRun.of(
             ["queue", "retry", "01JC938NKRKAY0000003000000", "01jc938nkrkay0000003000003"], backend)
         #expect(run.output == "rescheduled 2 messages\n")
-        #expect(backend.deeds.count == 2)
+        #expect(backend.actions.count == 2)
     }
 
     @Test("what could not be changed makes it partial")

@@ -98,7 +98,7 @@ struct KnownBlocksTests {
         #expect(world.knowledge.opinion(of: World.outside) == .nothing)
         #expect(
             world.knowledge.blocks().map(\.protection) == [.wholly([Network("198.51.100.0/28")!])])
-        #expect(world.knowledge.blocks().map(\.consequence) == [Standing.Consequence.none])
+        #expect(world.knowledge.blocks().map(\.consequence) == [Rating.Consequence.none])
     }
 
     @Test(
@@ -336,10 +336,10 @@ struct KnownCampaignsTests {
         let report = CampaignOpinion(.hold, World.fingerprint, isOrder: false, reason: "")
         let agreed = CampaignOpinion(.act, World.fingerprint, isOrder: false, reason: "")
         let order = CampaignOpinion(.act, World.fingerprint, isOrder: true, reason: "")
-        #expect(CampaignRule.allCases.map { $0.deed(about: .nothing) } == [.take, .take, .take, .take])
-        #expect(CampaignRule.allCases.map { $0.deed(about: report) } == [.take, .note, .hold, .hold])
-        #expect(CampaignRule.allCases.map { $0.deed(about: agreed) } == [.take, .note, .hold, .reject])
-        #expect(CampaignRule.allCases.map { $0.deed(about: order) } == [.take, .hold, .hold, .reject])
+        #expect(CampaignRule.allCases.map { $0.action(about: .nothing) } == [.take, .take, .take, .take])
+        #expect(CampaignRule.allCases.map { $0.action(about: report) } == [.take, .note, .hold, .hold])
+        #expect(CampaignRule.allCases.map { $0.action(about: agreed) } == [.take, .note, .hold, .reject])
+        #expect(CampaignRule.allCases.map { $0.action(about: order) } == [.take, .hold, .hold, .reject])
         let ordered = GateOpinion(.refuse, .order)
         let counted = GateOpinion(.refuse, .reputation)
         #expect(GateRule.allCases.map { $0.consequence(of: ordered) } == [.none, .refuse, .refuse, .refuse])

@@ -105,7 +105,7 @@ struct ReputationFactTests {
     }
 }
 
-@Suite("Standing")
+@Suite("Rating")
 struct RatingTests {
     private let address = IPAddress("192.0.2.7")!
     private var subject: ReputationSubject { .network(Network("192.0.2.7/32")!) }
@@ -132,8 +132,8 @@ struct RatingTests {
         arguments: [
             ([], 0, .none), ([2], 0, .slowDown), ([2, 3], 0, .refuse), ([2, 3, 4], 0, .refuse),
             ([], 100, .refuse), ([2], 100, .refuse), ([], 3, .none), ([2], 3, .slowDown), ([2], 5, .refuse),
-        ] as [([UInt8], Float, Standing.Consequence)])
-    func poison(_ liars: [UInt8], _ own: Float, _ consequence: Standing.Consequence) {
+        ] as [([UInt8], Float, Rating.Consequence)])
+    func poison(_ liars: [UInt8], _ own: Float, _ consequence: Rating.Consequence) {
         var reputations = Reputations(node: node(1))
         if own > 0 { reputations.count(.spam, of: subject, by: own, now: at(0)) }
         reputations.apply(liars.map { said(Counters([.trap: 1e6]), by: $0) }, now: at(0))

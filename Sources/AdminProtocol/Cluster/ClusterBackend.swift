@@ -2,7 +2,9 @@
 package protocol ClusterBackend: AnyObject, Sendable {
     func clusterFacts() async throws(AdminProblem) -> ClusterFacts
     func found(_ request: FoundRequest, by caller: Caller) async throws(AdminProblem) -> MemberList
-    func openDoor(_ request: DoorRequest, by caller: Caller) async throws(AdminProblem) -> DoorAnswer
+    func openJoinPort(
+        _ request: JoinPortRequest, by caller: Caller
+    ) async throws(AdminProblem) -> JoinPortAnswer
     func join(_ request: JoinRequestBody, by caller: Caller) async throws(AdminProblem) -> MemberList
     func members() async throws(AdminProblem) -> MemberList
     func obey(_ request: OrderRequest, by caller: Caller) async throws(AdminProblem) -> OrderAnswer

@@ -77,14 +77,14 @@ package struct JoinRequestBody: Codable, Hashable, Sendable {
 }
 
 /// The body of `POST /v1/cluster/door`.
-package struct DoorRequest: Codable, Hashable, Sendable {
+package struct JoinPortRequest: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var seconds: Int
     package init(seconds: Int) { self.seconds = seconds }
 }
 
 /// The address of the open join port.
-package struct DoorAnswer: Codable, Hashable, Sendable {
+package struct JoinPortAnswer: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     package var host: String
     package var port: Int
@@ -169,7 +169,7 @@ extension JoinRequestBody {
     }
 }
 
-extension DoorRequest {
+extension JoinPortRequest {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         self.init(seconds: try fields.decode(Int.self, forKey: .seconds))

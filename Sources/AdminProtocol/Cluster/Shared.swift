@@ -128,10 +128,10 @@ package struct ReputationReport: Codable, Hashable, Sendable {
         package var witnesses: Int
         package var consequence: Consequence
         /// By member: name and counters (`spam`, `good`, …), decayed to now.
-        package var words: [Word]
+        package var words: [Source]
         package init(
             subject: String, score: Double, sureness: Double, witnesses: Int, consequence: Consequence,
-            words: [Word]
+            words: [Source]
         ) {
             self.subject = subject
             self.score = score
@@ -142,7 +142,7 @@ package struct ReputationReport: Codable, Hashable, Sendable {
         }
     }
 
-    package struct Word: Codable, Hashable, Sendable {
+    package struct Source: Codable, Hashable, Sendable {
         package var name: String
         package var counters: [String: Double]
         package init(name: String, counters: [String: Double]) {

@@ -19,13 +19,13 @@ struct ClusterRoutes {
             return .json(try await backend.found(body, by: try context.knownCaller)) as Response
         }
         cluster.post("door") { request, context in
-            let body = try await request.body(DoorRequest.self)
+            let body = try await request.body(JoinPortRequest.self)
             guard (1...AdminAPI.joinPortSecondsLongest).contains(body.seconds) else {
                 throw AdminProblem(
                     .badRequest, "the join port cannot be open for \(body.seconds) s",
                     advice: "from 1 to \(AdminAPI.joinPortSecondsLongest)")
             }
-            return .json(try await backend.openDoor(body, by: try context.knownCaller)) as Response
+            return .json(try await backend.openJoinPort(body, by: try context.knownCaller)) as Response
         }
         cluster.post("join") { request, context in
             let body = try await request.body(JoinRequestBody.self)

@@ -110,7 +110,7 @@ package final class CampaignWatch: Sendable {
             .hold, by: "\(Dispatcher.verdictHold)\(fingerprint)", reason: opinion.reason)
         let report = try await carryOut(order, ids) { [rule] item in
             item.envelope.fingerprints.contains(fingerprint)
-                && [.hold, .reject].contains(rule(item.envelope.origin.listener).deed(about: opinion))
+                && [.hold, .reject].contains(rule(item.envelope.origin.listener).action(about: opinion))
         }
         metrics.verdictsHeld.increment(by: report.changed)
         return report.busy > 0

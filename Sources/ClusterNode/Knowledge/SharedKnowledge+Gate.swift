@@ -79,7 +79,7 @@ extension SharedKnowledge.State {
         }
     }
 
-    private func reputation(_ rating: Standing) -> GateOpinion {
+    private func reputation(_ rating: Rating) -> GateOpinion {
         GateOpinion(rating.consequence, .reputation)
     }
 

@@ -33,7 +33,7 @@ package struct KnownBlock: Sendable, Equatable {
     /// The part that is never blocked.
     package var protection: Protection
     /// What this node does about it where the listener lets it.
-    package var consequence: Standing.Consequence
+    package var consequence: Rating.Consequence
 }
 
 /// How much of a subject the configuration protects from blocks.
@@ -69,7 +69,7 @@ package struct KnownReputation: Sendable, Equatable {
         package var counters: Counters
     }
     package var subject: ReputationSubject
-    package var rating: Standing
+    package var rating: Rating
     /// The sum of all reports.
     package var merged: Counters
     /// What this node counted, up to this moment.

@@ -170,8 +170,8 @@ extension ClusterService {
     // MARK: The join port
 
     package func openJoinPort(
-        _ request: DoorRequest, by caller: Caller
-    ) async throws(AdminProblem) -> DoorAnswer {
+        _ request: JoinPortRequest, by caller: Caller
+    ) async throws(AdminProblem) -> JoinPortAnswer {
         guard let member, let contact = member.directory.introduction(of: member.me)?.contact,
             condition == .active
         else {
@@ -191,7 +191,7 @@ extension ClusterService {
                 throw AdminProblem(.unavailable, "the token's expiry could not be stored: \(failure)")
             }
         }
-        return DoorAnswer(
+        return JoinPortAnswer(
             host: contact.address.description, port: Int(self.member?.joinPort?.port ?? 0),
             until: Moment(until))
     }

@@ -16,7 +16,7 @@ struct ClonesEnd: Promise {
                 if world.processes[place].isRunning { return "both processes of node \(place) run" }
             }
             return nil
-        case .changed, .started, .storeIsOld, .evicted, .deed, .look: return nil
+        case .changed, .started, .storeIsOld, .evicted, .step, .look: return nil
         }
     }
 }

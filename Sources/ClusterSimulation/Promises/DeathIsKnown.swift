@@ -18,7 +18,7 @@ struct DeathIsKnown: Promise {
 
     mutating func see(_ sight: Sight, in world: World) -> String? {
         switch sight {
-        case .deed(let step, let node): note(step, node, world)
+        case .step(let step, let node): note(step, node, world)
         case .changed(let observer, let subject, _, .dead): known(observer, subject, world)
         case .look, .end: return late(world)
         case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted: break

@@ -18,7 +18,7 @@ struct EvictedAreNotHeard: Promise {
                 }
             }
             return nil
-        case .started, .storeIsOld, .stoppedAsClone, .evicted, .deed, .look: return nil
+        case .started, .storeIsOld, .stoppedAsClone, .evicted, .step, .look: return nil
         }
     }
 }

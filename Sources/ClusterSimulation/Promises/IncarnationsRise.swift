@@ -22,7 +22,7 @@ struct IncarnationsRise: Promise {
         case .storeIsOld(let process, let seen):
             let place = world.processes[process].place
             highest[place] = max(highest[place] ?? 0, seen + 1)
-        case .changed, .stoppedAsClone, .evicted, .deed, .look, .end: break
+        case .changed, .stoppedAsClone, .evicted, .step, .look, .end: break
         }
         return nil
     }

@@ -9,17 +9,17 @@ struct MembersAgree: Promise {
 
     mutating func see(_ sight: Sight, in world: World) -> String? {
         switch sight {
-        case .deed: settledAt = nil
+        case .step: settledAt = nil
         case .look, .end:
             guard world.isWhole else { return nil }
             let quarrel = settledAt == nil ? quarrel(in: world) : nil
             if quarrel == nil {
-                if settledAt == nil, world.figures.healedAt == world.lastDeed, world.lastDeed > 0 {
-                    world.figures.agreed.append((world.now - world.lastDeed) / 1_000)
+                if settledAt == nil, world.figures.healedAt == world.lastStep, world.lastStep > 0 {
+                    world.figures.agreed.append((world.now - world.lastStep) / 1_000)
                 }
                 settledAt = settledAt ?? world.now
             }
-            guard world.now - max(world.lastDeed, 10_000_000) > Self.patience else { return nil }
+            guard world.now - max(world.lastStep, 10_000_000) > Self.patience else { return nil }
             return quarrel
         case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted: break
         }

@@ -7,7 +7,7 @@ struct MemoryIsBounded: Promise {
     mutating func see(_ sight: Sight, in world: World) -> String? {
         switch sight {
         case .look, .end: break
-        case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .deed: return nil
+        case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .step: return nil
         }
         for index in 0..<world.nodeCount {
             guard let burden = world.processes[index].machine?.detector?.burden else { continue }

@@ -6,13 +6,13 @@ struct NothingGoneRises: Promise {
         if let risen = world.risen { return risen }
         switch sight {
         case .look, .end:
-            guard world.isWhole, world.now - world.lastDeed > World.quiet else { return nil }
+            guard world.isWhole, world.now - world.lastStep > World.quiet else { return nil }
             for index in 0..<world.nodeCount
             where world.isThere(index) && world.processes[index].frozenSince == nil {
                 if let risen = world.risen(at: index) { return risen }
             }
             return nil
-        case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .deed: return nil
+        case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .step: return nil
         }
     }
 }

@@ -15,8 +15,8 @@ package enum Sight {
     case storeIsOld(process: Int, seen: UInt64)
     case stoppedAsClone(process: Int)
     case evicted(process: Int)
-    case deed(Scenario.Step, node: Int)
-    /// Four times a second in the minute after a deed.
+    case step(Scenario.Step, node: Int)
+    /// Four times a second in the minute after a step.
     case look
     case end
 }

@@ -66,7 +66,7 @@ extension IntakeSession {
         if edit.receivedCount >= policy.hopLimit {
             return Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: mail loop detected")
         }
-        if let account = transaction.standing.account, let reply = authorRefusal(edit, account) {
+        if let account = transaction.clientIdentity.account, let reply = authorRefusal(edit, account) {
             return reply
         }
         guard let provisional = transaction.provisional else { return nil }

@@ -17,7 +17,8 @@ extension IntakeSession {
             return apply(judgement, to: message, end)
         }
         let received = ReceivedMessage(
-            id: message.id, receivedAt: message.startedAt, listener: listener, client: transaction.standing,
+            id: message.id, receivedAt: message.startedAt, listener: listener,
+            client: transaction.clientIdentity,
             clientName: clientName, helloName: helloName, reversePath: transaction.mail.reversePath,
             recipients: transaction.recipients, facts: end.facts,
             original: OriginalOctets(
@@ -37,7 +38,8 @@ extension IntakeSession {
         guard let judge = policy.judge else { return nil }
         if judge.examinesRelayClients { return judge }
         // A message that does not prove its provisional right is refused before it is judged.
-        let mayRelay = transaction.provisional != nil || policy.relay.right(of: transaction.standing) != nil
+        let mayRelay =
+            transaction.provisional != nil || policy.relay.right(of: transaction.clientIdentity) != nil
         return mayRelay ? nil : judge
     }
 

@@ -22,15 +22,15 @@ extension IntakeSession {
         message.budgeted += piece.count
         message.buffer.append(piece)
         message.fingerprints?.take(piece)
-        let hasRoom = flow.budget.add(piece.count)
+        let hasMemory = flow.budget.add(piece.count)
         let isFull = message.bufferOctets >= policy.chunkOctets
         // Even if memory is short, the header section is only read from a full buffer.
         if isFull, case .buffering = message.phase { readHeader(of: message, isWhole: false) }
-        if isFull || !hasRoom, case .streaming = message.phase { writeChunk(of: message, asker) }
+        if isFull || !hasMemory, case .streaming = message.phase { writeChunk(of: message, asker) }
         guard message.refusal == nil else { return true }
         if message.chunksInFlight >= Self.chunksInFlightMaximum { return false }
-        guard !hasRoom else { return true }
-        let waits = flow.budget.waitForRoom(holding: message.budgeted, on: asker.lane) { [weak asker] in
+        guard !hasMemory else { return true }
+        let waits = flow.budget.waitForMemory(holding: message.budgeted, on: asker.lane) { [weak asker] in
             asker?.resumeReading()
         }
         if !waits { discard(message, .outOfMemory) }

@@ -14,7 +14,7 @@ package enum GateRule: String, CaseIterable, Sendable {
     /// Who deserves it is refused.
     case refuse
 
-    package func consequence(of opinion: GateOpinion) -> Standing.Consequence {
+    package func consequence(of opinion: GateOpinion) -> Rating.Consequence {
         if self == .off { return .none }
         if opinion.cause == .order { return opinion.consequence }
         switch self {
@@ -36,9 +36,9 @@ package enum CampaignRule: String, CaseIterable, Sendable {
     /// What two nodes, this node itself or the operator condemned is refused; one other node's word holds.
     case reject
 
-    package enum Deed: Sendable, Equatable { case take, note, hold, reject }
+    package enum Action: Sendable, Equatable { case take, note, hold, reject }
 
-    package func deed(about opinion: CampaignOpinion) -> Deed {
+    package func action(about opinion: CampaignOpinion) -> Action {
         guard opinion.decision != .none else { return .take }
         switch self {
         case .off: return .take

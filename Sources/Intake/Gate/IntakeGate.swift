@@ -48,12 +48,12 @@ package struct GateOpinion: Sendable, Equatable {
         case reputation
     }
 
-    package var consequence: Standing.Consequence
+    package var consequence: Rating.Consequence
     package var cause: Cause
 
     package static let nothing = GateOpinion(.none, .reputation)
 
-    package init(_ consequence: Standing.Consequence, _ cause: Cause) {
+    package init(_ consequence: Rating.Consequence, _ cause: Cause) {
         self.consequence = consequence
         self.cause = cause
     }

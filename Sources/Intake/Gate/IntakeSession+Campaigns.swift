@@ -20,7 +20,7 @@ extension IntakeSession {
         var judgement = Judgement()
         judgement.fingerprints = reader.finish()
         let opinion = gate.opinion(of: judgement.fingerprints)
-        switch rule.deed(about: opinion) {
+        switch rule.action(about: opinion) {
         case .take: return judgement
         case .note: note(.noted, opinion, message)
         case .hold:
@@ -37,15 +37,15 @@ extension IntakeSession {
     }
 
     private func note(
-        _ deed: NodeMetrics.VerdictDeed, _ opinion: CampaignOpinion, _ message: IncomingMessage
+        _ action: NodeMetrics.CampaignAction, _ opinion: CampaignOpinion, _ message: IncomingMessage
     ) {
-        flow.metrics.verdictDeeds[deed].increment()
+        flow.metrics.campaignActions[action].increment()
         var event = Event(.gate, at: flow.clock(), message: message.id)
         event.add("session", .number(Int64(facts.session)))
         event.add("listener", listener)
         event.add("client", facts.client.description)
         event.add("about", opinion.fingerprint.map { "\($0)" })
-        event.add("deed", deed.rawValue)
+        event.add("deed", action.rawValue)
         event.add("reason", String(opinion.reason.prefix(500)))
         flow.events.write(event.encoded())
     }

@@ -88,27 +88,27 @@ extension IntakeSession {
 
     // MARK: Weighing
 
-    private func weigh(_ opinion: GateOpinion, about whom: String) -> Standing.Consequence {
+    private func weigh(_ opinion: GateOpinion, about whom: String) -> Rating.Consequence {
         guard opinion.consequence != .none else { return .none }
         let consequence = rule.consequence(of: opinion)
-        let deed: String
+        let action: String
         switch consequence {
         case .none:
             flow.metrics.gateNoted[cause(opinion)].increment()
-            deed = "noted"
+            action = "noted"
         case .slowDown:
             flow.metrics.gateSlowed[cause(opinion)].increment()
-            deed = "slowed"
+            action = "slowed"
         case .refuse:
             flow.metrics.gateRefused[cause(opinion)].increment()
-            deed = "refused"
+            action = "refused"
         }
         var event = Event(.gate, at: flow.clock())
         event.add("session", .number(Int64(facts.session)))
         event.add("listener", listener)
         event.add("client", facts.client.description)
         event.add("about", whom)
-        event.add("deed", deed)
+        event.add("deed", action)
         event.add("cause", opinion.cause.rawValue)
         flow.events.write(event.encoded())
         return consequence

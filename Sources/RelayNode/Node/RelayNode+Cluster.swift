@@ -32,9 +32,9 @@ extension RelayNode: ClusterBackend {
         }
     }
 
-    package func openDoor(
-        _ request: DoorRequest, by caller: Caller
-    ) async throws(AdminProblem) -> DoorAnswer {
+    package func openJoinPort(
+        _ request: JoinPortRequest, by caller: Caller
+    ) async throws(AdminProblem) -> JoinPortAnswer {
         try await cluster.openJoinPort(request, by: caller)
     }
 

@@ -78,7 +78,7 @@ extension RelayNode {
         for subject in subjects {
             let known = knowledge.reputation(of: subject)
             guard known.own != nil || !known.reports.isEmpty else { continue }
-            var reports: [ReputationReport.Word] = []
+            var reports: [ReputationReport.Source] = []
             // The current count is newer than this node's last report.
             if let own = known.own { reports.append(.init(name: "here", counters: Self.counters(own))) }
             for report in known.reports {
@@ -139,7 +139,7 @@ extension OrderRow {
 }
 
 extension BlockRow.Consequence {
-    fileprivate init(_ consequence: Standing.Consequence) {
+    fileprivate init(_ consequence: Rating.Consequence) {
         switch consequence {
         case .none: self = .none
         case .slowDown: self = .slow
@@ -149,7 +149,7 @@ extension BlockRow.Consequence {
 }
 
 extension ReputationReport.Consequence {
-    fileprivate init(_ consequence: Standing.Consequence) {
+    fileprivate init(_ consequence: Rating.Consequence) {
         switch consequence {
         case .none: self = .none
         case .slowDown: self = .slow

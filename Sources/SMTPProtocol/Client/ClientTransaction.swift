@@ -33,7 +33,7 @@ struct ClientTransaction: Sendable {
         case broken(detail: String)
     }
 
-    private enum Standing: UInt8, Sendable { case withheld, asked, accepted, settled }
+    private enum RecipientState: UInt8, Sendable { case withheld, asked, accepted, settled }
 
     /// Content up to this goes out with the envelope in one write, before we know whether it is wanted.
     static let pipelinedContentOctets = 65_536
@@ -44,7 +44,7 @@ struct ClientTransaction: Sendable {
     private let envelope: OutboundTransaction
 
     private(set) var phase = Phase.mail
-    private var standings: [Standing]
+    private var recipientStates: [RecipientState]
     private var outcomes: [TransactionOutcome.RecipientOutcome]
     private var acceptedCount = 0
     /// The recipient whose reply, or whose RCPT without pipelining, is next.
@@ -70,7 +70,7 @@ struct ClientTransaction: Sendable {
         held = content
         commands = EnvelopeCommands(peer: peer)
         isLMTP = language == .lmtp
-        standings = Array(repeating: .asked, count: envelope.recipients.count)
+        recipientStates = Array(repeating: .asked, count: envelope.recipients.count)
         outcomes = Array(
             repeating: .lost(detail: "not asked", afterDot: false), count: envelope.recipients.count)
     }
@@ -97,7 +97,7 @@ struct ClientTransaction: Sendable {
         }
         var count = afterReset ? 2 : 1
         let countBefore = count
-        for index in standings.indices where standings[index] == .asked {
+        for index in recipientStates.indices where recipientStates[index] == .asked {
             if appendRecipient(index, to: &octets) { count += 1 }
         }
         guard count > countBefore else { return .finished(isClear: !afterReset) }
@@ -111,9 +111,9 @@ struct ClientTransaction: Sendable {
     /// RFC 9422 §4.2: a peer that states its limit will not take more; who stands beyond it is told to try
     /// again.
     private mutating func withholdBeyondLimit() {
-        guard let limit = peer.recipientMaximum, limit < standings.count else { return }
-        for index in limit..<standings.count {
-            standings[index] = .withheld
+        guard let limit = peer.recipientMaximum, limit < recipientStates.count else { return }
+        for index in limit..<recipientStates.count {
+            recipientStates[index] = .withheld
             outcomes[index] = .refused(Self.tooManyRecipients, command: "RCPT")
         }
     }
@@ -121,7 +121,7 @@ struct ClientTransaction: Sendable {
     private mutating func appendRecipient(_ index: Int, to octets: inout [UInt8]) -> Bool {
         let recipient = envelope.recipients[index]
         if commands.appendRecipient(recipient, smtpUTF8: envelope.smtpUTF8, to: &octets) { return true }
-        standings[index] = .withheld
+        recipientStates[index] = .withheld
         outcomes[index] = .refused(Self.unsendableRecipient, command: "RCPT")
         return false
     }
@@ -192,7 +192,7 @@ struct ClientTransaction: Sendable {
     /// Without pipelining: the next RCPT, or what follows the last one.
     private mutating func sendNextRecipient(owed: inout Int, into actions: inout [ClientAction]) -> Step {
         var octets: [UInt8] = []
-        while cursor < standings.count {
+        while cursor < recipientStates.count {
             if appendRecipient(cursor, to: &octets) {
                 owed += 1
                 actions.append(.send(octets))
@@ -207,11 +207,11 @@ struct ClientTransaction: Sendable {
     private mutating func takeRecipient(
         _ parser: ReplyParser, owed: inout Int, into actions: inout [ClientAction]
     ) -> Step {
-        precondition(cursor < standings.count, "a reply was owed to a recipient")
-        if standings[cursor] == .asked {
+        precondition(cursor < recipientStates.count, "a reply was owed to a recipient")
+        if recipientStates[cursor] == .asked {
             switch parser.code / 100 {
             case 2:
-                standings[cursor] = .accepted
+                recipientStates[cursor] = .accepted
                 acceptedCount += 1
             case 4, 5: settle(cursor, .refused(parser.reply, command: "RCPT"))
             default: return unexpected(parser, "RCPT")
@@ -220,11 +220,11 @@ struct ClientTransaction: Sendable {
         cursor += 1
         moveCursor()
         if !peer.pipelining { return sendNextRecipient(owed: &owed, into: &actions) }
-        return cursor < standings.count ? .going : endEnvelope(owed: &owed, into: &actions)
+        return cursor < recipientStates.count ? .going : endEnvelope(owed: &owed, into: &actions)
     }
 
     private mutating func moveCursor() {
-        while cursor < standings.count && standings[cursor] == .withheld { cursor += 1 }
+        while cursor < recipientStates.count && recipientStates[cursor] == .withheld { cursor += 1 }
     }
 
     /// All recipients are answered.
@@ -305,11 +305,13 @@ struct ClientTransaction: Sendable {
         let outcome: TransactionOutcome.RecipientOutcome =
             isPositive ? .delivered(reply) : .refused(reply, command: "end of data")
         guard isLMTP else {
-            for index in standings.indices where standings[index] == .accepted { settle(index, outcome) }
+            for index in recipientStates.indices where recipientStates[index] == .accepted {
+                settle(index, outcome)
+            }
             return .finished(isClear: isPositive)
         }
         // RFC 2033 §4.2: one reply for each accepted recipient, in order.
-        if let index = standings.firstIndex(of: .accepted) { settle(index, outcome) }
+        if let index = recipientStates.firstIndex(of: .accepted) { settle(index, outcome) }
         return owed == 0 ? .finished(isClear: !peer.chunking) : .going
     }
 
@@ -390,18 +392,20 @@ struct ClientTransaction: Sendable {
 
     /// Nothing more will be heard: whoever has no answer yet is lost.
     mutating func lose(detail: String) {
-        for index in standings.indices where standings[index] == .asked || standings[index] == .accepted {
+        for index in recipientStates.indices
+        where recipientStates[index] == .asked || recipientStates[index] == .accepted {
             settle(index, .lost(detail: detail, afterDot: isEndSent))
         }
     }
 
     private mutating func settle(_ index: Int, _ outcome: TransactionOutcome.RecipientOutcome) {
-        standings[index] = .settled
+        recipientStates[index] = .settled
         outcomes[index] = outcome
     }
 
     private mutating func refuseAll(_ reply: Reply, _ command: String) {
-        for index in standings.indices where standings[index] == .asked || standings[index] == .accepted {
+        for index in recipientStates.indices
+        where recipientStates[index] == .asked || recipientStates[index] == .accepted {
             settle(index, .refused(reply, command: command))
         }
         acceptedCount = 0
@@ -410,7 +414,7 @@ struct ClientTransaction: Sendable {
     private mutating func dismiss(_ reply: Reply) -> Step {
         // Of several LMTP replies this one concerns one recipient; what became of the others is not known.
         if isLMTP && phase == .ending && chunksOwed == 0 {
-            if let index = standings.firstIndex(of: .accepted) {
+            if let index = recipientStates.firstIndex(of: .accepted) {
                 settle(index, .refused(reply, command: "end of data"))
             }
             lose(detail: "the peer said 421")

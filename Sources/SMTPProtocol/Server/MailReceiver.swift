@@ -1,6 +1,6 @@
 package import MailValues
 
-/// The house behind a session: who may send what, and where messages go.
+/// Decides for one session who may send what, and where messages go.
 ///
 /// One receiver is made for each connection by a `MailReceiverFactory`, and is called on that connection's
 /// lane alone. Each call returns the answer at once where it can, because a hop costs more than most answers;

@@ -106,7 +106,7 @@ package enum ServerEvent: Sendable, Equatable {
     case disconnected
 }
 
-/// What the machine wants to know of the house. The shell asks `MailReceiver`.
+/// What the machine wants to know of the receiver. The shell asks `MailReceiver`.
 package enum Question: Sendable, Equatable {
     /// Before the greeting.
     case connection
@@ -208,7 +208,7 @@ package struct MessageFacts: Sendable, Equatable {
     }
 }
 
-/// The house's answer to a question.
+/// The receiver's answer to a question.
 package enum Answer: Sendable, Equatable {
     /// Go on with the machine's own positive reply.
     case accept
@@ -250,12 +250,12 @@ package enum ServerAction: Sendable, Equatable {
     /// Octets of the message, dots removed, every line ended by CRLF. At most
     /// `SessionLimits.contentPieceOctets` at a time.
     case content([UInt8])
-    /// The machine said no without asking: the house writes it down. Before `abortTransaction`, where there is one.
+    /// The machine said no without asking: the receiver writes it down. Before `abortTransaction`, where there is one.
     case refused(Reply, Refused)
     /// The transaction is gone (RSET, a refused chunk, QUIT, a new EHLO, a lost connection): drop what came
     /// for it.
     case abortTransaction
-    /// The answer to `endOfMessage` is overdue. The house takes the message back if it still can, and then refuses
+    /// The answer to `endOfMessage` is overdue. The receiver takes the message back if it still can, and then refuses
     /// the question; what may already be on disk it answers when it knows.
     case withdraw(Ticket)
     /// Send what is waiting (the 220 among it), then begin the handshake. What the peer had sent behind

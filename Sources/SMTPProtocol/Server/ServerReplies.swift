@@ -21,8 +21,8 @@ extension Reply {
     static let tooManyErrors = Reply(421, EnhancedStatus(4, 7, 0), "too many errors")
     static let tooManyIdleCommands = Reply(421, EnhancedStatus(4, 7, 0), "too many commands without mail")
     static let tooManyTransactions = Reply(421, EnhancedStatus(4, 7, 0), "too many messages in one session")
-    static let houseFailed = Reply(451, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
-    static let houseSilent = Reply(421, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
+    static let receiverFailed = Reply(451, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
+    static let receiverSilent = Reply(421, EnhancedStatus(4, 3, 0), "temporary local problem, try later")
     static let tooManyRecipients = Reply(452, EnhancedStatus(4, 5, 3), "too many recipients")
 
     static let unknownCommand = Reply(500, EnhancedStatus(5, 5, 1), "command unknown")

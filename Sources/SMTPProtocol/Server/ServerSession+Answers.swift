@@ -1,6 +1,6 @@
 import MailValues
 
-/// What follows from an answer of the house.
+/// What follows from an answer of the receiver.
 extension ServerSession {
     /// An answer, with those that make no sense for the question turned into "not now".
     private enum Decision {
@@ -18,7 +18,7 @@ extension ServerSession {
         case .connection, .xclient, .hello, .mail, .recipient, .endOfMessage: break
         }
         let decision = Self.decision(answer)
-        // A refused question of the end of data leaves no transaction; the house knows that by itself.
+        // A refused question of the end of data leaves no transaction; the receiver knows that by itself.
         if case .endOfMessage = asked { transaction = nil }
         state = .commands
         switch decision {
@@ -32,7 +32,7 @@ extension ServerSession {
         case .accept: .yes(nil)
         case .reply(let reply): reply.isPositive ? .yes(reply) : .no(reply)
         case .refuse(let reply): .no(reply)
-        case .challenge, .authenticated: .no(.houseFailed)
+        case .challenge, .authenticated: .no(.receiverFailed)
         }
     }
 
@@ -49,7 +49,7 @@ extension ServerSession {
             ask(.connection, .connection, &actions)
         case .hello(let isExtended):
             greeted = isExtended ? .ehlo : .helo
-            // The lines of EHLO are ours to say, whatever the house would like to add.
+            // The lines of EHLO are ours to say, whatever the receiver would like to add.
             actions.append(
                 .send(isExtended ? settings.ehlo(situation(mayXclient: mayXclient)) : settings.helo))
         case .mail(let opened):

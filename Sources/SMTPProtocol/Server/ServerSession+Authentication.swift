@@ -45,7 +45,7 @@ extension ServerSession {
         }
     }
 
-    /// The house drops what it knows of the exchange; then the reply goes out.
+    /// The receiver drops what it knows of the exchange; then the reply goes out.
     mutating func endAuthentication(_ reply: Reply, _ actions: inout [ServerAction]) {
         ask(.authenticationEnd(reply), .authenticate(.cancelled), &actions)
     }
@@ -62,7 +62,7 @@ extension ServerSession {
         case .refuse(let reply):
             refuse(reply, &actions)
         case .accept, .reply:
-            refuse(.houseFailed, &actions)
+            refuse(.receiverFailed, &actions)
         }
     }
 }

@@ -9,7 +9,7 @@ package struct ServerSession: Sendable {
     enum State: Sendable {
         /// Nothing said yet; on a listener with implicit TLS, the handshake is not over.
         case connecting
-        /// The house thinks. What the peer sends is held.
+        /// The receiver decides. What the peer sends is held.
         case asking(Ticket, Asked)
         /// A command line is next.
         case commands
@@ -28,7 +28,7 @@ package struct ServerSession: Sendable {
         case closed
     }
 
-    /// What the house was asked, and what we need to go on.
+    /// What the receiver was asked, and what we need to go on.
     enum Asked: Sendable {
         case connection
         indirect case xclient(ConnectionFacts)
@@ -38,7 +38,7 @@ package struct ServerSession: Sendable {
         case authenticationEnd(Reply)
         case mail(Transaction)
         case recipient
-        /// `isOverdue`: the house has been told, and answers when it can.
+        /// `isOverdue`: the receiver has been told, and answers when it can.
         case endOfMessage(isOverdue: Bool)
     }
 
@@ -57,7 +57,7 @@ package struct ServerSession: Sendable {
         /// What SIZE declared, no more than a message may have.
         var expectedOctets: Int
         var recipientCount = 0
-        /// More recipients were wanted than may be: the house has been told.
+        /// More recipients were wanted than may be: the receiver has been told.
         var isOverfull = false
     }
 
@@ -66,7 +66,7 @@ package struct ServerSession: Sendable {
     enum Greeted: UInt8, Sendable { case no, helo, ehlo }
 
     let settings: SessionSettings
-    /// The connection as it is known now: TLS and XCLIENT change it. After either the house should be asked
+    /// The connection as it is known now: TLS and XCLIENT change it. After either the receiver should be asked
     /// with these.
     package internal(set) var facts: ConnectionFacts
     /// The account in force, once AUTH has succeeded.
@@ -414,10 +414,10 @@ package struct ServerSession: Sendable {
         heldStart = 0
     }
 
-    /// Forgets the transaction, if there is one that the house knows of and has not been handed wholly.
+    /// Forgets the transaction, if there is one that the receiver knows of and has not been handed wholly.
     mutating func dropTransaction(_ actions: inout [ServerAction]) {
         guard let transaction else {
-            // MAIL is being asked about: the house must not think that it stands.
+            // MAIL is being asked about: the receiver must not think that it stands.
             if case .asking(_, .mail) = state { actions.append(.abortTransaction) }
             return
         }
@@ -476,12 +476,12 @@ package struct ServerSession: Sendable {
         case .closed: return
         case .handshaking, .connecting: end(nil, &actions)
         case .asking(let ticket, .endOfMessage(isOverdue: false)):
-            // The house alone knows whether the message is stored: our no to what it keeps would bring it twice.
+            // The receiver alone knows whether the message is stored: our no to what it keeps would bring it twice.
             state = .asking(ticket, .endOfMessage(isOverdue: true))
             stateDeadline = Timestamp(milliseconds: now.milliseconds &+ settings.timeouts.answer)
             actions.append(.withdraw(ticket))
         case .asking(_, .endOfMessage(isOverdue: true)): end(nil, &actions)
-        case .asking: end(.houseSilent, &actions)
+        case .asking: end(.receiverSilent, &actions)
         case .commands, .authenticating, .overlongLine, .content, .chunk, .droppedChunk:
             if isDraining {
                 end(.shuttingDown, &actions)

@@ -27,7 +27,7 @@ package struct SessionLimits: Sendable, Equatable {
     package var junkCommandCount = 100
     /// Octets of `ServerAction.content`.
     package var contentPieceOctets = 64 * 1024
-    /// Octets that came while the house thinks, above which we want no more.
+    /// Octets that came while the receiver decides, above which we want no more.
     package var pipelinedOctets = 64 * 1024
     /// From greeting or reply to the end of the next command; at least five minutes (RFC 5321 §4.5.3.2.7).
     package var commandTimeout: Duration = .seconds(300)
@@ -38,7 +38,7 @@ package struct SessionLimits: Sendable, Equatable {
     package var messageTimeout: Duration = .seconds(3600)
     /// From 220 to the end of the handshake.
     package var handshakeTimeout: Duration = .seconds(60)
-    /// For the house to answer a question; the client waits ten minutes after the last octet (RFC 5321
+    /// For the receiver to answer a question; the client waits ten minutes after the last octet (RFC 5321
     /// §4.5.3.2.6). A message that may be stored by then gets no answer of ours, and as long again for the store's.
     package var answerTimeout: Duration = .seconds(540)
     /// For a whole session; a transaction in hand is let end.

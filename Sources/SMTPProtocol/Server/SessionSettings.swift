@@ -30,7 +30,7 @@ package struct SessionOptions: Sendable, Equatable {
     package var allowsClearAuthentication = false
     package var lineEnds = LineEndPolicy.repair
     package var earlyTalkers = EarlyTalkerPolicy.refuse
-    /// Mailboxes without a domain, such as `<root>`, are taken; the house gives them one.
+    /// Mailboxes without a domain, such as `<root>`, are taken; the receiver gives them one.
     package var takesBareNames = false
     /// Commands may end with LF alone; after such a DATA the message may end with LF.LF.
     package var takesLineFeeds = false

@@ -30,7 +30,8 @@ struct JoinLineCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
-        let joinPort: DoorAnswer = try client.send(DoorRequest(seconds: expires.seconds), to: "cluster/door")
+        let joinPort: JoinPortAnswer = try client.send(
+            JoinPortRequest(seconds: expires.seconds), to: "cluster/door")
         var random = SecureRandom()
         let until = screen.now + .seconds(expires.seconds)
         let token = Token(

@@ -199,7 +199,7 @@ struct ClusterViewTests {
                                                              relay-2   good 0.5  spam 12.3
 
                     """)
-            #expect(two.cluster.deeds == ["reputation of account anna"])
+            #expect(two.cluster.actions == ["reputation of account anna"])
         }
     }
 

@@ -26,7 +26,7 @@ struct JoiningTests {
             #expect(run.outcome == .ok)
             #expect(run.output.contains("The operator's key is new: \(path)"))
             #expect(run.output.contains("chappe join-cmd"))
-            #expect(cluster.deeds == ["init relay-1 192.0.2.1 by operator:\(getuid())"])
+            #expect(cluster.actions == ["init relay-1 192.0.2.1 by operator:\(getuid())"])
 
             var status = stat()
             #expect(stat("\(directory)/keys", &status) == 0 && status.st_mode & 0o777 == 0o700)
@@ -61,7 +61,7 @@ struct JoiningTests {
             let run = try await CommandRun.of(["init", "--operator-key", path], cluster: cluster)
             #expect(run.outcome == .refused)
             #expect(run.errors.contains("in a cluster already"))
-            #expect(access(path, F_OK) != 0 && cluster.deeds.isEmpty)
+            #expect(access(path, F_OK) != 0 && cluster.actions.isEmpty)
         }
     }
 
@@ -77,7 +77,7 @@ struct JoiningTests {
             #expect(token.permit.cluster == ClusterOfTwo.id)
             #expect(token.permit.doorkeeper == ClusterOfTwo.first)
             #expect(token.permit.expires == CommandRun.now + .seconds(1800))
-            #expect(two.cluster.deeds == ["join port 1800 by operator:\(getuid())"])
+            #expect(two.cluster.actions == ["join port 1800 by operator:\(getuid())"])
             #expect(run.errors.contains("once") && !run.errors.contains(token.text))
         }
     }
@@ -107,7 +107,7 @@ struct JoiningTests {
             chmod(two.keyFile, 0o640)
             let open = try await two.run(["join-cmd"])
             #expect(open.errors.contains("chmod 600"))
-            #expect(two.cluster.deeds.isEmpty)
+            #expect(two.cluster.actions.isEmpty)
         }
     }
 
@@ -131,7 +131,7 @@ struct JoiningTests {
             #expect(run.output.contains("relay-1 is a member of cluster \(ClusterOfTwo.id), one of 2"))
             #expect(run.output.contains("UN  relay-2"))
             #expect(two.cluster.with(\.tokens) == [token])
-            let deed = try #require(two.cluster.deeds.first)
+            let deed = try #require(two.cluster.actions.first)
             #expect(deed.hasPrefix("join 127.0.0.1 7948 relay-1") || deed.hasPrefix("join ::1 7948 relay-1"))
         }
     }
@@ -166,7 +166,7 @@ struct JoiningTests {
     func notSent(_ arguments: [String], _ words: String) async throws {
         let cluster = Self.alone()
         let run = try await CommandRun.of(["join"] + arguments, cluster: cluster)
-        #expect(run.outcome != .ok && cluster.deeds.isEmpty)
+        #expect(run.outcome != .ok && cluster.actions.isEmpty)
         #expect(run.errors.contains(words), "\(run.errors)")
     }
 }

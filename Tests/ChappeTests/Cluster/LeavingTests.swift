@@ -38,7 +38,7 @@ struct LeavingTests {
 
                     """)
             #expect(run.errors == "chappe: the handover is stalled: no receiver is up\n")
-            #expect(two.cluster.deeds == ["leave by operator:\(getuid()): old machine"])
+            #expect(two.cluster.actions == ["leave by operator:\(getuid()): old machine"])
         }
     }
 
@@ -55,7 +55,7 @@ struct LeavingTests {
             two.cluster.with { $0.leaving = [Self.progress(phase)] }
             let run = try await CommandRun.of(arguments, cluster: two.cluster)
             #expect(run.outcome == outcome)
-            #expect(two.cluster.deeds.count == 1)
+            #expect(two.cluster.actions.count == 1)
         }
     }
 

@@ -121,7 +121,7 @@ struct OperatorCommandTests {
             #expect(run.output.contains("keeps the 7 messages of its queue"), "\(run.output)")
             #expect(run.output.contains("Restart this node") == (doubt != nil))
             #expect(run.output.contains("chappe force-leave relay-1"))
-            #expect(two.cluster.deeds == ["departure by operator:\(getuid()): key lost"])
+            #expect(two.cluster.actions == ["departure by operator:\(getuid()): key lost"])
         }
     }
 
@@ -132,7 +132,7 @@ struct OperatorCommandTests {
         try await ClusterOfTwo.with { two in
             let run = try await CommandRun.of(["leave", "--keep-queue", word], cluster: two.cluster)
             #expect(run.outcome != .ok && run.errors.contains("on the node that leaves"), "\(run.errors)")
-            #expect(two.cluster.deeds.isEmpty)
+            #expect(two.cluster.actions.isEmpty)
         }
     }
 }

@@ -105,7 +105,7 @@ struct SeveralSubjectsTests {
         #expect(run.output == "held 1 message\n", "\(run.output)")
         #expect(run.errors.contains("5 messages begin with 01JC"), "\(run.errors)")
         #expect(run.errors.contains("no matching message has an id that begins with 01JD"), "\(run.errors)")
-        #expect(backend.deeds.count == 1)
+        #expect(backend.actions.count == 1)
     }
 }
 

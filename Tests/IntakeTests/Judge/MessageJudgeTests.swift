@@ -42,8 +42,8 @@ struct MessageJudgeTests {
         String(decoding: Base64.encode(SHA256.digest(of: octets)), as: UTF8.self)
     }
 
-    private func send(_ content: [UInt8], to house: IntakeFixture) async -> Answer? {
-        let guest = house.guest()
+    private func send(_ content: [UInt8], to fixture: IntakeFixture) async -> Answer? {
+        let guest = fixture.guest()
         guest.hello()
         if let answer = guest.send(content.pieces(of: 64 * 1024)) { return answer }
         await guest.workUntilAnswered()
@@ -54,15 +54,15 @@ struct MessageJudgeTests {
         "a message, also one over 1 MiB, gets a header line that is known only after its last octet",
         arguments: sizes)
     func lateHeader(size: Int) async throws {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.judge = ScriptedJudge {
                 $1.tags = [AddedField("X-Digest", Self.digest(try Self.octets(of: $0)))]
             }
         }
         let content = Self.message(size)
-        #expect(await send(content, to: house)?.text != nil)
-        let envelope = try #require(house.feed.arrived.first)
-        let pieces = try #require(house.queue.contents.pieces[envelope.id])
+        #expect(await send(content, to: fixture)?.text != nil)
+        let envelope = try #require(fixture.feed.arrived.first)
+        let pieces = try #require(fixture.queue.contents.pieces[envelope.id])
         let stored = pieces.flatMap { $0 }
         #expect(stored.starts(with: "X-Digest: \(Self.digest(content))\r\nReceived: ".utf8))
         #expect(Self.digest(Array(stored[envelope.head.sizeOctets...])) == Self.digest(content))
@@ -70,22 +70,22 @@ struct MessageJudgeTests {
         #expect(envelope.chunkCount == (size > 1 << 20 ? 6 : 0))
         #expect(
             String(decoding: pieces[0], as: UTF8.self).contains("Subject: x\r\n\r\n"), "reports read piece 0")
-        #expect(house.isClean)
+        #expect(fixture.isClean)
     }
 
     @Test("it reads the original octets, and the queue gets the edited ones", arguments: sizes, ["\r\n", ""])
     func original(size: Int, blankLine: String) async throws {
         let content = Self.message(
             size, header: "From root today\r\nBcc: b@example.net\r\nTo: root\r\n" + blankLine)
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.kind = .inside
             $0.judge = ScriptedJudge {
                 $1.tags = [AddedField("X-Digest", Self.digest(try Self.octets(of: $0)))]
             }
         }
-        #expect(await send(content, to: house)?.text != nil)
-        let envelope = try #require(house.feed.arrived.first)
-        let stored = try #require(house.queue.contents.pieces[envelope.id]).flatMap { $0 }
+        #expect(await send(content, to: fixture)?.text != nil)
+        let envelope = try #require(fixture.feed.arrived.first)
+        let stored = try #require(fixture.queue.contents.pieces[envelope.id]).flatMap { $0 }
         #expect(stored.starts(with: "X-Digest: \(Self.digest(content))\r\n".utf8))
         let edited = Self.message(size, header: "To: root@relay.example.test\r\n\r\n")
         #expect(Self.digest(Array(stored[envelope.head.sizeOctets...])) == Self.digest(edited))
@@ -95,7 +95,7 @@ struct MessageJudgeTests {
         "a refusal names the id, and the ledger has a bounded list of findings that adds up", arguments: sizes
     )
     func refusal(size: Int) async throws {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.judge = ScriptedJudge { _, judgement in
                 let weak = Judgement.Finding(
                     rule: "weak", weight: 0.1, evidence: String(repeating: "e", count: 5000))
@@ -104,33 +104,33 @@ struct MessageJudgeTests {
                 judgement.refusal = Reply(550, nil, "Virus found")
             }
         }
-        let answer = await send(Self.message(size), to: house)
-        let line = try #require(house.queue.contents.ledger.values.first?.first)
+        let answer = await send(Self.message(size), to: fixture)
+        let line = try #require(fixture.queue.contents.ledger.values.first?.first)
         #expect(answer == .refuse(Reply(550, nil, "Virus found (id \(line.id))")))
         let text = String(decoding: line.line, as: UTF8.self)
         #expect(text.contains(#""score":"19.0","findings":["virus 9.0: EICAR","#))
         #expect(text.contains("others 6.9: 69 more findings"))
         #expect(line.line.count < Judgement.findingsRecordedMost * Judgement.findingOctetsLongest + 1000)
-        #expect(house.events.lines.last == text)
-        #expect(house.isClean && house.queue.contents.envelopes.isEmpty)
+        #expect(fixture.events.lines.last == text)
+        #expect(fixture.isClean && fixture.queue.contents.envelopes.isEmpty)
     }
 
     @Test("a head over the limit defers the message", arguments: [false, true])
     func headLimit(isOver: Bool) async {
         let tag = AddedField("X-Long", String(repeating: "x", count: 990))
         let count = Envelope.Head.octetsLongest / tag.octets.count + (isOver ? 1 : 0)
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.judge = ScriptedJudge { $1.tags = Array(repeating: tag, count: count) }
         }
-        #expect(await send(Self.message(100), to: house)?.refusalCode == (isOver ? 451 : nil))
-        #expect(house.isClean && house.feed.arrived.isEmpty == isOver)
+        #expect(await send(Self.message(100), to: fixture)?.refusalCode == (isOver ? 451 : nil))
+        #expect(fixture.isClean && fixture.feed.arrived.isEmpty == isOver)
     }
 
     @Test("the listener, the judge and a campaign each keep their hold")
     func holds() async {
         let gate = StubGate()
         gate.think(verdict: CampaignOpinion(.hold, nil, isOrder: false, reason: "reported"))
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.gate = gate
             $0.verdicts = .hold
             $0.holdsMessages = true
@@ -138,36 +138,37 @@ struct MessageJudgeTests {
                 $1.holds = [Envelope.Hold(by: "filter", reason: "score", since: $0.receivedAt)]
             }
         }
-        #expect(await send(Self.message(100), to: house)?.text != nil)
-        #expect(house.feed.arrived.first?.holds.map(\.by) == ["listener:door", "filter", "verdict:"])
+        #expect(await send(Self.message(100), to: fixture)?.text != nil)
+        #expect(fixture.feed.arrived.first?.holds.map(\.by) == ["listener:door", "filter", "verdict:"])
     }
 
     @Test(
         "a timeout or a disconnect cancels it, and its late result is ignored", arguments: sizes,
         [false, true])
     func cancelled(size: Int, timesOut: Bool) async {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.judge = ScriptedJudge { _, _ in while !Task.isCancelled { await Task.yield() } }
         }
-        let guest = house.guest()
+        let guest = fixture.guest()
         guest.hello()
         #expect(guest.send(Self.message(size).pieces(of: 64 * 1024)) == nil)
-        #expect(house.budget.inUse > 0)
+        #expect(fixture.budget.inUse > 0)
         if timesOut { guest.withdraw() } else { guest.session.disconnected() }
-        while house.budget.inUse > 0 {
+        while fixture.budget.inUse > 0 {
             guest.work()
             await Task.yield()
         }
         #expect(guest.lastAnswer?.refusalCode == (timesOut ? 451 : nil))
         #expect(
-            house.events.lines.contains { $0.contains("timed out waiting for the test scanner") } == timesOut)
-        #expect(house.isClean && house.queue.contents.envelopes.isEmpty)
+            fixture.events.lines.contains { $0.contains("timed out waiting for the test scanner") }
+                == timesOut)
+        #expect(fixture.isClean && fixture.queue.contents.envelopes.isEmpty)
     }
 
     @Test("without a judge the commit starts at once, and a disconnect does not undo it")
     func withoutJudge() {
-        let house = IntakeFixture { $0.chunkOctets = 1024 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = 1024 }
+        let guest = fixture.guest()
         guest.hello()
         guest.mail()
         guest.recipient()
@@ -176,9 +177,9 @@ struct MessageJudgeTests {
         _ = guest.session.content(content, asker: guest)
         guest.work()
         #expect(guest.askOnly(.endOfMessage(MessageFacts(sizeOctets: content.count))) == nil)
-        #expect(house.queue.contents.envelopes.count == 1)
+        #expect(fixture.queue.contents.envelopes.count == 1)
         guest.session.disconnected()
         guest.work()
-        #expect(house.onlyContent?.hasSuffix("end\r\n") == true && house.isClean)
+        #expect(fixture.onlyContent?.hasSuffix("end\r\n") == true && fixture.isClean)
     }
 }

@@ -15,8 +15,8 @@ struct AcceptanceTests {
 
     @Test("is in the store before its 250, and the 250, the store and the event bear the same id")
     func accepted() throws {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.mail()
         guest.recipient()
@@ -25,38 +25,38 @@ struct AcceptanceTests {
         #expect(guest.askOnly(.endOfMessage(MessageFacts(sizeOctets: message.utf8.count))) == nil)
         #expect(guest.lastAnswer == nil)
         guest.work()
-        let id = try #require(house.queue.contents.envelopes.keys.first)
+        let id = try #require(fixture.queue.contents.envelopes.keys.first)
         #expect(guest.lastAnswer?.text == "250 2.0.0 Ok: queued as \(id)")
-        #expect(house.feed.arrived.map(\.id) == [id])
-        #expect(house.events.lines.contains { $0.contains("\"reception\"") && $0.contains("\(id)") })
-        #expect(house.queue.contents.ledger[id]?.count == 1)
-        #expect(house.isClean)
+        #expect(fixture.feed.arrived.map(\.id) == [id])
+        #expect(fixture.events.lines.contains { $0.contains("\"reception\"") && $0.contains("\(id)") })
+        #expect(fixture.queue.contents.ledger[id]?.count == 1)
+        #expect(fixture.isClean)
     }
 
     @Test("is recorded with its Message-ID, be it the sender's or ours")
     func messageID() throws {
-        let house = IntakeFixture { $0.kind = .inside }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.kind = .inside }
+        let guest = fixture.guest()
         guest.hello()
         guest.send("Message-ID:\r\n <one.two@example.org>\r\n" + message)
-        #expect(house.events.lines.last?.contains("\"message_id\":\"one.two@example.org\"") == true)
+        #expect(fixture.events.lines.last?.contains("\"message_id\":\"one.two@example.org\"") == true)
         guest.send(message)
-        let id = try #require(house.feed.arrived.last?.id)
-        #expect(house.events.lines.last?.contains("\"message_id\":\"\(id)@relay.example.test\"") == true)
+        let id = try #require(fixture.feed.arrived.last?.id)
+        #expect(fixture.events.lines.last?.contains("\"message_id\":\"\(id)@relay.example.test\"") == true)
     }
 
     @Test("bears our trace header and is otherwise as it came")
     func trace() throws {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.send(message)
-        let content = try #require(house.onlyContent)
+        let content = try #require(fixture.onlyContent)
         #expect(content.hasPrefix("Received: from client.example.test ("))
         #expect(content.contains("[192.0.2.7]"))
         #expect(content.contains("by relay.example.test"))
         #expect(content.hasSuffix(message))
-        let envelope = try #require(house.queue.contents.envelopes.values.first)
+        let envelope = try #require(fixture.queue.contents.envelopes.values.first)
         #expect(envelope.sizeOctets == content.utf8.count)
         #expect(content.contains("\(envelope.id)"))
         #expect(content.utf8.count - message.utf8.count <= 600)
@@ -64,8 +64,8 @@ struct AcceptanceTests {
 
     @Test("loses Return-Path, Bcc and results of authentication that claim to be ours")
     func headerRepair() throws {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.send(
             """
@@ -79,7 +79,7 @@ struct AcceptanceTests {
             Bcc: stays, it is text\r
 
             """)
-        let content = try #require(house.onlyContent)
+        let content = try #require(fixture.onlyContent)
         let rest = content[try #require(content.firstRange(of: "From: a@")).lowerBound...]
         #expect(
             rest
@@ -91,11 +91,11 @@ struct AcceptanceTests {
     @Test("gets a missing Date and Message-ID on submission and inside, never on the open door")
     func completed() throws {
         for kind in [ClientIdentity.ListenerKind.mx, .inside, .submission] {
-            let house = IntakeFixture { $0.kind = kind }
-            let guest = house.guest(account: kind == .submission ? "sender@example.test" : nil)
+            let fixture = IntakeFixture { $0.kind = kind }
+            let guest = fixture.guest(account: kind == .submission ? "sender@example.test" : nil)
             guest.hello()
             guest.send(own)
-            let content = try #require(house.onlyContent, "\(kind)")
+            let content = try #require(fixture.onlyContent, "\(kind)")
             #expect(content.contains("\r\nDate: ") == (kind != .mx))
             #expect(content.contains("\r\nMessage-ID: <") == (kind != .mx))
             let whole = IntakeFixture { $0.kind = kind }
@@ -110,22 +110,22 @@ struct AcceptanceTests {
 
     @Test("with text where the header should be gets an empty line between our fields and it")
     func noHeader() throws {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.send("just words\r\nmore words\r\n")
-        let content = try #require(house.onlyContent)
+        let content = try #require(fixture.onlyContent)
         #expect(content.hasSuffix("\r\n\r\njust words\r\nmore words\r\n"))
     }
 
     @Test("names the account in its record, and an account is held to its own addresses")
     func account() throws {
-        let house = IntakeFixture { $0.kind = .submission }
-        let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
+        let fixture = IntakeFixture { $0.kind = .submission }
+        let guest = fixture.guest(from: IntakeFixture.foreign, account: "sender@example.test")
         guest.hello()
         #expect(guest.mail("somebody-else@example.test")?.refusalCode == 553)
         guest.send(own)
-        #expect(house.queue.contents.envelopes.values.first?.origin.account == "sender@example.test")
+        #expect(fixture.queue.contents.envelopes.values.first?.origin.account == "sender@example.test")
     }
 
     @Test(
@@ -144,33 +144,33 @@ struct AcceptanceTests {
             (.any, "From: boss@example.test", true),
         ])
     func authors(_ rule: AuthorRule, _ field: String, _ isTaken: Bool) {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.kind = .submission
             $0.authors = rule
         }
-        let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
+        let guest = fixture.guest(from: IntakeFixture.foreign, account: "sender@example.test")
         guest.hello()
         let answer = guest.send("\(field)\r\n\r\ntext\r\n")
         #expect(answer?.refusalCode == (isTaken ? nil : 550))
-        #expect(house.queue.contents.envelopes.count == (isTaken ? 1 : 0))
+        #expect(fixture.queue.contents.envelopes.count == (isTaken ? 1 : 0))
         // Who comes without an account is asked for none of it.
         let neighbour = IntakeFixture { $0.authors = rule }
         let other = neighbour.guest()
         other.hello()
         #expect(other.send("\(field)\r\n\r\ntext\r\n")?.text != nil)
-        #expect(house.isClean)
+        #expect(fixture.isClean)
     }
 
     @Test("leaves the session ready for the next one")
     func many() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         for number in 1...20 {
             #expect(guest.send("Subject: \(number)\r\n\r\n")?.text != nil)
         }
-        #expect(house.queue.contents.envelopes.count == 20)
-        #expect(house.isClean)
+        #expect(fixture.queue.contents.envelopes.count == 20)
+        #expect(fixture.isClean)
     }
 
     @Test("tells the client's name once it is known and confirmed, and waits for it never")
@@ -180,16 +180,16 @@ struct AcceptanceTests {
             zone.addresses["forged.example.org"] = [IntakeFixture.foreign]
             zone.addresses["client.example.test"] = [IntakeFixture.inside]
         }
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.looksUpNames = true
             $0.resolver = resolver
         }
-        let guest = house.guest()
+        let guest = fixture.guest()
         guest.hello()
         while guest.waitingJobs == 0 { await Task.yield() }
         guest.work()
         guest.send(message)
-        let content = try #require(house.onlyContent)
+        let content = try #require(fixture.onlyContent)
         #expect(content.contains("(client.example.test [192.0.2.7])"))
         #expect(!content.contains("forged"))
     }

@@ -32,7 +32,7 @@ struct OctetBudgetTests {
         let lanes = [CountingLane(), CountingLane()]
         let woken = Mutex<[Int]>([])
         for (index, lane) in lanes.enumerated() {
-            budget.waitForRoom(on: lane) { woken.withLock { $0.append(index) } }
+            budget.waitForMemory(on: lane) { woken.withLock { $0.append(index) } }
         }
         budget.remove(49)
         #expect(woken.withLock { $0 } == [])
@@ -49,7 +49,7 @@ struct OctetBudgetTests {
         _ = budget.add(150)
         budget.remove(150)
         let woken = Atomic<Bool>(false)
-        budget.waitForRoom(on: CountingLane()) { woken.store(true, ordering: .relaxed) }
+        budget.waitForMemory(on: CountingLane()) { woken.store(true, ordering: .relaxed) }
         let isWoken = woken.load(ordering: .relaxed)
         #expect(isWoken)
     }
@@ -66,7 +66,7 @@ struct OctetBudgetTests {
                             // Room comes only if what we hold goes first: the others wait for us as we for them.
                             budget.remove(octets)
                             await withCheckedContinuation { continuation in
-                                budget.waitForRoom(on: lane) { continuation.resume() }
+                                budget.waitForMemory(on: lane) { continuation.resume() }
                             }
                         } else {
                             budget.remove(octets)

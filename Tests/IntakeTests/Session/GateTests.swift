@@ -67,7 +67,7 @@ final class StubGate: IntakeGate {
 struct GateTests {
     private let gate = StubGate()
 
-    private func house(_ rule: GateRule, slowing: Slowing = Slowing(pause: { _ in })) -> IntakeFixture {
+    private func fixture(_ rule: GateRule, slowing: Slowing = Slowing(pause: { _ in })) -> IntakeFixture {
         IntakeFixture {
             $0.gate = gate
             $0.reputation = rule
@@ -82,7 +82,7 @@ struct GateTests {
         var testDescription: String { "\(opinion.consequence) by \(opinion.cause), \(rule)" }
 
         init(
-            _ consequence: Standing.Consequence, _ cause: GateOpinion.Cause, _ rule: GateRule, _ code: UInt16?
+            _ consequence: Rating.Consequence, _ cause: GateOpinion.Cause, _ rule: GateRule, _ code: UInt16?
         ) {
             opinion = GateOpinion(consequence, cause)
             self.rule = rule
@@ -100,15 +100,15 @@ struct GateTests {
         ])
     func connection(_ sample: Case) {
         gate.think(of: sample.opinion)
-        let house = house(sample.rule)
-        let guest = house.guest(from: IntakeFixture.foreign)
+        let fixture = fixture(sample.rule)
+        let guest = fixture.guest(from: IntakeFixture.foreign)
         let answer = guest.ask(.connection)
         #expect(answer?.refusalCode == sample.code)
         guest.session.disconnected()
-        #expect(house.census.total == 0)
+        #expect(fixture.census.total == 0)
         #expect(gate.asked == (sample.rule == .off ? 0 : 1))
         if sample.opinion.consequence == .refuse {
-            let metrics = house.metrics
+            let metrics = fixture.metrics
             #expect(metrics.gateRefused.sum == (sample.code == nil ? 0 : 1))
             #expect(metrics.gateNoted.sum == (sample.rule == .note && sample.code == nil ? 1 : 0))
         }
@@ -117,7 +117,7 @@ struct GateTests {
     @Test("the refusal says what it is and whom to ask, and nothing of how we know")
     func words() {
         gate.think(of: GateOpinion(.refuse, .order))
-        let answer = house(.slow).guest(from: IntakeFixture.foreign).ask(.connection)
+        let answer = fixture(.slow).guest(from: IntakeFixture.foreign).ask(.connection)
         #expect(
             answer
                 == .refuse(
@@ -130,8 +130,8 @@ struct GateTests {
     func slow() async {
         gate.think(of: GateOpinion(.refuse, .reputation))
         let pauses = Pauses()
-        let house = house(.slow, slowing: Slowing(pause: { await pauses.pause($0) }))
-        let guest = house.guest()
+        let fixture = fixture(.slow, slowing: Slowing(pause: { await pauses.pause($0) }))
+        let guest = fixture.guest()
         #expect(guest.askOnly(.connection) == nil)
         pauses.endOne()
         await guest.workUntilAnswered()
@@ -142,23 +142,23 @@ struct GateTests {
         await guest.workUntilAnswered()
         #expect(guest.lastAnswer == .accept)
         #expect(guest.recipient() == .accept, "recipients do not wait")
-        #expect(house.metrics.gateSlowed.sum == 1)
+        #expect(fixture.metrics.gateSlowed.sum == 1)
     }
 
     @Test("only so many wait at a time; who comes beyond them is sent away for now")
     func bounded() async {
         gate.think(of: GateOpinion(.slowDown, .word))
         let pauses = Pauses()
-        let house = house(.slow, slowing: Slowing(pause: { await pauses.pause($0) }))
+        let fixture = fixture(.slow, slowing: Slowing(pause: { await pauses.pause($0) }))
         let limit = Slowing.Limits().waitingMost
         let guests = (0..<limit).map { number in
-            house.guest(from: IPAddress("10.\(number / 250).\(number % 250).1")!)
+            fixture.guest(from: IPAddress("10.\(number / 250).\(number % 250).1")!)
         }
         for guest in guests { #expect(guest.askOnly(.connection) == nil) }
-        #expect(house.guest(from: IntakeFixture.foreign).askOnly(.connection)?.refusalCode == 421)
+        #expect(fixture.guest(from: IntakeFixture.foreign).askOnly(.connection)?.refusalCode == 421)
         for _ in guests { pauses.endOne() }
         for guest in guests { await guest.workUntilAnswered() }
-        let last = house.guest(from: IntakeFixture.foreign)
+        let last = fixture.guest(from: IntakeFixture.foreign)
         #expect(last.askOnly(.connection) == nil, "there is room again")
         pauses.endOne()
         await last.workUntilAnswered()
@@ -166,8 +166,8 @@ struct GateTests {
 
     @Test("a block that comes while a session stands acts at its next MAIL, and its release too")
     func later() {
-        let house = house(.slow)
-        let guest = house.guest()
+        let fixture = fixture(.slow)
+        let guest = fixture.guest()
         guest.hello()
         #expect(guest.mail() == .accept)
         guest.session.abortTransaction()
@@ -183,8 +183,8 @@ struct GateTests {
 
     @Test("an account that is blocked is refused at its next MAIL")
     func account() {
-        let house = house(.note)
-        let guest = house.guest(account: "bob")
+        let fixture = fixture(.note)
+        let guest = fixture.guest(account: "bob")
         guest.hello()
         gate.think(ofAccount: GateOpinion(.refuse, .order))
         #expect(
@@ -199,12 +199,12 @@ struct GateTests {
         "what a session does is counted once, by kind: relay attempts, unknown recipients, nonsense, good mail"
     )
     func counts() {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.gate = gate
             $0.reputation = .note
             $0.recipients = .listed(RecipientSet(["anna"]))
         }
-        let guest = house.guest(from: IntakeFixture.foreign)
+        let guest = fixture.guest(from: IntakeFixture.foreign)
         guest.hello()
         guest.mail()
         guest.recipient("x@elsewhere.example")
@@ -223,8 +223,8 @@ struct GateTests {
 
     @Test("good mail is counted some at a time")
     func batches() {
-        let house = house(.note)
-        let guest = house.guest()
+        let fixture = fixture(.note)
+        let guest = fixture.guest()
         guest.hello()
         for _ in 0..<20 { guest.send("Subject: x\r\n\r\n") }
         #expect(gate.counted.map(\.amount) == [GateMemory.goodBatch])
@@ -234,8 +234,8 @@ struct GateTests {
 
     @Test("where the listener's rule is off, nobody is asked and nothing counted")
     func off() {
-        let house = house(.off)
-        let guest = house.guest()
+        let fixture = fixture(.off)
+        let guest = fixture.guest()
         guest.hello()
         guest.send("Subject: x\r\n\r\n")
         guest.session.sawNonsense(3)

@@ -125,6 +125,6 @@ extension Answer {
     /// The code of a refusal.
     var refusalCode: UInt16? { if case .refuse(let reply) = self { reply.code } else { nil } }
 
-    /// The text of a positive reply of the house's own.
+    /// The text of a positive reply of the fixture's own.
     var text: String? { if case .reply(let reply) = self { reply.description } else { nil } }
 }

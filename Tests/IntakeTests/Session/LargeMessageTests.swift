@@ -22,13 +22,13 @@ struct LargeMessageTests {
         "is stored in chunks whose number, size and digest the envelope tells",
         arguments: [1, 700, 1_024, 5_000])
     func chunks(pieceOctets: Int) throws {
-        let house = IntakeFixture { $0.chunkOctets = 4_096 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = 4_096 }
+        let guest = fixture.guest()
         guest.hello()
         let content = Self.content(2_000)
         #expect(guest.send(content.pieces(of: pieceOctets))?.text != nil)
-        let envelope = try #require(house.queue.contents.envelopes.values.first)
-        let pieces = try #require(house.queue.contents.pieces[envelope.id])
+        let envelope = try #require(fixture.queue.contents.envelopes.values.first)
+        let pieces = try #require(fixture.queue.contents.pieces[envelope.id])
         #expect(envelope.chunkCount > 1)
         #expect(Int(envelope.chunkCount) == pieces.count)
         let stored = Array(pieces.joined())
@@ -38,39 +38,39 @@ struct LargeMessageTests {
         #expect(envelope.head.sizeOctets == stored.count - content.count)
         #expect(envelope.digest == digest.finish())
         #expect(stored.suffix(content.count).elementsEqual(content))
-        #expect(house.isClean)
+        #expect(fixture.isClean)
     }
 
     @Test("has no empty chunk if its header section fills the first one", arguments: ["", "body\r\n"])
     func headerFillsChunk(body: String) throws {
-        let house = IntakeFixture { $0.chunkOctets = Self.head.utf8.count }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = Self.head.utf8.count }
+        let guest = fixture.guest()
         guest.hello()
         #expect(guest.send(Array((Self.head + body).utf8).pieces(of: 1))?.text != nil)
-        #expect(house.onlyContent?.hasSuffix(Self.head + body) == true)
-        #expect(house.queue.contents.pieces.values.joined().allSatisfy { !$0.isEmpty })
-        #expect(house.feed.arrived.map(\.chunkCount) == [body.isEmpty ? 0 : 2])
-        #expect(house.isClean)
+        #expect(fixture.onlyContent?.hasSuffix(Self.head + body) == true)
+        #expect(fixture.queue.contents.pieces.values.joined().allSatisfy { !$0.isEmpty })
+        #expect(fixture.feed.arrived.map(\.chunkCount) == [body.isEmpty ? 0 : 2])
+        #expect(fixture.isClean)
     }
 
     @Test("that fits one chunk is one value of the store, without a digest")
     func small() throws {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.send(Self.content(10).pieces(of: 7))
-        let envelope = try #require(house.queue.contents.envelopes.values.first)
+        let envelope = try #require(fixture.queue.contents.envelopes.values.first)
         #expect(envelope.chunkCount == 0)
         #expect(envelope.digest.isEmpty)
-        #expect(house.queue.contents.pieces[envelope.id]?.count == 1)
+        #expect(fixture.queue.contents.pieces[envelope.id]?.count == 1)
     }
 
     @Test(
         "holds the client back while two chunks wait for the store, and lets it go on afterwards",
         arguments: [false, true])
     func backPressure(resets: Bool) {
-        let house = IntakeFixture { $0.chunkOctets = 4_096 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = 4_096 }
+        let guest = fixture.guest()
         guest.hello()
         guest.mail()
         guest.recipient()
@@ -87,14 +87,14 @@ struct LargeMessageTests {
         #expect(guest.resumed > 0)
         guest.session.disconnected()
         guest.work()
-        #expect(house.isClean)
+        #expect(fixture.isClean)
     }
 
     @Test("is dropped from the store when the client resets or goes away, whatever is still being written")
     func abandoned() {
         for worksFirst in [false, true] {
-            let house = IntakeFixture { $0.chunkOctets = 4_096 }
-            let guest = house.guest()
+            let fixture = IntakeFixture { $0.chunkOctets = 4_096 }
+            let guest = fixture.guest()
             guest.hello()
             guest.mail()
             guest.recipient()
@@ -105,15 +105,15 @@ struct LargeMessageTests {
             if worksFirst { guest.work() }
             guest.session.abortTransaction()
             guest.work()
-            #expect(house.queue.contents.pieces.isEmpty)
-            #expect(house.isClean)
+            #expect(fixture.queue.contents.pieces.isEmpty)
+            #expect(fixture.isClean)
         }
     }
 
     @Test("drops one message if all sessions would wait for each other")
     func noDeadlock() {
-        let house = IntakeFixture { $0.budgetOctets = 10_000 }
-        let (first, second) = (house.guest(), house.guest())
+        let fixture = IntakeFixture { $0.budgetOctets = 10_000 }
+        let (first, second) = (fixture.guest(), fixture.guest())
         let piece = [UInt8](repeating: 120, count: 4_000)
         for guest in [first, second] {
             guest.hello()
@@ -126,14 +126,14 @@ struct LargeMessageTests {
         #expect(second.session.content(piece, asker: second))
         first.work()
         #expect(first.resumed == 1)
-        #expect(house.budget.inUse == 8_000)
+        #expect(fixture.budget.inUse == 8_000)
     }
 
     @Test("stops the reading of all sessions that are over the common budget, until one gives back")
     func budget() {
-        let house = IntakeFixture { $0.budgetOctets = 10_000 }
-        let first = house.guest()
-        let second = house.guest()
+        let fixture = IntakeFixture { $0.budgetOctets = 10_000 }
+        let first = fixture.guest()
+        let second = fixture.guest()
         for guest in [first, second] {
             guest.hello()
             guest.mail()
@@ -149,7 +149,7 @@ struct LargeMessageTests {
         second.work()
         #expect(second.resumed == 1)
         second.session.abortTransaction()
-        #expect(house.budget.inUse == 0)
+        #expect(fixture.budget.inUse == 0)
     }
 }
 
@@ -160,7 +160,7 @@ struct IntakeFaultTests {
         _ content: [UInt8], failing call: Int, afterwards: Bool
     ) -> (Answer?, IntakeFixture, Bool) {
         let faulty = Mutex<FaultyStore?>(nil)
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.chunkOctets = 4_096
             $0.store = { queue in
                 let store = FaultyStore(queue, failingCall: call, afterwards: afterwards)
@@ -168,11 +168,11 @@ struct IntakeFaultTests {
                 return store
             }
         }
-        let guest = house.guest()
+        let guest = fixture.guest()
         guest.hello()
         let answer = guest.send(content.pieces(of: 1_000))
         guest.work()
-        return (answer, house, faulty.withLock { $0?.hasFailed ?? false })
+        return (answer, fixture, faulty.withLock { $0?.hasFailed ?? false })
     }
 
     @Test("cost no message that was answered 250, and no octet of the budget", arguments: [false, true])
@@ -182,19 +182,19 @@ struct IntakeFaultTests {
             for number in 0..<lines { content += Array("line \(number)\r\n".utf8) }
             var call = 1
             while true {  // ends: a run makes a bounded number of calls
-                let (answer, house, hasFailed) = run(content, failing: call, afterwards: afterwards)
-                let isStored = !house.queue.contents.envelopes.isEmpty
+                let (answer, fixture, hasFailed) = run(content, failing: call, afterwards: afterwards)
+                let isStored = !fixture.queue.contents.envelopes.isEmpty
                 if hasFailed {
                     #expect(answer?.refusalCode == 451, "call \(call)")
-                    #expect(house.feed.arrived.isEmpty)
+                    #expect(fixture.feed.arrived.isEmpty)
                     // What was written although the store said no may stay: the client sends it again.
                     #expect(!isStored || afterwards)
                 } else {
                     #expect(answer?.text != nil)
-                    #expect(isStored && house.feed.arrived.count == 1)
+                    #expect(isStored && fixture.feed.arrived.count == 1)
                 }
-                #expect(house.budget.inUse == 0, "call \(call)")
-                if !isStored { #expect(house.queue.contents.pieces.isEmpty, "call \(call)") }
+                #expect(fixture.budget.inUse == 0, "call \(call)")
+                if !isStored { #expect(fixture.queue.contents.pieces.isEmpty, "call \(call)") }
                 guard hasFailed else { break }
                 call += 1
             }

@@ -9,7 +9,7 @@ import Testing
 
 @Suite("Mail to localhost")
 struct LocalhostTests {
-    private static func house(_ kind: ClientIdentity.ListenerKind) throws -> IntakeFixture {
+    private static func fixture(_ kind: ClientIdentity.ListenerKind) throws -> IntakeFixture {
         let alias = try #require(Alias("root", targets: AliasTargets("a@example.net").targets))
         return IntakeFixture {
             $0.kind = kind
@@ -25,12 +25,12 @@ struct LocalhostTests {
         "from programs of this machine goes to the readers of this host's aliases",
         arguments: domains + ["relay"])
     func inside(_ domain: String) throws {
-        let house = try Self.house(.inside)
-        let guest = house.guest()
+        let fixture = try Self.fixture(.inside)
+        let guest = fixture.guest()
         guest.hello()
         let answer = guest.send("Subject: x\r\n\r\nx\r\n", to: ["root@\(domain)"])
         #expect(answer?.text?.hasPrefix("250") == true)
-        let envelope = try #require(house.queue.contents.envelopes.values.first)
+        let envelope = try #require(fixture.queue.contents.envelopes.values.first)
         #expect(envelope.recipients.map(\.mailbox.description) == ["a@example.net"])
         guest.mail()
         #expect(guest.recipient("nobody@\(domain)")?.refusalCode == 550)
@@ -38,7 +38,7 @@ struct LocalhostTests {
 
     @Test("from strangers is refused", arguments: domains)
     func strangers(_ domain: String) throws {
-        let guest = try Self.house(.mx).guest(from: IntakeFixture.foreign)
+        let guest = try Self.fixture(.mx).guest(from: IntakeFixture.foreign)
         guest.hello()
         guest.mail()
         #expect(guest.recipient("root@\(domain)")?.refusalCode == 550)

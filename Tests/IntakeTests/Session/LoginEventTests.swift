@@ -52,12 +52,12 @@ struct LoginEventTests {
         ])
     func names(_ sample: Case) throws {
         let accounts = try Self.accounts()
-        let house = IntakeFixture { $0.accounts = accounts }
-        let guest = house.guest(from: IntakeFixture.foreign)
+        let fixture = IntakeFixture { $0.accounts = accounts }
+        let guest = fixture.guest(from: IntakeFixture.foreign)
         guest.hello()
-        let before = house.events.lines.count
+        let before = fixture.events.lines.count
         for step in sample.steps { guest.ask(.authenticate(step)) }
-        let told = house.events.lines.dropFirst(before)
+        let told = fixture.events.lines.dropFirst(before)
         #expect(told.count == 1 && told.allSatisfy { $0.contains(sample.fields) }, "\(told)")
         #expect(told.allSatisfy { !$0.contains("sesame") })
     }

@@ -12,8 +12,8 @@ struct OverdueTests {
 
     /// A guest at the end of data, with a store that has fallen silent.
     private func stalled(begun: Bool, chunked: Bool) -> (IntakeFixture, Guest) {
-        let house = IntakeFixture { $0.chunkOctets = chunked ? 4_096 : 256 * 1024 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = chunked ? 4_096 : 256 * 1024 }
+        let guest = fixture.guest()
         guest.hello()
         guest.mail()
         guest.recipient()
@@ -22,43 +22,43 @@ struct OverdueTests {
         for piece in Array(text.utf8).pieces(of: 4_096) where !guest.session.content(piece, asker: guest) {
             guest.work()
         }
-        house.queue.stall(begun: begun)
+        fixture.queue.stall(begun: begun)
         #expect(guest.ask(.endOfMessage(MessageFacts(sizeOctets: text.utf8.count))) == nil)
-        return (house, guest)
+        return (fixture, guest)
     }
 
     @Test(
         "is taken back while it has only waited, and refused: it will not come twice",
         arguments: [false, true])
     func withdrawn(chunked: Bool) {
-        let (house, guest) = stalled(begun: false, chunked: chunked)
+        let (fixture, guest) = stalled(begun: false, chunked: chunked)
         guest.withdraw()
         #expect(guest.lastAnswer?.refusalCode == 451)
-        house.queue.proceed()
+        fixture.queue.proceed()
         guest.work()
-        #expect(house.queue.contents.envelopes.isEmpty)
-        #expect(house.isClean)
+        #expect(fixture.queue.contents.envelopes.isEmpty)
+        #expect(fixture.isClean)
         #expect(guest.send(Self.letter)?.text != nil)
     }
 
     @Test("is answered by the store alone once the disk may have it", arguments: [false, true])
     func begun(chunked: Bool) {
-        let (house, guest) = stalled(begun: true, chunked: chunked)
+        let (fixture, guest) = stalled(begun: true, chunked: chunked)
         guest.withdraw()
         #expect(guest.lastAnswer == nil)
-        house.queue.proceed()
+        fixture.queue.proceed()
         guest.work()
         #expect(guest.lastAnswer?.text != nil)
-        #expect(house.queue.contents.envelopes.count == 1)
+        #expect(fixture.queue.contents.envelopes.count == 1)
         guest.withdraw()
-        #expect(house.queue.contents.envelopes.count == 1)
-        #expect(house.isClean)
+        #expect(fixture.queue.contents.envelopes.count == 1)
+        #expect(fixture.isClean)
     }
 
     @Test("is dropped while its chunks are still on their way")
     func chunksUnderWay() {
-        let house = IntakeFixture { $0.chunkOctets = 4_096 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.chunkOctets = 4_096 }
+        let guest = fixture.guest()
         guest.hello()
         guest.mail()
         guest.recipient()
@@ -68,10 +68,10 @@ struct OverdueTests {
         #expect(guest.askOnly(.endOfMessage(MessageFacts(sizeOctets: text.count))) == nil)
         guest.withdraw()
         #expect(guest.lastAnswer?.refusalCode == 451)
-        #expect(house.events.lines.last?.contains("timed out waiting for the store") == true)
+        #expect(fixture.events.lines.last?.contains("timed out waiting for the store") == true)
         guest.work()
-        #expect(house.queue.contents.envelopes.isEmpty)
-        #expect(house.isClean)
+        #expect(fixture.queue.contents.envelopes.isEmpty)
+        #expect(fixture.isClean)
         #expect(guest.send(Self.letter)?.text != nil)
     }
 }

@@ -24,21 +24,22 @@ struct ProxiedClientTests {
 
     @Test("that has logged in there has the rights of its account, and no others")
     func login() {
-        let house = IntakeFixture { $0.kind = .submission }
-        let guest = Guest(house.flow, facts(IntakeFixture.foreign, login: "sender@example.test"))
+        let fixture = IntakeFixture { $0.kind = .submission }
+        let guest = Guest(fixture.flow, facts(IntakeFixture.foreign, login: "sender@example.test"))
         guest.hello()
         #expect(guest.mail("boss@example.test")?.refusalCode == 553)
         #expect(guest.send(message)?.text != nil)
         #expect(guest.send("From: boss@example.test\r\n\r\n")?.refusalCode == 550)
-        let envelope = house.queue.contents.envelopes.values.first
+        let envelope = fixture.queue.contents.envelopes.values.first
         #expect(envelope?.origin.account == "sender@example.test")
-        #expect(house.events.lines.contains { $0.contains("\"authentication\"") && $0.contains("accepted") })
+        #expect(
+            fixture.events.lines.contains { $0.contains("\"authentication\"") && $0.contains("accepted") })
     }
 
     @Test("that has not logged in there is a stranger where accounts are needed")
     func noLogin() {
-        let house = IntakeFixture { $0.kind = .submission }
-        let guest = Guest(house.flow, facts(IntakeFixture.foreign))
+        let fixture = IntakeFixture { $0.kind = .submission }
+        let guest = Guest(fixture.flow, facts(IntakeFixture.foreign))
         guest.hello()
         #expect(guest.mail()?.refusalCode == 530)
     }
@@ -50,21 +51,21 @@ struct ProxiedClientTests {
         for byXclient in [true, false] {
             let guest = Guest(IntakeFixture().flow, facts(IntakeFixture.foreign, byXclient: byXclient))
             guest.session.tlsEstablished(certified)
-            let standing = try #require(guest.session as? IntakeSession).standing
+            let clientIdentity = try #require(guest.session as? IntakeSession).clientIdentity
             // Behind a PROXY header TLS is the client's own.
-            #expect(standing.certificateFingerprint == (byXclient ? nil : "00ff"))
-            #expect(standing.certificateNames == (byXclient ? [] : ["proxy.example"]))
+            #expect(clientIdentity.certificateFingerprint == (byXclient ? nil : "00ff"))
+            #expect(clientIdentity.certificateNames == (byXclient ? [] : ["proxy.example"]))
         }
     }
 
     @Test("whose address nobody knows does not fill the sessions of all others like it")
     func hiddenSessions() {
-        let house = IntakeFixture {
+        let fixture = IntakeFixture {
             $0.sessionLimits.perNetwork = 1
             $0.sessionLimits.total = 4
         }
         func enter(_ client: IPAddress) -> UInt16? {
-            Guest(house.flow, facts(client, byXclient: false)).ask(.connection)?.refusalCode
+            Guest(fixture.flow, facts(client, byXclient: false)).ask(.connection)?.refusalCode
         }
         #expect(enter(ConnectionFacts.unknownClient) == nil)
         #expect(enter(ConnectionFacts.unknownClient) == nil)
@@ -75,8 +76,8 @@ struct ProxiedClientTests {
     @Test("whose address nobody knows may send to our domains, and nowhere else, even if all the world may")
     func unknownAddress() {
         for byXclient in [true, false] {
-            let house = IntakeFixture { $0.networks = NetworkSet([Network("0.0.0.0/0")!]) }
-            let guest = Guest(house.flow, facts(ConnectionFacts.unknownClient, byXclient: byXclient))
+            let fixture = IntakeFixture { $0.networks = NetworkSet([Network("0.0.0.0/0")!]) }
+            let guest = Guest(fixture.flow, facts(ConnectionFacts.unknownClient, byXclient: byXclient))
             guest.hello()
             #expect(guest.mail() == .accept)
             #expect(guest.recipient("known@example.test") == .accept)
@@ -86,32 +87,32 @@ struct ProxiedClientTests {
 
     @Test("cannot name another client, though its proxy could")
     func noSecondXclient() {
-        let house = IntakeFixture { $0.xclientPeers = NetworkSet([Network("192.0.2.0/24")!]) }
+        let fixture = IntakeFixture { $0.xclientPeers = NetworkSet([Network("192.0.2.0/24")!]) }
         let named = facts(IntakeFixture.foreign)
-        #expect(house.guest().ask(.xclient(named)) == .accept)
+        #expect(fixture.guest().ask(.xclient(named)) == .accept)
         // Named by XCLIENT with an address that is listed, and by a PROXY header with one that is not.
-        #expect(Guest(house.flow, facts(IntakeFixture.inside)).ask(.xclient(named))?.refusalCode == 550)
+        #expect(Guest(fixture.flow, facts(IntakeFixture.inside)).ask(.xclient(named))?.refusalCode == 550)
         #expect(
-            Guest(house.flow, facts(IntakeFixture.foreign, byXclient: false)).ask(.xclient(named))?
+            Guest(fixture.flow, facts(IntakeFixture.foreign, byXclient: false)).ask(.xclient(named))?
                 .refusalCode
                 == 550)
     }
 
     @Test("takes the place of its proxy among the open sessions, and leaves it again")
     func census() {
-        let house = IntakeFixture { $0.sessionLimits.perNetwork = 1 }
-        let proxy = house.guest(from: IntakeFixture.cloud)
+        let fixture = IntakeFixture { $0.sessionLimits.perNetwork = 1 }
+        let proxy = fixture.guest(from: IntakeFixture.cloud)
         proxy.hello()
-        #expect(house.census.total == 1)
+        #expect(fixture.census.total == 1)
         // As the shell does it: the old session ends, and the new one is asked about.
         proxy.session.disconnected()
-        let client = Guest(house.flow, facts(IntakeFixture.foreign))
+        let client = Guest(fixture.flow, facts(IntakeFixture.foreign))
         #expect(client.ask(.connection) == .accept)
-        #expect(house.census.total == 1)
-        #expect(Guest(house.flow, facts(IntakeFixture.foreign)).ask(.connection)?.refusalCode == 421)
-        #expect(house.guest(from: IntakeFixture.cloud).ask(.connection) == .accept)
+        #expect(fixture.census.total == 1)
+        #expect(Guest(fixture.flow, facts(IntakeFixture.foreign)).ask(.connection)?.refusalCode == 421)
+        #expect(fixture.guest(from: IntakeFixture.cloud).ask(.connection) == .accept)
         client.session.disconnected()
-        #expect(house.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
-        #expect(house.metrics.sessionsOpened.value == 3)
+        #expect(fixture.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
+        #expect(fixture.metrics.sessionsOpened.value == 3)
     }
 }

@@ -15,14 +15,15 @@ struct RefusalTests {
 
     @Test("relaying for strangers: 550 at RCPT, an event, and nothing in the queue")
     func noRight() {
-        let house = IntakeFixture()
-        let guest = house.guest(from: IntakeFixture.foreign)
+        let fixture = IntakeFixture()
+        let guest = fixture.guest(from: IntakeFixture.foreign)
         guest.hello()
         #expect(guest.mail("x@example.org") == .accept)
         #expect(guest.recipient("y@example.net")?.refusalCode == 550)
         #expect(guest.recipient("known@example.test") == .accept)
-        #expect(house.events.lines.contains { $0.contains("\"rejection\"") && $0.contains("y@example.net") })
-        #expect(house.queue.contents.envelopes.isEmpty)
+        #expect(
+            fixture.events.lines.contains { $0.contains("\"rejection\"") && $0.contains("y@example.net") })
+        #expect(fixture.queue.contents.envelopes.isEmpty)
     }
 
     @Test(
@@ -44,28 +45,28 @@ struct RefusalTests {
             ("a@example.test", "X-OriginatorOrg: example.test\r\n\r\n", false),
         ])
     func shared(sender: String, content: String, isTaken: Bool) {
-        let house = IntakeFixture()
-        let guest = house.guest(from: IntakeFixture.cloud)
+        let fixture = IntakeFixture()
+        let guest = fixture.guest(from: IntakeFixture.cloud)
         guest.hello()
         let answer = guest.send(content, from: sender)
         #expect(answer?.refusalCode == (isTaken ? nil : 550), "\(String(describing: answer))")
-        #expect(house.queue.contents.envelopes.count == (isTaken ? 1 : 0))
-        #expect(house.isClean)
+        #expect(fixture.queue.contents.envelopes.count == (isTaken ? 1 : 0))
+        #expect(fixture.isClean)
     }
 
     @Test("a network that a reload takes away loses its right at the next message of an open session")
     func networkIsTakenAway() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         #expect(guest.send(message)?.refusalCode == nil)
         #expect(guest.mail() == .accept)
         var wishes = IntakeFixture.Wishes()
         wishes.networks = NetworkSet()
-        house.flow.adopt(IntakeFixture.policy(wishes))
+        fixture.flow.adopt(IntakeFixture.policy(wishes))
         #expect(guest.recipient() == .accept)  // what was begun ends as it began
         #expect(guest.send(message)?.refusalCode == 550)
-        #expect(house.queue.contents.envelopes.count == 1)
+        #expect(fixture.queue.contents.envelopes.count == 1)
     }
 
     @Test("an account that is taken away, or gets another password, is logged out at its next message")
@@ -80,56 +81,56 @@ struct RefusalTests {
             (try accounts("pencil"), nil), (try accounts("eraser"), 421), (AccountTable(), 421),
         ]
         for (after, code) in cases {
-            let house = IntakeFixture {
+            let fixture = IntakeFixture {
                 $0.kind = .submission
                 $0.accounts = before
             }
-            let guest = house.guest(from: IntakeFixture.foreign, account: "sender@example.test")
+            let guest = fixture.guest(from: IntakeFixture.foreign, account: "sender@example.test")
             guest.hello()
             #expect(guest.mail() == .accept)
-            house.flow.authenticator.adopt(after)
+            fixture.flow.authenticator.adopt(after)
             #expect(guest.mail()?.refusalCode == code)
-            #expect(house.events.lines.contains { $0.contains("\"rejection\"") } == (code != nil))
+            #expect(fixture.events.lines.contains { $0.contains("\"rejection\"") } == (code != nil))
         }
     }
 
     @Test("what the session refuses by itself is written down and counted")
     func unaskedRefusals() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         guest.mail("x@example.org")
         guest.recipient("y@example.net")
         guest.session.refused(Reply(552, EnhancedStatus(5, 3, 4), "message too large"), .content)
-        #expect(house.metrics.refusals[.content].value == 1)
+        #expect(fixture.metrics.refusals[.content].value == 1)
         #expect(
-            house.events.lines.contains { line in
+            fixture.events.lines.contains { line in
                 ["\"rejection\"", "x@example.org", "y@example.net", "552 5.3.4"].allSatisfy(line.contains)
             })
     }
 
     @Test("what was not understood is written down as it came")
     func misunderstood() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
         let bad = Reply(501, EnhancedStatus(5, 1, 3), "recipient address has invalid syntax")
         guest.session.refused(bad, .hello("two words"))
         guest.session.refused(bad, .sender("<a b@example.org>"))
         guest.mail("x@example.org")
         guest.session.refused(bad, .address("<c d@example.net>"))
-        let lines = house.events.lines.filter { $0.contains("\"rejection\"") && $0.contains("501 5.1.3") }
+        let lines = fixture.events.lines.filter { $0.contains("\"rejection\"") && $0.contains("501 5.1.3") }
         #expect(lines.count == 3)
         #expect(lines[0].contains("\"hello\":\"two words\""))
         #expect(lines[1].contains("\"from\":\"<a b@example.org>\""))
         #expect(lines[2].contains("\"from\":\"x@example.org\",\"to\":\"<c d@example.net>\""))
-        #expect(house.metrics.refusals[.hello].value == 1 && house.metrics.refusals[.mail].value == 1)
+        #expect(fixture.metrics.refusals[.hello].value == 1 && fixture.metrics.refusals[.mail].value == 1)
     }
 
     @Test("a shared network's sender of another domain: at RCPT already")
     func sharedSender() {
-        let house = IntakeFixture()
-        let guest = house.guest(from: IntakeFixture.cloud)
+        let fixture = IntakeFixture()
+        let guest = fixture.guest(from: IntakeFixture.cloud)
         guest.hello()
         guest.mail("a@example.org")
         #expect(guest.recipient()?.refusalCode == 550)
@@ -137,84 +138,84 @@ struct RefusalTests {
 
     @Test("a message that has seen a hundred relays")
     func loops() {
-        let house = IntakeFixture { $0.hopLimit = 3 }
-        let guest = house.guest()
+        let fixture = IntakeFixture { $0.hopLimit = 3 }
+        let guest = fixture.guest()
         guest.hello()
         let hop = "Received: from a by b; Mon, 1 Jan 2024 00:00:00 +0000\r\n"
         #expect(guest.send(hop + hop + message)?.text != nil)
         let answer = guest.send(hop + hop + hop + message)
-        let id = house.queue.contents.ledger.keys.first { house.queue.contents.envelopes[$0] == nil }
+        let id = fixture.queue.contents.ledger.keys.first { fixture.queue.contents.envelopes[$0] == nil }
         let text = "Too many hops: mail loop detected (id \(id?.description ?? ""))"
         #expect(
             answer
                 == .refuse(Reply(554, EnhancedStatus(5, 4, 6), text))
         )
-        #expect(house.queue.contents.envelopes.count == 1)
+        #expect(fixture.queue.contents.envelopes.count == 1)
     }
 
     @Test("a header section longer than the first chunk, whether the message is large or small")
     func longHeader() {
         for tail in [0, 100_000] {
-            let house = IntakeFixture { $0.chunkOctets = 8_192 }
-            let guest = house.guest()
+            let fixture = IntakeFixture { $0.chunkOctets = 8_192 }
+            let guest = fixture.guest()
             guest.hello()
             let field = "X-Long: " + String(repeating: "x", count: 900) + "\r\n"
             let content = String(repeating: field, count: 10) + "\r\n" + String(repeating: "y", count: tail)
             #expect(guest.send(Array(content.utf8).pieces(of: 1_000))?.refusalCode == 552)
-            #expect(house.queue.contents.envelopes.isEmpty)
-            #expect(house.isClean)
+            #expect(fixture.queue.contents.envelopes.isEmpty)
+            #expect(fixture.isClean)
         }
     }
 
     @Test("new mail while the store is full or sick, at MAIL; what it says is temporary")
     func storeRefuses() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
-        house.queue.intakeRefusal = .full
+        fixture.queue.intakeRefusal = .full
         #expect(guest.mail()?.refusalCode == 452)
-        #expect(house.events.lines.contains { $0.contains("\"rejection\"") && $0.contains("452 4.3.1") })
-        house.queue.intakeRefusal = .sick(detail: "secret detail")
+        #expect(fixture.events.lines.contains { $0.contains("\"rejection\"") && $0.contains("452 4.3.1") })
+        fixture.queue.intakeRefusal = .sick(detail: "secret detail")
         #expect(
             guest.mail()
                 == .refuse(Reply(451, EnhancedStatus(4, 3, 0), "Queue not available, try again later")))
-        house.queue.intakeRefusal = nil
+        fixture.queue.intakeRefusal = nil
         #expect(guest.send(message)?.text != nil)
     }
 
     @Test(
         "new mail that nobody would deliver: 451 at MAIL, without a word of why, and none once that is over")
     func barred() {
-        let house = IntakeFixture()
-        let guest = house.guest()
+        let fixture = IntakeFixture()
+        let guest = fixture.guest()
         guest.hello()
-        house.flow.bar.set("this node was evicted")
+        fixture.flow.bar.set("this node was evicted")
         let reply = Reply(451, EnhancedStatus(4, 3, 2), "System not accepting messages now, try again later")
         #expect(guest.mail() == .refuse(reply))
-        house.flow.bar.set(nil)
+        fixture.flow.bar.set(nil)
         #expect(guest.send(message)?.text != nil)
     }
 
     @Test("mail without an account where accounts are needed")
     func submission() {
-        let house = IntakeFixture { $0.kind = .submission }
-        let guest = house.guest(from: IntakeFixture.foreign)
+        let fixture = IntakeFixture { $0.kind = .submission }
+        let guest = fixture.guest(from: IntakeFixture.foreign)
         guest.hello()
         #expect(guest.mail()?.refusalCode == 530)
     }
 
     @Test("more sessions than one network may have, but not those of networks that we trust")
     func census() {
-        let house = IntakeFixture { $0.sessionLimits.perNetwork = 2 }
-        let guests = (0..<4).map { _ in house.guest(from: IntakeFixture.foreign) }
+        let fixture = IntakeFixture { $0.sessionLimits.perNetwork = 2 }
+        let guests = (0..<4).map { _ in fixture.guest(from: IntakeFixture.foreign) }
         #expect(guests.map { $0.ask(.connection)?.refusalCode } == [nil, nil, 421, 421])
-        let neighbours = (0..<4).map { _ in house.guest() }
+        let neighbours = (0..<4).map { _ in fixture.guest() }
         #expect(neighbours.allSatisfy { $0.ask(.connection) == .accept })
         for guest in guests + neighbours {
             guest.session.disconnected()
             guest.session.disconnected()
         }
-        #expect(house.census.total == 0)
-        #expect(house.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
+        #expect(fixture.census.total == 0)
+        #expect(fixture.guest(from: IntakeFixture.foreign).ask(.connection) == .accept)
     }
 }

@@ -14,7 +14,7 @@ struct VerdictIntakeTests {
     private let gate = StubGate()
     private static let text = String(repeating: "Dear customer, your parcel waits for you! ", count: 4)
 
-    private func house(_ rule: CampaignRule, chunkOctets: Int = 256 * 1024) -> IntakeFixture {
+    private func fixture(_ rule: CampaignRule, chunkOctets: Int = 256 * 1024) -> IntakeFixture {
         IntakeFixture {
             $0.gate = gate
             $0.reputation = .note
@@ -99,12 +99,12 @@ struct VerdictIntakeTests {
         "what is taken bears its fingerprints in the queue, in one chunk or in many",
         arguments: [256 * 1024, 1024])
     func stored(_ chunkOctets: Int) {
-        let house = house(.reject, chunkOctets: chunkOctets)
-        let guest = house.guest()
+        let fixture = fixture(.reject, chunkOctets: chunkOctets)
+        let guest = fixture.guest()
         guest.hello()
         let file = String(repeating: "%PDF", count: 1000)
         #expect(guest.send(Self.multipart(text: Self.text, file: file))?.text?.hasPrefix("250") == true)
-        #expect(house.feed.arrived.first?.fingerprints.map(\.kind) == [.body, .attachment])
+        #expect(fixture.feed.arrived.first?.fingerprints.map(\.kind) == [.body, .attachment])
         #expect(gate.shown.count == 1)
     }
 
@@ -112,17 +112,17 @@ struct VerdictIntakeTests {
     func rejected() {
         gate.think(
             verdict: CampaignOpinion(.act, Self.body(Self.text), isOrder: true, reason: "condemned"))
-        let house = house(.reject, chunkOctets: 1024)
-        let guest = house.guest()
+        let fixture = fixture(.reject, chunkOctets: 1024)
+        let guest = fixture.guest()
         guest.hello()
         let answer = guest.send(Self.multipart(text: Self.text, file: String(repeating: "x", count: 5000)))
         #expect(answer?.refusalCode == 550)
-        #expect(house.isClean && house.queue.contents.envelopes.isEmpty)
-        let history = house.queue.contents.ledger.values.joined().map {
+        #expect(fixture.isClean && fixture.queue.contents.envelopes.isEmpty)
+        let history = fixture.queue.contents.ledger.values.joined().map {
             String(decoding: $0.line, as: UTF8.self)
         }
         #expect(history.count == 1 && history[0].contains("campaign 0.0: condemned"))
-        #expect(house.metrics.verdictDeeds[.rejected].value == 1)
+        #expect(fixture.metrics.campaignActions[.rejected].value == 1)
     }
 
     @Test("what one other node says is held, with the reason that operators read")
@@ -130,23 +130,23 @@ struct VerdictIntakeTests {
         let fingerprint = Self.body(Self.text)
         gate.think(
             verdict: CampaignOpinion(.hold, fingerprint, isOrder: false, reason: "a campaign, says node 2"))
-        let house = house(.reject)
-        let guest = house.guest()
+        let fixture = fixture(.reject)
+        let guest = fixture.guest()
         guest.hello()
         guest.send("Subject: x\r\n\r\n\(Self.text)\r\n")
-        let hold = house.feed.arrived.first?.hold
+        let hold = fixture.feed.arrived.first?.hold
         #expect(hold?.by == fingerprint.map { "verdict:\($0)" })
         #expect(hold?.reason == "a campaign, says node 2")
-        #expect(house.metrics.verdictDeeds[.held].value == 1)
+        #expect(fixture.metrics.campaignActions[.held].value == 1)
     }
 
     @Test("where verdicts are off, nobody looks for fingerprints")
     func off() {
-        let house = house(.off)
-        let guest = house.guest()
+        let fixture = fixture(.off)
+        let guest = fixture.guest()
         guest.hello()
         guest.send("Subject: x\r\n\r\n\(Self.text)\r\n")
         #expect(gate.shown.isEmpty)
-        #expect(house.feed.arrived.first?.fingerprints == [])
+        #expect(fixture.feed.arrived.first?.fingerprints == [])
     }
 }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import SMTPProtocol
 
-@Suite("What the house is told of MAIL, RCPT and EHLO")
+@Suite("What the receiver is told of MAIL, RCPT and EHLO")
 struct ParameterTests {
     private func questions(_ lines: String) -> [Question] {
         var options = SessionOptions.testing

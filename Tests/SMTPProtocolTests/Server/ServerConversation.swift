@@ -2,7 +2,7 @@ import MailValues
 
 @testable import SMTPProtocol
 
-/// A server session with a small house behind it, and all that came of it.
+/// A server session with a small receiver behind it, and all that came of it.
 struct ServerConversation {
     enum Answering { case atOnce, whenTold }
 
@@ -99,7 +99,7 @@ struct ServerConversation {
         }
     }
 
-    /// The house: what it thinks stands in the local parts and in the message.
+    /// The receiver: what it thinks stands in the local parts and in the message.
     private mutating func answer(to question: Question) -> Answer {
         switch question {
         case .connection, .hello, .xclient: return .accept

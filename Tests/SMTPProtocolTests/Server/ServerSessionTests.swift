@@ -65,7 +65,7 @@ struct ServerSessionTests {
         #expect(actions == [.send(Reply(220, nil, "mx.example.org ESMTP"))])
     }
 
-    @Test("while the house thinks, only so much is read")
+    @Test("while the receiver thinks, only so much is read")
     func wantsInput() {
         var options = SessionOptions.testing
         options.limits.pipelinedOctets = 100
@@ -266,8 +266,8 @@ struct ServerSessionTests {
         #expect(talk.sentText.hasSuffix("421 4.4.2 timeout exceeded\r\n"))
     }
 
-    @Test("a house that never answers does not keep the client for ever")
-    func silentHouse() {
+    @Test("a receiver that never answers does not keep the client for ever")
+    func silentReceiver() {
         var talk = ServerConversation(answering: .whenTold)
         #expect(talk.session.deadline == talk.now + .seconds(540))
         talk.now = talk.now + .seconds(540)
@@ -277,7 +277,7 @@ struct ServerSessionTests {
     }
 
     @Test(
-        "a message that may be stored already is never refused: the house says what became of it, however late"
+        "a message that may be stored already is never refused: the receiver says what became of it, however late"
     )
     func overdueMessage() {
         let answers: [(Answer?, String)] = [
@@ -314,7 +314,7 @@ struct ServerSessionTests {
         }
     }
 
-    @Test("what it refuses without asking is told to the house, while the transaction is still there")
+    @Test("what it refuses without asking is told to the receiver, while the transaction is still there")
     func unaskedRefusals() {
         let sender = Mailbox(localPart: "a", domain: Domain("b.example"))
         let cases: [(String, Refused, UInt16)] = [
@@ -348,7 +348,7 @@ struct ServerSessionTests {
     // MARK: The end
 
     @Test(
-        "a transaction that is lost is told to the house, once",
+        "a transaction that is lost is told to the receiver, once",
         arguments: ["RSET\r\n", "EHLO x\r\n", "QUIT\r\n", "BDAT 1 LOST\r\nxRSET\r\n"])
     func aborts(_ ending: String) {
         var talk = ServerConversation()

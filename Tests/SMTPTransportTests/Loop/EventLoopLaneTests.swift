@@ -51,10 +51,10 @@ struct EventLoopLaneTests {
 
     @Test("closes its connections when it stops")
     func closesConnections() async throws {
-        let server = try await HouseServer()
+        let server = try await TestServer()
         let client = try await server.greeted()
         await server.stop()
         #expect(try await client.reply() == nil)
-        #expect(server.house.seen.disconnected == 1)
+        #expect(server.intake.seen.disconnected == 1)
     }
 }

@@ -18,7 +18,7 @@ struct AcceptorTests {
     private func listener(_ reports: Reports, pause: Duration) async throws -> OpenListener {
         let server = SMTPServer(lanes: .shared) { Timestamp(milliseconds: 0) }
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
-        var settings = SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session }
+        var settings = SMTPListenerSettings(name: "mx", receivers: FakeIntake()) { _ in session }
         settings.acceptPause = pause
         settings.report = { reports.add($0) }
         return try server.serve(BoundSocket(address: IPAddress("127.0.0.1")!, port: 0), settings)

@@ -10,7 +10,7 @@ struct RestingSocketTests {
     func restAndResume() async throws {
         let server = SMTPServer(lanes: .shared) { Timestamp(milliseconds: 0) }
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
-        let settings = SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session }
+        let settings = SMTPListenerSettings(name: "mx", receivers: FakeIntake()) { _ in session }
         let loopback = IPAddress("127.0.0.1")!
         // A port that the system chose is lost at rest, so one that is free is named.
         let probe = try server.serve(BoundSocket(address: loopback, port: 0), settings)
@@ -31,7 +31,7 @@ struct RestingSocketTests {
     func restBeforeServing() async throws {
         let server = SMTPServer(lanes: .shared) { Timestamp(milliseconds: 0) }
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
-        let settings = SMTPListenerSettings(name: "mx", receivers: WatchedHouse()) { _ in session }
+        let settings = SMTPListenerSettings(name: "mx", receivers: FakeIntake()) { _ in session }
         let loopback = IPAddress("127.0.0.1")!
         let probe = try server.serve(BoundSocket(address: loopback, port: 0), settings)
         let port = probe.port
@@ -49,7 +49,7 @@ struct RestingSocketTests {
 
     @Test("a drain that was taken back lets sessions begin, and cuts none of them when its grace is over")
     func drainTakenBack() async throws {
-        let server = try await HouseServer()
+        let server = try await TestServer()
         let old = try await server.greeted()
         #expect(try await old.ask("MAIL FROM:<a@example.org>")?.hasPrefix("250") == true)
         let drain = Task { await server.server.drain(grace: .seconds(3_600)) }

@@ -7,8 +7,8 @@ import Testing
 struct ServerProxyTests {
     private func server(
         _ peers: String = "127.0.0.0/8", timeout: Duration = .seconds(3_600)
-    ) async throws -> HouseServer {
-        try await HouseServer(listener: {
+    ) async throws -> TestServer {
+        try await TestServer(listener: {
             $0.proxyPeers = NetworkSet([Network(peers)!])
             $0.proxyHeaderTimeout = timeout
         })
@@ -29,7 +29,7 @@ struct ServerProxyTests {
                 try await client.send(Array(header[start..<min(start + cut, header.count)]))
             }
             #expect(try await client.codes(1) == ["220"])
-            let facts = try #require(server.house.seen.facts.last)
+            let facts = try #require(server.intake.seen.facts.last)
             #expect(facts.client == IPAddress("192.0.2.7") && facts.clientPort == 4_660)
             #expect(facts.local == IPAddress("192.0.2.25") && facts.localPort == 25)
             #expect(facts.proxy == IPAddress("127.0.0.1"))
@@ -48,19 +48,20 @@ struct ServerProxyTests {
         try await client.send(header)
         let code = try await client.codes(1)
         #expect(["500", "502", "421", "554", "end"].contains(code[0]), "\(code)")
-        #expect(server.house.seen.facts.allSatisfy { $0.client == IPAddress("127.0.0.1") && $0.proxy == nil })
+        #expect(
+            server.intake.seen.facts.allSatisfy { $0.client == IPAddress("127.0.0.1") && $0.proxy == nil })
         await server.stop()
     }
 
     @Test("that say UNKNOWN bring a client without an address, and none of the proxy's rights")
     func unknown() async throws {
         let everybody = NetworkSet([Network("0.0.0.0/0")!])
-        let server = try await HouseServer(
+        let server = try await TestServer(
             { $0.xclientPeers = everybody }, listener: { $0.proxyPeers = everybody })
         let client = try await server.connect()
         try await client.send("PROXY UNKNOWN\r\n")
         #expect(try await client.codes(1) == ["220"])
-        let facts = try #require(server.house.seen.facts.last)
+        let facts = try #require(server.intake.seen.facts.last)
         #expect(!facts.isClientKnown && !facts.isHealthCheck && facts.proxy == IPAddress("127.0.0.1"))
         #expect(try await client.ask("EHLO client.example.test")?.contains("XCLIENT") == false)
         #expect(try await client.ask("XCLIENT ADDR=192.0.2.7")?.hasPrefix("500") == true)
@@ -71,13 +72,13 @@ struct ServerProxyTests {
     @Test("name a client that may not say XCLIENT, though its proxy may")
     func clientBehindProxy() async throws {
         let proxies = NetworkSet([Network("127.0.0.0/8")!])
-        let server = try await HouseServer(
+        let server = try await TestServer(
             { $0.xclientPeers = proxies }, listener: { $0.proxyPeers = proxies })
         let client = try await server.connect()
         try await client.send(Self.text)
         #expect(try await client.codes(1) == ["220"])
         #expect(try await client.ask("XCLIENT ADDR=10.0.0.1 LOGIN=anna")?.hasPrefix("500") == true)
-        #expect(server.house.seen.facts.count == 1)
+        #expect(server.intake.seen.facts.count == 1)
         await server.stop()
     }
 
@@ -101,7 +102,7 @@ struct ServerProxyTests {
         let client = try await server.connect()
         try await client.send(header)
         #expect(try await client.reply() == nil)
-        #expect(server.house.seen.facts.isEmpty)
+        #expect(server.intake.seen.facts.isEmpty)
         await server.stop()
     }
 

@@ -7,13 +7,13 @@ import Testing
 @Suite("A client that does not read its replies")
 struct SlowReaderTests {
     private let end = ManualConnection(keepsBoundaries: false)
-    private let house = WatchedHouse()
+    private let intake = FakeIntake()
 
     init() {
         let session = SessionSettings(SessionOptions(hostname: Domain("mx.example.test")))
         let address = IPAddress("192.0.2.25")!
         let listener = ListenerContext(
-            settings: SMTPListenerSettings(name: "mx", receivers: house) { _ in session },
+            settings: SMTPListenerSettings(name: "mx", receivers: intake) { _ in session },
             registry: SessionRegistry(), clock: { Timestamp(seconds: 0) })
         let facts = ConnectionFacts(session: 1, client: address, clientPort: 1, local: address, localPort: 25)
         ServerHandler(end.connection, facts: facts, listener: listener).start()
@@ -26,7 +26,7 @@ struct SlowReaderTests {
         end.peerHangsUp()
         end.send("250 ok\r\n")
         end.turn()
-        #expect(house.seen.messages == 0 && house.seen.disconnected == 1)
+        #expect(intake.seen.messages == 0 && intake.seen.disconnected == 1)
     }
 
     @Test("is not read until it has read them")

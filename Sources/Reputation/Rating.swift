@@ -1,7 +1,7 @@
 internal import Convergence
 
 /// The reputation score of a subject, with its confidence.
-package struct Standing: Sendable, Equatable {
+package struct Rating: Sendable, Equatable {
     /// From -1 (all bad) to 1 (all good); 0 if unknown.
     package var score: Float
     /// The confidence: 0 without data, approaching 1 with more.
@@ -11,7 +11,7 @@ package struct Standing: Sendable, Equatable {
     /// Whether what this node counted itself is enough to refuse.
     package var isOwnEvidence: Bool
 
-    package static let stranger = Standing(score: 0, sureness: 0)
+    package static let stranger = Rating(score: 0, sureness: 0)
 
     @inlinable
     package init(score: Float, sureness: Float, witnesses: Int = 0, isOwnEvidence: Bool = false) {
@@ -28,7 +28,7 @@ package struct Standing: Sendable, Equatable {
         let good = counters[.good]
         let weight = bad + good
         self.init(
-            score: (good - bad) / (weight + Standing.doubt), sureness: weight / (weight + Standing.doubt))
+            score: (good - bad) / (weight + Rating.doubt), sureness: weight / (weight + Rating.doubt))
     }
 
     /// Occurrences that are needed to be half sure.

@@ -5,27 +5,27 @@ import SMTPTransport
 import Synchronization
 import TestSupport
 
-/// A listener on loopback, with a house behind it that a test can watch and hold up.
-final class HouseServer: Sendable {
+/// A listener on loopback, with an intake behind it that a test can watch and hold up.
+final class TestServer: Sendable {
     let server: SMTPServer
-    let house: WatchedHouse
+    let intake: FakeIntake
     let port: UInt16
     private let listener: OpenListener
     private let lanes = EventLoopLanes(count: 1)
 
     init(
-        tls: TLSServerContext? = nil, house: WatchedHouse = WatchedHouse(),
+        tls: TLSServerContext? = nil, intake: FakeIntake = FakeIntake(),
         _ options: (inout SessionOptions) -> Void = { _ in },
         listener change: (inout SMTPListenerSettings) -> Void = { _ in }
     ) async throws {
-        self.house = house
+        self.intake = intake
         var wishes = SessionOptions(hostname: Domain("mx.example.test"))
         // A test may wait long for its turn on a busy machine.
         wishes.limits.drainTimeout = .seconds(3_600)
         wishes.limits.handshakeTimeout = .seconds(3_600)
         options(&wishes)
         let session = SessionSettings(wishes)
-        var settings = SMTPListenerSettings(name: "mx", receivers: house) { _ in session }
+        var settings = SMTPListenerSettings(name: "mx", receivers: intake) { _ in session }
         settings.tls = tls.map(TLSServerContextStore.init)
         settings.proxyHeaderTimeout = .seconds(3_600)
         change(&settings)
@@ -64,7 +64,7 @@ final class HouseServer: Sendable {
 }
 
 /// Takes everything and notes it; answers the end of a message only when it may.
-final class WatchedHouse: MailReceiverFactory {
+final class FakeIntake: MailReceiverFactory {
     struct Seen: Sendable {
         var facts: [ConnectionFacts] = []
         var tls: [TLSFacts] = []
@@ -73,14 +73,14 @@ final class WatchedHouse: MailReceiverFactory {
         var aborted = 0
         var withdrawn = 0
         var disconnected = 0
-        /// Octets that came although the house had said it is full.
+        /// Octets that came although the intake had said it is full.
         var octetsWhileFull = 0
     }
 
     private struct State {
         var seen = Seen()
         var isHolding = false
-        /// How often the house still says that it is full.
+        /// How often the intake still says that it is full.
         var fullTimes = 0
         var isFull = false
         var waiting: [(asker: any AnswerTaker, ticket: Ticket)] = []
@@ -172,17 +172,17 @@ final class WatchedHouse: MailReceiverFactory {
 }
 
 private final class WatchedReceiver: MailReceiver {
-    let house: WatchedHouse
-    init(_ house: WatchedHouse) { self.house = house }
+    let intake: FakeIntake
+    init(_ intake: FakeIntake) { self.intake = intake }
 
-    func tlsEstablished(_ facts: TLSFacts) { house.note { $0.tls.append(facts) } }
+    func tlsEstablished(_ facts: TLSFacts) { intake.note { $0.tls.append(facts) } }
     func ask(_ question: Question, ticket: Ticket, asker: any AnswerTaker) -> Answer? {
-        if case .endOfMessage = question { return house.ended(ticket, asker) }
+        if case .endOfMessage = question { return intake.ended(ticket, asker) }
         return .accept
     }
     func beginMessage() {}
-    func content(_ piece: [UInt8], asker: any AnswerTaker) -> Bool { house.took(piece, asker) }
-    func abortTransaction() { house.note { $0.aborted += 1 } }
-    func withdraw(_ ticket: Ticket, asker: any AnswerTaker) { house.note { $0.withdrawn += 1 } }
-    func disconnected() { house.note { $0.disconnected += 1 } }
+    func content(_ piece: [UInt8], asker: any AnswerTaker) -> Bool { intake.took(piece, asker) }
+    func abortTransaction() { intake.note { $0.aborted += 1 } }
+    func withdraw(_ ticket: Ticket, asker: any AnswerTaker) { intake.note { $0.withdrawn += 1 } }
+    func disconnected() { intake.note { $0.disconnected += 1 } }
 }
