@@ -63,7 +63,9 @@ struct ThreadRightsTests {
         let own = Privileges.Identity(user: geteuid(), group: getegid())
         let other = Privileges.Identity(user: own.user &+ 1, group: own.group)
         #expect(ThreadRights.excess(over: other)?.hasPrefix("thread ") == true)
-        #expect(ThreadRights.excess(over: own, in: "/nonexistent")?.hasPrefix("/nonexistent ") == true)
+        #expect(
+            ThreadRights.excess(over: own, in: "/nonexistent")?.hasPrefix("cannot read /nonexistent ") == true
+        )
         // An empty folder tells of no thread, and that is no proof.
         #expect(ThreadRights.excess(over: own, in: "/proc/self/attr") != nil)
         if own.user != 0 { #expect(ThreadRights.excess(over: own) == nil) }

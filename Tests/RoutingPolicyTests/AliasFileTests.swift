@@ -50,7 +50,7 @@ struct AliasFileTests {
             Case("root: anna bob\n", [], problems: ["1: comma"]),
             Case("root: a\nROOT: b\n  c\n", ["root: a"], problems: ["2: line 1"]),
             Case("  anna\nroot: a\n", ["root: a"], problems: ["1: begins with a space"]),
-            Case("a@example.org: b\nroot: a\n", ["root: a"], problems: ["1: no name"]),
+            Case("a@example.org: b\nroot: a\n", ["root: a"], problems: ["1: not a valid local name"]),
             Case("", []),
         ])
     func reads(_ sample: Case) throws {

@@ -94,7 +94,7 @@ struct CampaignAddCommand: NodeCommand {
     ) throws -> Outcome {
         let orders = isDry ? nil : try OrderSender(key, client, now: screen.now)
         var added: [Added] = []
-        var page = campaign.taken.map { ["using:  \($0)"] } ?? []
+        var page = campaign.taken.map { ["using: \($0)"] } ?? []
         for fingerprint in campaign.fingerprints {
             let sent = try orders.map { try block(fingerprint, $0) }
             added.append(Added(fingerprint: "\(fingerprint)", order: sent?.answer))
