@@ -22,13 +22,6 @@ extension UnboundResolver {
         )
     }
 
-    /// Asks the configured resolvers for a name that is always signed, so that `signatureProblem` knows also before there
-    /// is mail. Without `dns.forward` nobody is asked.
-    package func askForSignatures() async {
-        guard !forwarders.isEmpty else { return }
-        _ = await probe()
-    }
-
     /// The words that a look-up fails with: where the cause is known, that and its remedy.
     func explained(_ error: DNSError) -> DNSError {
         guard case .bogus = error, let problem = signatureProblem else { return error }

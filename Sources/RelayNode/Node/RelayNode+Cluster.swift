@@ -89,15 +89,18 @@ extension RelayNode: ClusterBackend {
     }
 
     package func doctor() async throws(AdminProblem) -> Checkup {
-        // Where a smarthost takes all other mail, signatures matter only once a look-up has failed for want of them.
-        if case .mx = inForce.withLock({ $0.plan.configuration.relay.routes.defaultRoute }) {
-            await resolver.askForSignatures()
+        var dns: [Checkup.Finding] = []
+        // A node that sends through a smarthost may have no access to public DNS.
+        if case .mx = inForce.withLock({ $0.plan.configuration.relay.routes.defaultRoute }),
+            let problem = await resolver.probe()
+        {
+            dns = [Checkup.Finding(.degraded, problem.what, advice: problem.remedy)]
         }
         let status = try await status()
         let findings = status.problems.map {
             Checkup.Finding($0.severity, $0.what, advice: $0.advice)
         }
-        return Checkup(findings + (await cluster.examine()))
+        return Checkup(findings + dns + (await cluster.examine()))
     }
 
     package func canStop() async throws(AdminProblem) -> Checkup {
