@@ -2,6 +2,7 @@ import AdminSupport
 import ArgumentParser
 import Cryptography
 import Glibc
+import SmallFiles
 import Testing
 
 @testable import chappe
@@ -78,6 +79,24 @@ struct AccountCommandTests {
             #expect(chown("\(directory)/accounts", 0, 0) == 0)
             #expect(try add(directory, anna, password: "two").outcome == .ok)
             #expect(stat("\(directory)/accounts", &entry) == 0 && entry.st_uid == 0)
+        }
+    }
+
+    @Test("--config selects the configured account file, also before it exists, unless --file is given")
+    func configured() async throws {
+        try await AdminHarness.inDirectory { directory throws in
+            let config = SmallFile("\(directory)/chappe.yaml")
+            defer { try? config.remove() }
+            func path(_ more: [String] = []) throws -> String? {
+                let command = try Chappe.parseAsRoot(
+                    ["account", "add", "anna", "--config", config.path] + more)
+                return (command as? AccountAddCommand)?.file.path
+            }
+            try config.replace(with: Array("authentication: {accounts: logins}".utf8))
+            #expect(try path() == "\(directory)/logins")
+            #expect(try path(["--file", "/etc/chappe/accounts"]) == "/etc/chappe/accounts")
+            try config.replace(with: Array("hostname: mx.example.org".utf8))
+            #expect(throws: (any Error).self) { try path() }
         }
     }
 

@@ -13,6 +13,9 @@ struct AccountAddCommand: ScreenCommand {
             """
             The command prompts for the password, or reads the first line of standard input. There is no \
             password option, because other users can see command lines.
+
+            If root creates the account file, its owner becomes the `user` set in --config, or in \
+            /etc/chappe/chappe.yaml.
             """
     )
 
@@ -28,11 +31,6 @@ struct AccountAddCommand: ScreenCommand {
             """
     )
     var senders: [String] = []
-
-    @Option(
-        name: .long,
-        help: "Configuration file. If root creates the account file, the `user` set there becomes its owner.")
-    var config = "/etc/chappe/chappe.yaml"
 
     @Option(name: .long, help: "Number of PBKDF2 iterations for hashing the password.")
     var iterations = ScramVerifier.iterationsDefault
@@ -73,6 +71,7 @@ struct AccountAddCommand: ScreenCommand {
             iterations: iterations)
         let account = Account(name: prepared, verifier: verifier, senders: kept)
         if let old { accounts[old] = account } else { accounts.append(account) }
+        let config = file.config ?? "/etc/chappe/chappe.yaml"
         // The node cannot read a file that belongs to root.
         try file.save(accounts, newOwner: Privileges.isRoot ? Configuration.identity(path: config) : nil)
         screen.say(

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cryptography
 import HostSystem
+import NodeConfiguration
 
 /// `chappe account …`: edits the account file and needs no running node.
 struct AccountCommand: ParsableCommand {
@@ -12,8 +13,32 @@ struct AccountCommand: ParsableCommand {
 }
 
 struct AccountFileOptions: ParsableArguments {
-    @Option(name: .customLong("file"), help: "Path of the account file, as set in `authentication.accounts`.")
-    var path = "/etc/chappe/accounts"
+    /// A path that records whether it came from the command line.
+    struct Path: ExpressibleByArgument {
+        var given: String?
+        var defaultValueDescription: String { "/etc/chappe/accounts" }
+
+        init() {}
+        init(argument: String) { given = argument }
+    }
+
+    @Option(name: .long, help: "Path of the account file. Overrides the path from --config.")
+    var file = Path()
+
+    @Option(
+        name: .long, help: "Use the account file that this configuration sets in `authentication.accounts`.")
+    var config: String?
+
+    var path: String { file.given ?? file.defaultValueDescription }
+
+    mutating func validate() throws {
+        guard file.given == nil, let config else { return }
+        guard let configured = Configuration.accountsFile(path: config) else {
+            throw ValidationError(
+                "cannot read `authentication.accounts` from \(config): set it there, or use --file")
+        }
+        file.given = configured
+    }
 
     var store: AccountStore { AccountStore(path: path) }
 
