@@ -37,7 +37,8 @@ enum SharedDigest {
         }
     }
 
-    private static func add(_ kind: String, _ text: String, to digest: inout SHA256) {
+    /// Adds a value with its kind and length, so that different sequences give different digests.
+    static func add(_ kind: String, _ text: String, to digest: inout SHA256) {
         digest.update(Array("\(kind)\(text.utf8.count):\(text)".utf8))
     }
 }

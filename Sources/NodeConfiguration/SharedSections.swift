@@ -43,7 +43,7 @@ package struct SharedSections {
     private func digest(of settings: [(name: String, value: Node)]) -> UInt32 {
         var digest = SHA256()
         for (name, value) in settings.sorted(by: { $0.name < $1.name }) {
-            Self.add("k", name, to: &digest)
+            SharedDigest.add("k", name, to: &digest)
             add(value, at: name, to: &digest)
         }
         return digest.finish().prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
@@ -55,19 +55,19 @@ package struct SharedSections {
             if Self.files.contains(path) || path.hasSuffix(".file") {
                 add(file: scalar.string, isAccounts: path == Self.accounts, to: &digest)
             } else {
-                Self.add("s", scalar.string, to: &digest)
+                SharedDigest.add("s", scalar.string, to: &digest)
             }
         case .sequence(let sequence):
-            Self.add("l", "\(sequence.count)", to: &digest)
+            SharedDigest.add("l", "\(sequence.count)", to: &digest)
             for each in sequence { add(each, at: path, to: &digest) }
         case .mapping(let mapping):
             let settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
                 // Nothing that is derived from a password may leave the machine.
                 .filter { !Self.own.contains("\(path).\($0.name)") && $0.name != "password-file" }
                 .sorted { $0.name < $1.name }
-            Self.add("m", "\(settings.count)", to: &digest)
+            SharedDigest.add("m", "\(settings.count)", to: &digest)
             for (name, value) in settings {
-                Self.add("k", name, to: &digest)
+                SharedDigest.add("k", name, to: &digest)
                 add(value, at: "\(path).\(name)", to: &digest)
             }
         case .alias: break
@@ -80,21 +80,17 @@ package struct SharedSections {
     /// must not leave the machine.
     private func add(file name: String, isAccounts: Bool, to digest: inout SHA256) {
         guard let octets = paths.files.read(paths.absolute(name), Self.fileOctets) else {
-            return Self.add("f", "", to: &digest)
+            return SharedDigest.add("f", "", to: &digest)
         }
         let lines = FileText.unwrapped(octets).split { $0 == 0x0A || $0 == 0x0D }.filter { $0.first != 0x23 }
             .map { isAccounts ? Self.withoutVerifier($0) : Array($0) }
             .sorted { $0.lexicographicallyPrecedes($1) }
-        Self.add("f", "\(lines.count)", to: &digest)
+        SharedDigest.add("f", "\(lines.count)", to: &digest)
         for line in lines { digest.update(line + [0x0A]) }
     }
 
     private static func withoutVerifier(_ line: ArraySlice<UInt8>) -> [UInt8] {
         let fields = line.split { $0 == 0x20 || $0 == 0x09 }
         return Array((fields.prefix(1) + fields.dropFirst(2)).joined(separator: [0x20]))
-    }
-
-    private static func add(_ kind: String, _ text: String, to digest: inout SHA256) {
-        digest.update(Array("\(kind)\(text.utf8.count):\(text)".utf8))
     }
 }
