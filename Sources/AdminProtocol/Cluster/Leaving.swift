@@ -11,7 +11,7 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
         case staying, stoppingIntake, giving, confirming, bequeathing, signing, left
     }
 
-    package struct Heir: Codable, Hashable, Sendable {
+    package struct Receiver: Codable, Hashable, Sendable {
         package var name: String
         package var messages: Int
         package init(name: String, messages: Int) {
@@ -30,7 +30,7 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
     /// Still without another owner.
     package var waiting: Int
     /// The receivers. The field name is part of the released API.
-    package var heirs: [Heir]
+    package var heirs: [Receiver]
     /// Why it does not go on; nil: it does.
     package var obstacle: String?
     /// Messages taken back from evicted receivers since the node started. They may be delivered twice. Nil if none.
@@ -38,7 +38,7 @@ package struct LeaveProgress: Codable, Hashable, Sendable {
 
     package init(
         phase: Phase, messages: Int, handedOver: Int, delivered: Int, bounced: Int, waiting: Int,
-        heirs: [Heir],
+        heirs: [Receiver],
         obstacle: String?
     ) {
         self.phase = phase

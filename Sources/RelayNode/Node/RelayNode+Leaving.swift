@@ -136,7 +136,8 @@ extension RelayNode {
             answer.obstacle = await words(for: reason)
         }
         for (node, share) in progress.receivers {
-            answer.heirs.append(LeaveProgress.Heir(name: await cluster.name(of: node), messages: share.taken))
+            answer.heirs.append(
+                LeaveProgress.Receiver(name: await cluster.name(of: node), messages: share.taken))
         }
         answer.heirs.sort { $0.name < $1.name }
         return answer
