@@ -163,7 +163,8 @@ package struct ClusterStore: Sendable {
         _ book: AdmissionBook, introductions: [Introduction] = [], orders: [Order] = []
     ) async -> StoreError? {
         // Must come first: a new membership would take these messages back and deliver them twice.
-        if let error = await LeavingShell.forgetLeaving(in: store) { return error }
+        let evicted = Set(book.allEvictions.map(\.node))
+        if let error = await LeavingShell.forgetLeaving(in: store, evicted: evicted) { return error }
         var changes: [QueueChange] = []
         do throws(StoreError) { changes = try removals(exceptIncarnation: true) } catch { return error }
         changes.append(.note(key: Self.clusterKey, value: book.cluster.octets + book.operatorKey))

@@ -29,11 +29,11 @@ package enum GateRule: String, CaseIterable, Sendable {
 package enum CampaignRule: String, CaseIterable, Sendable {
     /// Nobody looks for fingerprints.
     case off
-    /// What other nodes say is noted; what the operator condemned is held.
+    /// Campaigns of other nodes are recorded; those that the operator added are held.
     case note
     /// Held, whoever says so.
     case hold
-    /// What two nodes, this node itself or the operator condemned is refused; one other node's word holds.
+    /// Campaigns of two nodes, this node or the operator are refused; those of one other node are held.
     case reject
 
     package enum Action: Sendable, Equatable { case take, note, hold, reject }
