@@ -25,17 +25,23 @@ struct MIMEParameters {
         var octets = extended(name)
         // RFC 2047 §5 forbids encoded words here, but many mail programs write them.
         if octets.isEmpty { octets = EncodedWords.decoded(values[name] ?? []) }
+        octets.removeAll { $0 == 0 }  // so that a name in UTF-16 does not hide its extension
         guard !octets.isEmpty else { return nil }
         return String(validating: octets, as: UTF8.self)
             ?? String(decoding: octets.map { UInt16($0) }, as: UTF16.self)
     }
+
+    /// Not decoded as text; empty if there is none.
+    var boundary: [UInt8] { values["boundary"] ?? extended("boundary") }
 
     private static func value(_ lexer: inout FieldLexer) -> [UInt8] {
         let start = lexer
         if let quoted = lexer.quotedString() { return quoted }
         lexer = start
         let token = lexer.run { $0.isTokenText }
-        if lexer.skipCFWS(), lexer.isAtEnd || lexer.next == 0x3B { return Array(token) }
+        // Only up to the semicolon: unclosed comments would make the cost quadratic.
+        var rest = FieldLexer(lexer.run { $0 != 0x3B })
+        if rest.skipCFWS(), rest.isAtEnd { return Array(token) }
         // Not quoted although it should be, or the closing quote is missing.
         lexer = start
         _ = lexer.take(0x22)

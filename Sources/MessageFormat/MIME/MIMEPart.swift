@@ -5,6 +5,8 @@ package struct MIMEPart: Sendable {
     let header: PartHeader
     /// The number of multiparts around this part.
     package let depth: Int
+    /// The Content- fields exceed `MIMEWalk.Limits.fieldOctets`, so type, encoding and file name may be missing.
+    package let isHeaderCut: Bool
 
     /// The media type in lower case, or the default if none is declared (RFC 2045 §5.2).
     package var type: String { header.typeName }

@@ -52,6 +52,7 @@ package struct MIMEWalk: Sendable {
     private var isWithinLine = false
     private var owed = LineEnd.none
     private var fields: [UInt8] = []
+    private var isHeaderCut = false
     private var keepsField = false
     /// The header section is that of a part of a digest, and not of a message in it.
     private var isOfDigest = false
@@ -166,6 +167,7 @@ package struct MIMEWalk: Sendable {
     }
 
     private mutating func beginHeader(ofDigest: Bool) {
+        isHeaderCut = false
         place = .header
         isOfDigest = ofDigest
         fields.removeAll(keepingCapacity: true)
@@ -183,6 +185,7 @@ package struct MIMEWalk: Sendable {
         }
         guard keepsField else { return }
         guard fields.count + line.count <= limits.fieldOctets else {
+            isHeaderCut = true
             keepsField = false
             return
         }
@@ -208,7 +211,7 @@ package struct MIMEWalk: Sendable {
             boundaries = []
             return
         }
-        taker.began(MIMEPart(header: part, depth: boundaries.count))
+        taker.began(MIMEPart(header: part, depth: boundaries.count, isHeaderCut: isHeaderCut))
         switch part.content {
         case .multipart(let boundary, let isDigest):
             place = .passed

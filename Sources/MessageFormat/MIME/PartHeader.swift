@@ -42,10 +42,11 @@ struct PartHeader {
         self.typeValue = typeValue
         self.dispositionValue = dispositionValue
         isMessage = ["message/rfc822", "message/global"].contains(name)
-        if name.hasPrefix("multipart/"), encoding == .identity, let boundary = type?.parameters["boundary"],
+        if name.hasPrefix("multipart/"), encoding == .identity,
+            let boundary = typeValue.map({ MIMEParameters($0).boundary }),
             !boundary.isEmpty
         {
-            content = .multipart(boundary: Array(boundary.utf8), isDigest: name == "multipart/digest")
+            content = .multipart(boundary: boundary, isDigest: name == "multipart/digest")
         } else if isMessage, encoding == .identity, !isAttached {
             content = .message
         } else {

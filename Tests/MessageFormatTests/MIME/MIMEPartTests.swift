@@ -60,6 +60,7 @@ struct MIMEPartTests {
             ("filename=\"=?utf-8?B?w7w=?=\r\n =?utf-8?q?_a=2Eexe?= b\"", "ü a.exe b"),
             ("filename==?utf-8?b?YS5leGU?=", "a.exe"),
             ("filename=\"=?x?y?z?= =?\"", "=?x?y?z?= =?"),
+            ("filename*=utf-16be''%00a%00.%00j%00s", "a.js"),
             ("filename=\"\"", "fallback"),
             ("filename=(open\\", "fallback"),
         ])
@@ -73,5 +74,21 @@ struct MIMEPartTests {
         let start = "Content-Disposition: inline; filename=(" + String(repeating: "x", count: 500) + "\\"
         let rest = String(repeating: "x", count: MIMEWalk.Limits().fieldOctets) + "\r\n\r\n"
         #expect(Collector([Array(start.utf8), Array(rest.utf8)]).parts.map(\.fileName) == [nil])
+    }
+
+    @Test(
+        "a boundary is found wherever mail programs find it",
+        arguments: [";boundary=\"=_b\"", "x; boundary==_b", "boundary*0=\"=_\"; boundary*1=b"])
+    func boundary(parameters: String) {
+        let text = "Content-Type: multipart/mixed;\(parameters)\r\n\r\n--=_b\r\n\r\none\r\n--=_b--\r\n"
+        #expect(Collector([Array(text.utf8)]).texts == ["", "one"])
+    }
+
+    @Test("a part reports that its fields exceed the size limit")
+    func cutHeader() {
+        let padding = "Content-Description: " + String(repeating: "x", count: MIMEWalk.Limits().fieldOctets)
+        let text =
+            "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\n\(padding)\r\n\r\n--b\r\n\r\n--b--\r\n"
+        #expect(Collector([Array(text.utf8)]).parts.map(\.isHeaderCut) == [false, true, false])
     }
 }
