@@ -101,7 +101,7 @@ struct DKIMTests {
         let start = [Array(scene.text.utf8)]
         let longer = await scene.check(
             MessageContent(start, laterPieces: 0..<2) { _ in Array("ad\r\n".utf8) })
-        #expect(longer.dkim[0].outcome == Outcome(.pass, "the last 8 bytes of the body are not signed"))
+        #expect(longer.dkim[0].outcome == Outcome(.policy, "the last 8 bytes of the body are not signed"))
         let lost = await scene.check(
             MessageContent(start, laterPieces: 0..<1) { _ in throw CancellationError() })
         #expect(lost.dkim[0].outcome.status == .temperror)

@@ -176,6 +176,20 @@ gate:
   delay: 5s                        # delay of replies to a client with a bad reputation
   waiting: 256                     # replies that may be delayed at the same time; further such clients get 421
 
+# Checks of incoming messages.
+filter:
+  # SPF, DKIM, DMARC, ARC and reverse DNS checks for mail from clients that may not relay. The node adds an
+  # Authentication-Results header, and `chappe explain` shows the results. It refuses no mail because of them.
+  authentication:
+    enabled: false                 # run the checks
+    trusted-sealers: []            # domains of forwarders and mailing lists whose ARC seals the node validates
+    timeout: 20s                   # time for all checks of a message; unfinished checks report temperror
+
+    # Name in the Authentication-Results header. The node removes incoming headers with this name or its `hostname`.
+    # With several nodes, give all the same name and let your mail server trust only that one: otherwise a sender can
+    # forge the header of another node. Default: `hostname`.
+    #server-name: mail.example.org
+
 # Relay permissions. The node refuses mail that neither this section nor a login allows.
 relay:
   # Client networks that may send to any recipient. If loopback is not listed, `inside` listeners refuse mail from cron

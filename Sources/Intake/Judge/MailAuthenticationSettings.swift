@@ -4,6 +4,8 @@ package import MailValues
 package struct MailAuthenticationSettings: Sendable, Equatable {
     /// Check mail from outside and add an Authentication-Results field.
     package var isEnabled = false
+    /// The authserv-id (RFC 8601 §2.5). Nil means the host name.
+    package var serverName: Domain?
     /// An ARC chain is validated if its newest seal names exactly one of these domains.
     package var trustedSealers: [Domain] = []
     /// Time for all checks of one message. Unfinished checks are `temperror`.

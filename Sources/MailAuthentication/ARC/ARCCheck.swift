@@ -52,7 +52,10 @@ enum ARCCheck: Sendable {
             do {
                 // The trusted seal comes first, so that a forged chain costs one lookup.
                 try await chain.verifySeals(dns)
-                _ = try await chain.newestSignature.verify(message, hashes, dns)
+                let (_, unsignedOctets) = try await chain.newestSignature.verify(message, hashes, dns)
+                guard unsignedOctets == 0 else {
+                    return .notValid(Outcome(.fail, "the end of the body is not signed"))
+                }
                 return .valid(sealer: sealer, results: chain.newestResults)
             } catch {
                 return .notValid(error.status == .temperror ? error : Outcome(.fail, error.reason))

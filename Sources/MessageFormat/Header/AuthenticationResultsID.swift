@@ -20,3 +20,15 @@ func authenticationServiceID(_ value: ArraySlice<UInt8>) -> [UInt8]? {
     while id.last == 0x2E { id.removeLast() }
     return id.isEmpty ? nil : id.map(\.loweredASCII)
 }
+
+/// Every id that a reader behind us might see in the field: some stop at white space, some decode encoded words.
+func possibleAuthenticationServiceIDs(_ value: ArraySlice<UInt8>) -> [[UInt8]] {
+    [value, EncodedWords.decoded(Array(value.prefix(decodedOctetsMost)))[...]].flatMap { value in
+        var lexer = FieldLexer(value)
+        _ = lexer.skipCFWS()
+        return [value, lexer.run { $0.isTokenText }].compactMap(authenticationServiceID)
+    }
+}
+
+/// Enough for the longest host name with one encoded word per letter.
+private let decodedOctetsMost = 8_192

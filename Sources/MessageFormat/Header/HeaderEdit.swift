@@ -39,8 +39,10 @@ package struct HeaderEdit: Sendable {
             case .returnPath, .bcc, .resentBcc:
                 removed.append(index)  // RFC 5321 §4.4: only final delivery adds Return-Path; RFC 5322 §3.6.3
             case .authenticationResults:
-                let id = authenticationServiceID(pieces[0][field.valueOctets])
-                if let id, rules.authenticationServiceIDs.contains(id) { removed.append(index) }
+                let ids = possibleAuthenticationServiceIDs(pieces[0][field.valueOctets])
+                if ids.contains(where: { rules.authenticationServiceIDs.contains($0) }) {
+                    removed.append(index)
+                }
             case .contentType, .sender, .other: break
             }
         }

@@ -169,7 +169,8 @@ package struct NodePlan: Sendable {
         var limits = SessionCensus.Limits()
         if let total = configuration.intake.sessionsTotal { limits.total = total }
         if let perNetwork = configuration.intake.sessionsPerNetwork { limits.perNetwork = perNetwork }
-        var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name])
+        let serverName = configuration.filter.authentication.serverName ?? configuration.hostname
+        var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name, serverName.name])
         rules.limits.sectionOctets = configuration.intake.limits.headerOctets
         var listeners: [ListenerName: IntakePolicy.Listener] = [:]
         for listener in configuration.listeners {
@@ -187,7 +188,7 @@ package struct NodePlan: Sendable {
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
             judge: MailAuthenticationJudge(
-                configuration.filter.authentication, hostname: configuration.hostname))
+                configuration.filter.authentication, hostname: serverName))
     }
 
     // MARK: Delivery

@@ -29,6 +29,13 @@ extension MailAuthenticationSettings {
             Setting(
                 "timeout", \.timeout, .duration(from: "1s", to: "5m"),
                 "time for all checks of a message; unfinished checks report temperror")
+            Setting(
+                "server-name", optional: \.serverName, .domain,
+                """
+                Name in the Authentication-Results header. The node removes incoming headers with this name or its \
+                `hostname`. With several nodes, give all the same name and let your mail server trust only that one: \
+                otherwise a sender can forge the header of another node. Default: `hostname`.
+                """, .example("mail.example.org"))
         }
     }
 }

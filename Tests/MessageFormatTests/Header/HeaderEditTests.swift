@@ -58,7 +58,8 @@ struct HeaderEditTests {
             "mx.example.org",
             "(c) mx.example.org; a=b", "(a(b)\\)c)\r\n mx.example.org; a=b", "\"mx.example.org\"; a=b",
             "\"mx\\.example.org\"; a=b", "mx.example.org.; a=b", "mx (x) . example.org; a=b",
-            "mx.example.org/1; a=b",
+            "mx.example.org/1; a=b", "mx.example.org. 1; a=b", "mx.example.org .x; a=b",
+            "=?utf-8?q?mx.example.org?= ; a=b",
         ])
     func removesOwnResults(_ value: String) {
         #expect(
