@@ -85,5 +85,31 @@ extension ClusterTests {
                 #expect(cluster.sink.messages.count == 3)
             }
         }
+
+        @Test(
+            "a node that leaves with its queue and creates a cluster does not evict its former peer, and can return"
+        )
+        func formerPeer() async throws {
+            try await Threads.run {
+                let cluster = try Cluster(2)
+                let (first, second) = (cluster.nodes[0], cluster.nodes[1])
+                #expect(try second.chappe("leave", "--keep-queue", "--reason", "test").code == 0)
+                let founded = try second.chappe(
+                    "init", "--name", "n2", "--operator-key", second.folder + "/operator.key")
+                #expect(founded.code == 0, "\(founded.output)")
+                // A start ends only after the node has decided whether it was evicted.
+                try first.crash()
+                try first.start()
+                try first.waitForAdmin()
+                try cluster.agree(on: 1)
+                _ = try Wire.session(first.port).deliver("Subject: x\r\n\r\n")
+                try cluster.sink.wait(for: 1)
+
+                #expect(try second.chappe("leave", "--keep-queue", "--reason", "test").code == 0)
+                let joined = try second.chappe(try cluster.joinLine() + ["--name", "n2"])
+                #expect(joined.code == 0, "\(joined.output)")
+                try cluster.agree(on: 2)
+            }
+        }
     }
 }

@@ -26,7 +26,7 @@ extension ClusterService {
         defer { isEntering = false }
         let stored = member == nil ? (try? store.load()) : nil
         let orders = member.map { Array($0.orders.known) } ?? stored?.orders ?? []
-        let cluster = (member?.book.cluster ?? stored?.book.cluster)?.description
+        let cluster = member?.book.cluster ?? stored?.book.cluster
         let mayBeCopy = condition == .starting || member?.isCloneSeen == true
         // Do not announce `left`, which implies a handover.
         await stop()
@@ -41,11 +41,15 @@ extension ClusterService {
         if mayBeCopy {
             // With the same keys, it could join again in place of the original node.
             do { try keys.removeAll() } catch { throw AdminProblem(.unavailable, "\(error)") }
+        } else if let cluster {
+            do { try keys.archiveLink(of: cluster) } catch {
+                record("link-key", fields: [("failed", "\(error)")])
+            }
         }
         record("departed", fields: [("by", caller.recordName), ("queue", doubt == nil ? "kept" : "held")])
         member = nil
         handle(.departed(isQueueHeld: doubt != nil))
-        return cluster
+        return cluster?.description
     }
 
     var departureProblems: [NodeStatus.Problem] {

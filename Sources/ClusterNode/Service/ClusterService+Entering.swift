@@ -23,7 +23,7 @@ extension ClusterService {
                 .badRequest, "this node has no address for other members to connect to",
                 advice: "chappe init --address A, or cluster.address in the configuration")
         }
-        let (identity, pair) = try ownKeys()
+        let (identity, pair) = try ownKeys(for: token.permit.cluster)
         let name = (request.name ?? settings.name).lowercased()
         guard Admission.isName(name) else { throw Self.badName(name) }
         let cluster = token.permit.cluster
@@ -60,7 +60,7 @@ extension ClusterService {
                 .badRequest, "there is no route to \(host)",
                 advice: "check the routes, or use --address")
         }
-        let (identity, pair) = try ownKeys()
+        let (identity, pair) = try ownKeys(for: token.permit.cluster)
         let name = (request.name ?? settings.name).lowercased()
         guard
             let attempt = JoinAttempt(
@@ -126,6 +126,9 @@ extension ClusterService {
     private func enter(
         _ welcome: JoinAttempt.Welcome, address: IPAddress, by caller: Caller, as action: String
     ) async throws(AdminProblem) {
+        do { try keys.restoreLink(of: welcome.book.cluster) } catch {
+            throw AdminProblem(.unavailable, "\(error)", advice: "check the key files in the data directory")
+        }
         let failure = await store.found(
             welcome.book, introductions: welcome.introductions, orders: welcome.orders)
         if let failure {
@@ -143,8 +146,8 @@ extension ClusterService {
             action, fields: [("by", caller.recordName), ("cluster", "\(welcome.book.cluster)")])
     }
 
-    private func ownKeys() throws(AdminProblem) -> (Ed25519PrivateKey, LinkKeyPair) {
-        do { return (try keys.identity(), try keys.link()) } catch {
+    private func ownKeys(for cluster: ClusterID) throws(AdminProblem) -> (Ed25519PrivateKey, LinkKeyPair) {
+        do { return (try keys.identity(), try keys.link(forJoining: cluster)) } catch {
             throw AdminProblem(.unavailable, "\(error)", advice: "check the key files in the data directory")
         }
     }
