@@ -29,7 +29,7 @@ package final class LocalOrders: Sendable {
 
     /// The highest number; nil: nothing was ordered.
     package var newest: UInt64? {
-        orders.withLock { $0.values.filter { $0.subject != Self.drainSubject }.map(\.number).max() }
+        orders.withLock { $0.values.filter { Self.keptKinds.contains($0.subject.kind) }.map(\.number).max() }
     }
 
     package func all(now: Timestamp) -> [Order] {
@@ -97,7 +97,7 @@ package final class LocalOrders: Sendable {
         return hasSpace
     }
 
-    // MARK: Draining
+    // MARK: Draining and leaving
 
     /// The last drain or undrain. It has the number of the last such order from the cluster.
     package var drain: Order? { orders.withLock { $0[Self.drainSubject] } }
@@ -114,6 +114,20 @@ package final class LocalOrders: Sendable {
             local: Self.drainSubject, number: number ?? last?.number ?? 0, isLifted: !isOn,
             by: String(who.prefix(100)), reason: String(reason.prefix(100)), payload: [], expires: nil)
         guard let order, order != last else { return nil }
+        return await keep(order)
+    }
+
+    /// Whether a leave was started, and neither cancelled nor followed by a new membership.
+    package var isLeaveStarted: Bool { orders.withLock { $0[Self.leaveSubject]?.isLifted == false } }
+
+    private static let leaveSubject = Order.Subject(.leave, [])
+
+    package func keepLeave(isStarted: Bool) async -> StoreError? {
+        guard isStarted != isLeaveStarted,
+            let order = Order(
+                local: Self.leaveSubject, number: 1, isLifted: !isStarted, by: "", reason: "", payload: [],
+                expires: nil)
+        else { return nil }
         return await keep(order)
     }
 

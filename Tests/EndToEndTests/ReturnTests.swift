@@ -111,5 +111,27 @@ extension ClusterTests {
                 try cluster.agree(on: 2)
             }
         }
+
+        @Test("status reports a leave that a restart interrupted, until it is cancelled")
+        func interruptedLeave() async throws {
+            try await Threads.run {
+                let cluster = try Cluster(2)
+                let node = cluster.nodes[1]
+                // The leave waits for this open transaction.
+                let wire = try Wire.session(node.port)
+                for command in ["MAIL FROM:<a@example.org>", "RCPT TO:<b@example.net>"] {
+                    _ = wire.ask(command)
+                }
+                #expect(wire.ask("DATA")?.hasPrefix("354") == true)
+                _ = try node.chappe("leave", "--no-wait")
+                try withExtendedLifetime(wire) { try node.crash() }
+                try node.start()
+                try node.waitForAdmin()
+                try cluster.agree(on: 2)
+                #expect(try node.chappe("status").output.contains("a restart interrupted"))
+                #expect(try node.chappe("leave", "--stay").code == 0)
+                #expect(try node.chappe("status").output.contains("a restart interrupted") == false)
+            }
+        }
     }
 }

@@ -52,6 +52,7 @@ extension RelayNode: ClusterBackend {
         let wasLeaving = leaving.withLock { $0 }?.progress.isUnderWay == true
         let wasGone = await cluster.hasLeft
         try await body()
+        await noteLeave(isStarted: false)
         // Leaving has closed the listeners.
         if wasGone || wasLeaving {
             try await drain(false, reason: "in a cluster again", by: caller.recordName)

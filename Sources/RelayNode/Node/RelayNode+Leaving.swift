@@ -98,7 +98,14 @@ extension RelayNode {
         events.write(event.encoded())
         if isOn { shell.leave() } else { shell.stay() }
         await isTaken(isOn, by: shell)
+        await noteLeave(isStarted: shell.progress.isUnderWay)
         return try await leaveProgress()
+    }
+
+    /// Lets `chappe status` report a leave that a restart interrupts.
+    func noteLeave(isStarted: Bool) async {
+        guard let failure = await localOrders.keepLeave(isStarted: isStarted) else { return }
+        NodeLog.say("warning: the state of the leave could not be stored for `chappe status`: \(failure)")
     }
 
     /// Waits until the shell has handled the command, so that the reply shows its effect.
@@ -168,7 +175,11 @@ extension RelayNode {
     func leavingProblem() async -> NodeStatus.Problem? {
         guard let progress = try? await leaveProgress() else { return nil }
         switch progress.phase {
-        case .staying: return nil
+        case .staying:
+            guard localOrders.isLeaveStarted else { return nil }
+            return .init(
+                .degraded, "a restart interrupted `chappe leave`: this node is still a member",
+                advice: "run `chappe leave` to continue, or `chappe leave --stay` to cancel")
         case .left:
             let rest = progress.waiting
             return .init(
