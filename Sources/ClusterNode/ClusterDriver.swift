@@ -161,13 +161,15 @@ package actor ClusterDriver: FactPublisher {
     }
 
     /// All facts of a kind, except those that cannot be decoded.
-    package func all<F: Fact>(_ kind: F.Type) -> [(origin: NodeID, subject: F.Subject, value: F)] {
+    package func all<F: Fact>(
+        _ kind: F.Type
+    ) -> [(origin: NodeID, subject: F.Subject, value: F, age: Duration)] {
         guard let gossip = machine.gossip else { return [] }
         return gossip.replica.statements(of: F.description.kind, now: now.uptime).compactMap { said in
             guard let octets = said.record.value, let value = F(octets: octets),
                 let subject = F.subject(said.record.key.subject)
             else { return nil }
-            return (said.origin, subject, value)
+            return (said.origin, subject, value, .milliseconds(said.age))
         }
     }
 

@@ -48,6 +48,8 @@ package struct MemberRow: Codable, Hashable, Sendable {
         package var isReady: Bool
         /// True if it refuses new mail because its disk is full; otherwise absent.
         package var isDiskFull: Bool?
+        /// The age of this report. Absent for the node that answers.
+        package var ageSeconds: Int64?
         /// The admitted set that it has stored.
         package var set: UInt64
 

@@ -33,8 +33,8 @@ extension ClusterService {
 
     package func list() async -> MemberList {
         guard let member else { return MemberList(cluster: nil, set: 0, members: [alone()]) }
-        let loads = Dictionary(
-            await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
+        let reports = await member.driver.all(MemberLoad.self)
+        let loads = Dictionary(reports.map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
         let claims = Dictionary(
             await member.driver.claims.map { ($0.node, $0.incarnation) }, uniquingKeysWith: max)
         let hasSections = loads.values.allSatisfy { !$0.sections.isEmpty }
@@ -52,12 +52,14 @@ extension ClusterService {
                 isSelf ? ownState(load) : MemberRow.State(await member.driver.state(of: node), load)
             // Its last report counts messages that it has handed over since.
             if state == .left { load = nil }
+            var shown = load.map { MemberRow.Load($0, hasSections: hasSections) }
+            if !isSelf { shown?.ageSeconds = reports.first { $0.origin == node }?.age.components.seconds }
             rows.append(
                 MemberRow(
                     node: node.hex, name: name(of: node), isSelf: isSelf,
                     state: state,
                     address: contact.map { "\(SocketEndpoint(address: $0.address, port: $0.controlPort))" },
-                    load: load.map { MemberRow.Load($0, hasSections: hasSections) },
+                    load: shown,
                     incarnation: isSelf
                         ? await member.driver.incarnation
                         : claims[node] ?? member.history.seen[node] ?? 0,

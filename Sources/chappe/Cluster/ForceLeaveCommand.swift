@@ -67,9 +67,10 @@ struct ForceLeaveCommand: NodeCommand {
         }
         if row.state == .left { return lines }
         if let load = row.load {
+            let when = load.ageSeconds.map { "\(Wording.span(seconds: $0)) ago" } ?? "at its last report"
             lines.append(
-                "\(Wording.count(load.queuedMessages, "message")) queued there at its last report will be lost"
-            )
+                "all mail queued on \(row.name) will be lost: it had \(Wording.count(load.queuedMessages, "message")) "
+                    + "\(when), and may have accepted more since")
         } else {
             lines.append("how many messages are queued there is not known: they will be lost")
         }

@@ -219,9 +219,10 @@ struct OrderCommandTests {
     func forceLeave() async throws {
         try await ClusterOfTwo.with { two in
             two.cluster.with { $0.list.members[1].state = .dead }
+            two.cluster.with { $0.list.members[1].load?.ageSeconds = 45 }
             let alone = try await two.run(["force-leave", "relay-2", "--reason", "burnt"])
             #expect(alone.outcome == .refused)
-            #expect(alone.errors.contains("2,000 messages queued there at its last report will be lost"))
+            #expect(alone.errors.contains("it had 2,000 messages 45s ago, and may have accepted more since"))
             #expect(alone.errors.contains("--yes"))
             let no = try await two.run(["force-leave", "relay-2", "--reason", "burnt"], answer: "n")
             #expect(no.outcome == .refused)
