@@ -73,7 +73,7 @@ package enum LinkEvent: Sendable, Equatable {
     case frame(LinkFrame)
     case joinRequest(JoinRequest)
     /// The join port has expired.
-    case doorClosed
+    case joinPortClosed
     /// A port could not be bound again within `after`. The transport keeps trying.
     case deaf(endpoint: String, after: Duration)
 }

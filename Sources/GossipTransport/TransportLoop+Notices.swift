@@ -21,7 +21,7 @@ extension TransportLoop {
         switch event {
         case .up(let node, .control): sendNotice(to: node)
         case .down(let node, .control), .turnedAway(let node): notices.octets(for: node) != nil
-        case .up, .down, .rested, .refused, .frame, .joinRequest, .doorClosed, .deaf: false
+        case .up, .down, .rested, .refused, .frame, .joinRequest, .joinPortClosed, .deaf: false
         }
     }
 

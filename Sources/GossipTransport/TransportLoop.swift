@@ -183,7 +183,7 @@ final class TransportLoop {
             for frame in sockets.waiting.take(for: node) { send(frame, sockets) }
         case .down(let node, _), .rested(let node, _):
             for _ in sockets.waiting.take(for: node) { drop(sockets.channel, \.notConnected) }
-        case .refused, .turnedAway, .frame, .joinRequest, .doorClosed, .deaf: break
+        case .refused, .turnedAway, .frame, .joinRequest, .joinPortClosed, .deaf: break
         }
     }
 

@@ -37,10 +37,10 @@ struct ClusterJoinPortTests {
         let port: UInt16
     }
 
-    private func token(_ number: UInt64, at doorkeeper: NodeID, _ linkKey: LinkKey) -> Token {
+    private func token(_ number: UInt64, at sponsor: NodeID, _ linkKey: LinkKey) -> Token {
         var random = SecureRandom()
         return Token(
-            cluster: cluster, operator: operatorKey, doorkeeper: doorkeeper, linkKey: linkKey.octets,
+            cluster: cluster, operator: operatorKey, sponsor: sponsor, linkKey: linkKey.octets,
             number: number, expires: now + .seconds(3600), using: &random)
     }
 

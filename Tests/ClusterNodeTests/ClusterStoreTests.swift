@@ -33,7 +33,7 @@ struct ClusterStoreTests {
         var random = SecureRandom()
         let linkKey = [UInt8](repeating: 7, count: 32)
         let token = Token(
-            cluster: cluster, operator: operatorKey, doorkeeper: identity.node, linkKey: linkKey, number: 1,
+            cluster: cluster, operator: operatorKey, sponsor: identity.node, linkKey: linkKey, number: 1,
             expires: Timestamp(seconds: 1000), using: &random)
         let link = LinkCertificate(linkKey: linkKey, serial: 1, by: identity, in: cluster)
         var book = AdmissionBook(cluster: cluster, operatorKey: operatorKey.publicKey)

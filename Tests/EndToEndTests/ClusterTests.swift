@@ -142,9 +142,9 @@ struct ClusterTests {
             let place = bent.index(bent.startIndex, offsetBy: 200)
             bent.replaceSubrange(place...place, with: bent[place] == "A" ? "B" : "A")
             try join(good[1], bent, 64, "invalid token")
-            try join(good[1], foreign[3], 2, "what listens at \(good[1]) does not show the key")
+            try join(good[1], foreign[3], 2, "the server at \(good[1]) does not show the key")
             let port = try FreePort.take()
-            try join("127.0.0.1:\(port)", good[3], 3, "nothing takes a connection at 127.0.0.1:\(port)")
+            try join("127.0.0.1:\(port)", good[3], 3, "cannot connect to 127.0.0.1:\(port)")
             // Nothing was learnt, and nothing used up.
             let members = try cluster.nodes[0].chappe("members", "--no-headers").output
             #expect(members.split(separator: "\n").count == 1)
@@ -263,7 +263,7 @@ struct ClusterTests {
             try cluster.agree(on: 1, by: [leaver])
             let refused = try leaver.chappe("leave")
             #expect(refused.code == 2, "\(refused.output)")
-            #expect(refused.output.contains("no other member is there"), "\(refused.output)")
+            #expect(refused.output.contains("no other member is available"), "\(refused.output)")
             for words in [[], ["--stay"], []] {
                 let told = try leaver.chappe(["leave", "--node", "n2", "--no-wait"] + words)
                 #expect(told.code <= 1, "\(told.output)")

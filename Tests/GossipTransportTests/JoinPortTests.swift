@@ -61,7 +61,7 @@ struct JoinPortTests {
     func expiry() async throws {
         let anna = try TestNode(1)
         _ = try await anna.transport.openJoinPort(for: .milliseconds(50))
-        await anna.events.wait(for: .doorClosed)
+        await anna.events.wait(for: .joinPortClosed)
         await #expect(throws: TransportError.self) { try await anna.transport.openJoinPort(for: .zero) }
         anna.transport.shutdown()
     }

@@ -31,7 +31,7 @@ struct Town {
         joinPort: NodeID? = nil
     ) -> Token {
         Token(
-            cluster: cluster, operator: key ?? operatorKey, doorkeeper: joinPort ?? founder.node,
+            cluster: cluster, operator: key ?? operatorKey, sponsor: joinPort ?? founder.node,
             linkKey: founderLink, number: number, expires: expires, using: &dice)
     }
 
@@ -182,7 +182,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         }
     }
 
-    @Test("a token whose holder never showed its secret cannot be used by the doorkeeper for another node")
+    @Test("a token whose holder never showed its secret cannot be used by the sponsor for another node")
     func sponsorCannotForge() {
         var town = Town()
         let token = town.token(number: 2)
@@ -196,7 +196,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         #expect(taking == .refused)
     }
 
-    @Test("under one permit everybody believes in the same one node, whatever the doorkeeper says")
+    @Test("under one permit everybody believes in the same one node, whatever the sponsor says")
     func onePermitOneNode() {
         var town = Town()
         let token = town.token(number: 2)
@@ -247,7 +247,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         #expect(first && then == .known && !late.isMember(node))
     }
 
-    @Test("a newcomer believes evictions by the operator's signature, and not by the doorkeeper's word")
+    @Test("a newcomer believes evictions by the operator's signature, and not by the sponsor's word")
     func welcome() throws {
         var town = Town()
         let before = town.attempt(town.token(number: 2))
@@ -274,7 +274,7 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         #expect(try welcome([forged]).book.members == three)
         let heard = try welcome([forged, eviction])
         #expect(heard.book.members == three.subtracting([gone]) && heard.orders == [eviction])
-        // What the doorkeeper's own code says.
+        // What the sponsor's own code says.
         let actions = JoinHandler(identity: town.founder).handle(
             attempt.request, from: attempt.admission.link.linkKey, book: &town.book, introductions: [],
             evictions: [eviction], now: town.now)

@@ -76,7 +76,7 @@ import Testing
         let operatorKey = Ed25519PrivateKey.generate()
         let own = introduction(0)
         let token = Token(
-            cluster: cluster, operator: operatorKey, doorkeeper: keys[0].node, linkKey: own.link.linkKey,
+            cluster: cluster, operator: operatorKey, sponsor: keys[0].node, linkKey: own.link.linkKey,
             number: 5, expires: Timestamp(seconds: 9), using: &random)
         var admission = Admission.founding(
             token, name: "one", link: own.link, contact: own.contact, identity: keys[0])

@@ -59,12 +59,12 @@ package struct FoundRequest: Codable, Hashable, Sendable {
 /// The body of `POST /v1/cluster/join`.
 package struct JoinRequestBody: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
-    /// The doorkeeper's, a number.
+    /// The sponsor's, a number.
     package var host: String
     package var port: Int
     package var token: String
     package var name: String?
-    /// Our own; nil: as the configuration says, else the one from which we reach the doorkeeper.
+    /// Our own; nil: as the configuration says, else the one from which we reach the sponsor.
     package var address: String?
 
     package init(host: String, port: Int, token: String, name: String?, address: String?) {

@@ -78,7 +78,7 @@ package final class CampaignWatch: Sendable {
 
     /// After a start, checks the known campaigns and the messages that are held for one.
     private func lookAround(_ again: inout [Fingerprint: Int]) async {
-        for verdict in knowledge.verdicts() where verdict.decision != .none || verdict.revoked != nil {
+        for verdict in knowledge.campaigns() where verdict.decision != .none || verdict.revoked != nil {
             await look(at: verdict.fingerprint, &again, isFirst: true)
         }
         knowledge.review(dispatcher.takeCampaignHolds(), after: Self.reviewAfterStart)

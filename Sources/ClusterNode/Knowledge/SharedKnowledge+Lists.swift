@@ -94,7 +94,7 @@ extension SharedKnowledge {
     }
 
     /// In order of their names.
-    package func verdicts() -> [KnownCampaign] {
+    package func campaigns() -> [KnownCampaign] {
         let now = clock()
         return state.withLock { state in
             state.campaigns.fingerprints.map { state.known($0, now: now.wall) }

@@ -68,7 +68,7 @@ extension ClusterService {
             member?.withoutBulk.remove(node)
             await updateAvailability(of: node)
         case .joinRequest(let request): await answer(request)
-        case .doorClosed: member?.joinPort = nil
+        case .joinPortClosed: member?.joinPort = nil
         case .deaf(let endpoint, _):
             member?.unboundEndpoint = endpoint
             record("deaf", fields: [("endpoint", endpoint)])

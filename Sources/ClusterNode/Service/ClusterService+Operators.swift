@@ -26,7 +26,8 @@ extension ClusterService {
                 reason: order?.reason, by: order?.by,
                 grants: order?.isLifted == false ? Self.text(order?.payload ?? []) : nil,
                 signatures: Self.text(
-                    OperatorWords.marks(by: key, orders: member.orders, admissions: member.book, now: now)))
+                    OperatorSignatures.marks(
+                        by: key, orders: member.orders, admissions: member.book, now: now)))
         }
         return OperatorList(
             keys: rows, behind: member.orderChecks.outdated(includingUnknown: true).map(name).sorted())

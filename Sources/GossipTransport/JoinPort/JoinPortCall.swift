@@ -134,9 +134,9 @@ package enum JoinPortCallError: Error, Equatable, Sendable, CustomStringConverti
 
     package var description: String {
         switch self {
-        case .nobody(let endpoint): "nothing takes a connection at \(Self.place(endpoint))"
+        case .nobody(let endpoint): "cannot connect to \(Self.place(endpoint))"
         case .otherKey(let endpoint):
-            "what listens at \(Self.place(endpoint)) does not show the key of the member that this token is for"
+            "the server at \(Self.place(endpoint)) does not show the key of the member that this token is for"
         case .noAnswer(let endpoint): "the member at \(Self.place(endpoint)) did not answer the join request"
         case .failed(let error): "\(error)"
         }

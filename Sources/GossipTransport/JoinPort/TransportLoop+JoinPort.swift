@@ -28,7 +28,7 @@ extension TransportLoop {
         }
         if joinPort.closesAt <= now {
             self.joinPort = nil
-            tell(.doorClosed)
+            tell(.joinPortClosed)
         }
     }
 

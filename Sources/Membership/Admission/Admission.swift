@@ -11,7 +11,7 @@ package struct Admission: Hashable, Sendable {
     package var contact: LinkContact?
     package var tokenSignature: [UInt8]
     package var nodeSignature: [UInt8]
-    package var doorkeeperSignature: [UInt8]
+    package var sponsorSignature: [UInt8]
 
     package static let nameOctetsLongest = 64
 
@@ -27,14 +27,14 @@ package struct Admission: Hashable, Sendable {
         self.init(
             permit: token.permit, name: name, link: link, contact: contact, tokenSignature: [],
             nodeSignature: [],
-            doorkeeperSignature: [])
+            sponsorSignature: [])
         tokenSignature = token.key.sign(signedOctets(.admission))
         nodeSignature = identity.sign(signedOctets(.admission))
     }
 
     init(
         permit: Permit, name: String, link: LinkCertificate, contact: LinkContact?, tokenSignature: [UInt8],
-        nodeSignature: [UInt8], doorkeeperSignature: [UInt8]
+        nodeSignature: [UInt8], sponsorSignature: [UInt8]
     ) {
         self.permit = permit
         self.name = name
@@ -42,7 +42,7 @@ package struct Admission: Hashable, Sendable {
         self.contact = contact
         self.tokenSignature = tokenSignature
         self.nodeSignature = nodeSignature
-        self.doorkeeperSignature = doorkeeperSignature
+        self.sponsorSignature = sponsorSignature
     }
 
     /// The first node of a cluster lets itself in, with a permit that names it as its own sponsor.
@@ -55,8 +55,8 @@ package struct Admission: Hashable, Sendable {
         return admission
     }
 
-    mutating func countersign(_ doorkeeper: Ed25519PrivateKey) {
-        doorkeeperSignature = doorkeeper.sign(signedOctets(.joinPort))
+    mutating func countersign(_ sponsor: Ed25519PrivateKey) {
+        sponsorSignature = sponsor.sign(signedOctets(.joinPort))
     }
 
     /// Whether permit, token and node match. The sponsor checks the expiry.
@@ -70,7 +70,7 @@ package struct Admission: Hashable, Sendable {
     /// Whether everybody must believe it.
     package func isValid(operatorKey: [UInt8], in cluster: ClusterID) -> Bool {
         isAsked(of: operatorKey, in: cluster)
-            && Ed25519.verify(doorkeeperSignature, of: signedOctets(.joinPort), by: permit.doorkeeper)
+            && Ed25519.verify(sponsorSignature, of: signedOctets(.joinPort), by: permit.sponsor)
     }
 
     /// Letters, digits, dot and hyphen, as a host name has them: names stand in logs and commands.

@@ -58,7 +58,7 @@ extension Permit {
         message.cluster = data(cluster.octets)
         message.operator = data(operatorKey)
         message.tokenKey = data(tokenKey)
-        message.doorkeeper = data(doorkeeper.octets)
+        message.doorkeeper = data(sponsor.octets)
         message.number = number
         message.expires = UInt64(clamping: expires.milliseconds)
         message.signature = data(signature)
@@ -67,14 +67,14 @@ extension Permit {
 
     fileprivate init?(_ message: Chappe_Cluster_Permit) {
         guard let cluster = ClusterID(octets: Array(message.cluster)),
-            let doorkeeper = NodeID(octets: message.doorkeeper),
+            let sponsor = NodeID(octets: message.doorkeeper),
             message.operator.count == Ed25519.publicKeyOctets,
             message.tokenKey.count == Ed25519.publicKeyOctets,
             OperatorSeal(Array(message.signature)) != nil, let expires = Int64(exactly: message.expires)
         else { return nil }
         self.init(
             cluster: cluster, operatorKey: Array(message.operator), tokenKey: Array(message.tokenKey),
-            doorkeeper: doorkeeper, number: message.number, expires: Timestamp(milliseconds: expires),
+            sponsor: sponsor, number: message.number, expires: Timestamp(milliseconds: expires),
             signature: Array(message.signature))
     }
 }
@@ -131,7 +131,7 @@ extension Admission {
         message.link = link.message
         message.tokenSignature = data(tokenSignature)
         message.nodeSignature = data(nodeSignature)
-        message.doorkeeperSignature = data(doorkeeperSignature)
+        message.doorkeeperSignature = data(sponsorSignature)
         if let contact { message.contact = contact.message }
         return message
     }
@@ -153,7 +153,7 @@ extension Admission {
             permit: permit, name: message.name, link: link, contact: contact,
             tokenSignature: Array(message.tokenSignature),
             nodeSignature: Array(message.nodeSignature),
-            doorkeeperSignature: Array(message.doorkeeperSignature))
+            sponsorSignature: Array(message.doorkeeperSignature))
     }
 }
 

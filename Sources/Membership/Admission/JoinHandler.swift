@@ -80,7 +80,7 @@ package struct JoinHandler: Sendable {
         else {
             throw .wrong
         }
-        guard admission.permit.doorkeeper == identity.node else { throw .otherJoinPort }
+        guard admission.permit.sponsor == identity.node else { throw .otherJoinPort }
         if let user = book.user(of: admission.number) {
             guard user == admission.node, book.isMember(user) else { throw .used }
             return nil
@@ -172,7 +172,7 @@ package struct JoinAttempt: Sendable {
                 _ = statements.take(.order(order), now: now)
             }
             let book = statements.admissions
-            guard book.isMember(admission.node), book.isMember(token.permit.doorkeeper) else { throw .wrong }
+            guard book.isMember(admission.node), book.isMember(token.permit.sponsor) else { throw .wrong }
             return Welcome(book: book, introductions: introductions, orders: statements.orders.all(now: now))
         }
     }

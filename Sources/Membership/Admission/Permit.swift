@@ -10,7 +10,7 @@ package struct Permit: Hashable, Sendable {
     /// The cluster's first one, whichever signed.
     package var operatorKey: [UInt8]
     package var tokenKey: [UInt8]
-    package var doorkeeper: NodeID
+    package var sponsor: NodeID
     /// Higher than that of all earlier permits and orders. The highest number about a node applies.
     package var number: UInt64
     package var expires: Timestamp
@@ -28,7 +28,7 @@ package struct Permit: Hashable, Sendable {
         text.add(cluster.octets)
         text.add(operatorKey)
         text.add(tokenKey)
-        text.add(doorkeeper.octets)
+        text.add(sponsor.octets)
         text.add(number)
         text.add(UInt64(clamping: expires.milliseconds))
         return text.octets
@@ -44,16 +44,16 @@ package struct Token: Sendable {
 
     /// Signs a new token. `number` must exceed all earlier ones; the time in milliseconds works.
     package init(
-        cluster: ClusterID, operator operatorKey: Ed25519PrivateKey, doorkeeper: NodeID, linkKey: [UInt8],
+        cluster: ClusterID, operator operatorKey: Ed25519PrivateKey, sponsor: NodeID, linkKey: [UInt8],
         number: UInt64, expires: Timestamp, using random: inout some RandomNumberGenerator
     ) {
         self.init(
-            cluster: cluster, signer: OperatorSigner(operatorKey), doorkeeper: doorkeeper, linkKey: linkKey,
+            cluster: cluster, signer: OperatorSigner(operatorKey), sponsor: sponsor, linkKey: linkKey,
             number: number, expires: expires, using: &random)
     }
 
     package init(
-        cluster: ClusterID, signer: OperatorSigner, doorkeeper: NodeID, linkKey: [UInt8],
+        cluster: ClusterID, signer: OperatorSigner, sponsor: NodeID, linkKey: [UInt8],
         number: UInt64, expires: Timestamp, using random: inout some RandomNumberGenerator
     ) {
         precondition(linkKey.count == LinkCertificate.keyOctets, "a link key has 32 octets")
@@ -61,7 +61,7 @@ package struct Token: Sendable {
         self.linkKey = linkKey
         var permit = Permit(
             cluster: cluster, operatorKey: signer.root, tokenKey: key.publicKey,
-            doorkeeper: doorkeeper, number: number, expires: expires, signature: [])
+            sponsor: sponsor, number: number, expires: expires, signature: [])
         permit.signature = signer.sign(permit.signedOctets)
         self.permit = permit
     }

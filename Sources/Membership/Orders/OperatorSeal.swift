@@ -147,7 +147,7 @@ package struct RemovedOperators: Sendable {
 }
 
 /// What an operator's key has signed that holds, as the order that removes the key must list it.
-package enum OperatorWords {
+package enum OperatorSignatures {
     /// More than one order can list.
     package static let octetsMost = Order.payloadOctetsLongest
 

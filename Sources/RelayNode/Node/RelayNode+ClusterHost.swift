@@ -15,8 +15,6 @@ import Synchronization
 package import Telemetry
 
 extension RelayNode: ClusterHost {
-    func clusterSeams() -> any ClusterHost { self }
-
     package var mailPolicy: (knowledge: SharedKnowledge, localOrders: LocalOrders) {
         (knowledge, localOrders)
     }

@@ -32,7 +32,7 @@ extension RelayNode {
     /// - Parameter fingerprint: one of them, or its beginning; nil: all.
     package func verdicts(_ fingerprint: String?) async throws(AdminProblem) -> VerdictList {
         var rows: [VerdictRow] = []
-        for campaign in knowledge.verdicts() {
+        for campaign in knowledge.campaigns() {
             guard fingerprint.map({ "\(campaign.fingerprint)".hasPrefix($0) }) ?? true else { continue }
             rows.append(try await row(campaign))
         }

@@ -75,7 +75,7 @@ extension RelayNode {
         let drained = others.filter { $0.state == .draining }.map(\.name).sorted()
         guard let first = drained.first else {
             return AdminProblem(
-                .refused, "no other member is there to take the queue",
+                .refused, "no other member is available to receive the queue",
                 advice: "`chappe members`; a cluster's last node cannot leave it")
         }
         return AdminProblem(

@@ -58,7 +58,7 @@ extension RelayNode {
         let now = WallClock.now()
         // The operator has reviewed a released message, so the campaigns blocked now do not hold it again.
         let blocked =
-            action == .release ? knowledge.verdicts().filter { $0.decision != .none }.map(\.fingerprint) : []
+            action == .release ? knowledge.campaigns().filter { $0.decision != .none }.map(\.fingerprint) : []
         let order = OperationOrder(
             Self.operation(action), by: caller.recordName, reason: request.reason, isDryRun: request.dryRun,
             overruling: Set(blocked))

@@ -196,7 +196,7 @@ package final class RelayNode: Sendable {
 
     /// Takes and delivers mail until `stop`, then ends every part in order.
     package func run(_ sockets: NodeSockets) async throws(NodeError) {
-        await cluster.attach(clusterSeams())
+        await cluster.attach(self)
         // Before the cluster's: of two about one subject the newer holds.
         try obeyLocalOrders()
         await resumeDrain()

@@ -42,7 +42,7 @@ struct InitCommand: NodeCommand {
         var random = SecureRandom()
         let cluster = ClusterID(using: &random)
         let token = Token(
-            cluster: cluster, operator: key, doorkeeper: try facts.identity, linkKey: try facts.link,
+            cluster: cluster, operator: key, sponsor: try facts.identity, linkKey: try facts.link,
             number: UInt64(clamping: screen.now.milliseconds), expires: screen.now + Self.permitLifetime,
             using: &random)
         let list: MemberList = try client.send(

@@ -35,7 +35,7 @@ struct JoinLineCommand: NodeCommand {
         var random = SecureRandom()
         let until = screen.now + .seconds(expires.seconds)
         let token = Token(
-            cluster: keyHolder.cluster, signer: keyHolder.signer, doorkeeper: try keyHolder.facts.identity,
+            cluster: keyHolder.cluster, signer: keyHolder.signer, sponsor: try keyHolder.facts.identity,
             linkKey: try keyHolder.facts.link, number: try keyHolder.number, expires: until, using: &random)
         let place = Endpoint(host: joinPort.host, port: joinPort.port)
         screen.say(Table.harmless("chappe join \(place) --token \(token.text)"))

@@ -168,7 +168,7 @@ extension Operator {
         guard let signatures = Base64.decode(row.signatures.utf8) else {
             throw Complaint("the node's list of what the key has signed cannot be read")
         }
-        guard signatures.count <= OperatorWords.octetsMost else {
+        guard signatures.count <= OperatorSignatures.octetsMost else {
             throw Complaint(
                 "that key has too many active orders to carry over: repeat some of them with your key first"
             )

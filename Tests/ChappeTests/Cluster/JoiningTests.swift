@@ -33,7 +33,7 @@ struct JoiningTests {
             let key = try KeyStore(path: path, purpose: .operator).load()
             let token = try #require(Token(cluster.with(\.tokens)[0]))
             #expect(token.permit.operatorKey == key.publicKey)
-            #expect(token.permit.doorkeeper == ClusterOfTwo.first)
+            #expect(token.permit.sponsor == ClusterOfTwo.first)
             #expect(token.permit.number == UInt64(CommandRun.now.milliseconds))
             #expect(token.linkKey == [UInt8](repeating: 0xC5, count: 32))
             #expect(!run.output.contains(String(decoding: Base64.encode(key.seed), as: UTF8.self)))
@@ -75,7 +75,7 @@ struct JoiningTests {
             #expect(words.prefix(4) == ["chappe", "join", "192.0.2.1:7948", "--token"])
             let token = try #require(Token(words[4].dropLast()))
             #expect(token.permit.cluster == ClusterOfTwo.id)
-            #expect(token.permit.doorkeeper == ClusterOfTwo.first)
+            #expect(token.permit.sponsor == ClusterOfTwo.first)
             #expect(token.permit.expires == CommandRun.now + .seconds(1800))
             #expect(two.cluster.actions == ["join port 1800 by operator:\(getuid())"])
             #expect(run.errors.contains("once") && !run.errors.contains(token.text))
@@ -114,7 +114,7 @@ struct JoiningTests {
     private static func token(lifetime: Duration = .seconds(60)) -> String {
         var random = SecureRandom()
         return Token(
-            cluster: ClusterOfTwo.id, operator: ClusterOfTwo.key, doorkeeper: ClusterOfTwo.first,
+            cluster: ClusterOfTwo.id, operator: ClusterOfTwo.key, sponsor: ClusterOfTwo.first,
             linkKey: [UInt8](repeating: 0xC5, count: 32), number: 1, expires: CommandRun.now + lifetime,
             using: &random
         ).text

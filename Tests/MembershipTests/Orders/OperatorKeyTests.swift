@@ -40,7 +40,7 @@ struct OperatorKeyTests {
         of key: [UInt8], _ book: OrderBook, _ number: UInt64, by signer: OperatorSigner
     ) throws -> Order {
         let admissions = AdmissionBook(cluster: cluster, operatorKey: first.root)
-        let marks = OperatorWords.marks(by: key, orders: book, admissions: admissions, now: now)
+        let marks = OperatorSignatures.marks(by: key, orders: book, admissions: admissions, now: now)
         return try order(.operatorKey, key, number, isLifted: true, by: signer, payload: marks)
     }
 
@@ -159,7 +159,7 @@ struct OperatorKeyTests {
             OperatorSigner(key, grants: grants, root: operatorKey.root, in: town.cluster))
         func token(_ number: UInt64, by signer: OperatorSigner) throws -> Token {
             let token = Token(
-                cluster: town.cluster, signer: signer, doorkeeper: town.founder.node,
+                cluster: town.cluster, signer: signer, sponsor: town.founder.node,
                 linkKey: town.founderLink,
                 number: number, expires: Timestamp(seconds: 4_600), using: &town.dice)
             return try #require(Token(token.text), "it stands on a command line")
@@ -169,7 +169,7 @@ struct OperatorKeyTests {
         #expect(town.requestJoin(early).refusal == nil)
         var words = StatementBook(
             orders: OrderBook(cluster: town.cluster, operatorKey: operatorKey.root), admissions: town.book)
-        let marks = OperatorWords.marks(
+        let marks = OperatorSignatures.marks(
             by: key.publicKey, orders: words.orders, admissions: town.book, now: town.now)
         let removal = try #require(
             Order(
