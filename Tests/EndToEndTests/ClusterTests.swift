@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-@Suite("Real nodes as one cluster", .serialized)
+@Suite("Real nodes as one cluster")
 struct ClusterTests {
     /// Nodes in one cluster, and the key of its operator.
     final class Cluster {
@@ -76,8 +76,10 @@ struct ClusterTests {
         }
 
         func expectOneOwner(of ids: [String], among nodes: [NodeProcess]) throws {
+            let queues = try nodes.map { try $0.chappe("queue", "ls", "-o", "json") }
+            #expect(queues.allSatisfy { $0.code == 0 })
             for id in ids {
-                let owners = try nodes.filter { try $0.chappe("queue", "show", id).code == 0 }
+                let owners = queues.filter { $0.output.contains(id) }
                 #expect(owners.count == 1, "\(id) has \(owners.count) owners")
             }
         }

@@ -116,11 +116,16 @@ enum Loopback {
 }
 
 enum FreePort {
-    /// The first of several ports in a row that nobody has at this moment. They lie below those that the system gives
-    /// away by itself.
-    static func take(run count: UInt16) throws -> UInt16 {
+    /// Below the ports that the system assigns by itself.
+    private static let range = 12_000..<32_000
+    /// A node binds its ports later, and frees them while it restarts. So no two tests may get the same ones.
+    private static let next = Atomic(Int.random(in: 0..<range.count))
+
+    /// The first of `count` consecutive free ports.
+    static func take(run count: UInt16 = 1) throws -> UInt16 {
         for _ in 0..<100 {
-            let first = UInt16.random(in: 12_000..<32_000)
+            let offset = next.add(Int(count), ordering: .relaxed).oldValue % range.count
+            let first = UInt16(range.lowerBound + offset)
             let handles = try (0..<count).map { _ in try Loopback.socket() }
             defer { for handle in handles { close(handle) } }
             let areFree = zip(first..<first + count, handles).allSatisfy { port, handle in
@@ -129,13 +134,5 @@ enum FreePort {
             if areFree { return first }
         }
         throw Failure("no free ports")
-    }
-
-    /// A port that nobody has at this moment.
-    static func take() throws -> UInt16 {
-        let handle = try Loopback.socket()
-        defer { close(handle) }
-        guard Loopback.with(0, { bind(handle, $0, $1) }) == 0 else { throw Failure("no free port") }
-        return Loopback.port(of: handle)
     }
 }

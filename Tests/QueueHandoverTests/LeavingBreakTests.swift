@@ -8,7 +8,7 @@ import Testing
 
 @testable import QueueHandover
 
-@Suite("A leaving that is broken off", .serialized) struct LeavingBreakTests {
+@Suite("A leaving that is broken off") struct LeavingBreakTests {
     /// When somebody's process ends, by what the leaving node shows.
     enum Moment: String, Sendable, CaseIterable {
         case marking, sending, nearlyDone, confirming
@@ -42,7 +42,9 @@ import Testing
         }
     }
 
-    @Test("at any moment, on either side, it loses nothing and goes on when called again", arguments: cases)
+    @Test(
+        "at any moment, on either side, it loses nothing and goes on when called again", .serialized,
+        arguments: cases)
     func goesOn(_ sample: Case) async throws {
         let world = try LeavingWorldOfNodes(3, sample.weather)
         let leavingNode = world.nodes[0]
@@ -72,16 +74,16 @@ import Testing
         let leavingNode = world.nodes[0]
         for node in world.nodes { try node.start() }
         await world.fill(leavingNode, 0..<200)
-        leavingNode.leave()
         for part in 1...3 {
+            world.link.cut(leavingNode, afterHandingOver: part * 40)
+            if part == 1 { leavingNode.leave() }
             try await world.until("under way") { leavingNode.progress.handedOver >= part * 40 }
-            world.link.cut(leavingNode.id)
             let end = ContinuousClock.now + .milliseconds(300)
             try await world.until("quiet") { ContinuousClock.now > end }
             #expect(leavingNode.progress.phase == .sending)
             try world.check()
-            world.link.cut(leavingNode.id, false)
         }
+        world.link.heal()
         try await world.until("left") { leavingNode.progress.phase == .left }
         try world.check(leavingNode: leavingNode)
         await world.stopAll()
@@ -104,7 +106,7 @@ import Testing
     }
 
     @Test(
-        "whichever write fails, before or after it was done, on either side, nothing is lost",
+        "whichever write fails, before or after it was done, on either side, nothing is lost", .serialized,
         arguments: [false, true], [false, true])
     func bearsFaults(onReceiver: Bool, afterwards: Bool) async throws {
         for call in [1, 2, 3, 5, 8, 13, 21, 34, 55] {
@@ -153,9 +155,11 @@ import Testing
         let leavingNode = world.nodes[0]
         for node in world.nodes { try node.start() }
         await world.fill(leavingNode, 0..<200)
+        world.link.cut(leavingNode, afterHandingOver: 50)
         leavingNode.leave()
         try await world.until("under way") { leavingNode.progress.handedOver >= 50 }
         leavingNode.stay()
+        world.link.heal()
         try await world.until("settled") {
             leavingNode.progress.phase == .staying && leavingNode.progress.receivers.isEmpty
         }
@@ -177,9 +181,11 @@ import Testing
         try leavingNode.start()
         try receiver.start()
         await world.fill(leavingNode, 0..<150)
+        world.link.cut(leavingNode, afterHandingOver: 40)
         leavingNode.leave()
         try await world.until("under way") { leavingNode.progress.handedOver >= 40 }
         await leavingNode.stop()
+        world.link.heal()
         try world.nodes[2].start()
         receiver.leave()
         try await world.until("the receiver left") { receiver.progress.phase == .left }

@@ -19,6 +19,7 @@ final class LeavingLink: Sendable {
     private struct State {
         var shells: [NodeID: LeavingShell] = [:]
         var cut: Set<NodeID> = []
+        var plannedCut: (node: HandoverTestNode, handedOver: Int)?
         var weather = Weather()
         var random = SplitMixForTests(seed: 1)
     }
@@ -37,7 +38,19 @@ final class LeavingLink: Sendable {
         }
     }
 
+    /// Cuts the node off once it has handed over `count` messages, until `heal`. A test that polls could be too late.
+    func cut(_ node: HandoverTestNode, afterHandingOver count: Int) {
+        state.withLock { $0.plannedCut = (node, count) }
+    }
+
+    func heal() { state.withLock { $0.plannedCut = nil } }
+
     func send(_ octets: [UInt8], from sender: NodeID, to node: NodeID) -> Bool {
+        if let cut = state.withLock({ $0.plannedCut }), [sender, node].contains(cut.node.id),
+            cut.node.progress.handedOver >= cut.handedOver
+        {
+            return true
+        }
         enum Fate {
             case refused, lost
             case comes(LeavingShell, after: Duration)

@@ -1,5 +1,6 @@
 import DNSRecords
 import Delivery
+import Dispatch
 import Glibc
 import MailValues
 import QueueEngine
@@ -75,7 +76,10 @@ final class LeavingWorldOfNodes: Sendable {
                 Issue.record("not \(what): \(nodes.map(\.progress))")
                 throw Late()
             }
-            await Task.yield()
+            // Polling without a pause would take a core from the nodes that it waits for.
+            await withCheckedContinuation { next in
+                DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(1)) { next.resume() }
+            }
         }
     }
 
