@@ -37,7 +37,7 @@ package final class UnboundResolver: DNSResolver {
         if case .file(let path) = settings.trustAnchor, access(path, R_OK) != 0 {
             settings.trustAnchor = .none
             warnings.append(
-                "dns: the trust anchor \(path) cannot be read: DNSSEC is off, no answer is secure, DANE cannot be used. "
+                "dns: the trust anchor \(path) cannot be read: DNSSEC is off, so answers are not validated. "
                     + "Install the package dns-root-data, or name another file in dns.trust-anchor.")
         }
         var files = rlimit()

@@ -22,7 +22,7 @@ extension Configuration {
                 "gate", section: \.gate, GateConfiguration.settings,
                 """
                 Protection against abusive clients. The node counts unknown recipients, refused relay attempts, \
-                failed logins and spam for each client. A client with many of these and little good mail has a \
+                failed logins and invalid commands for each client. One with many of these and little good mail has a \
                 bad reputation; see `chappe reputation show`. The counts halve each day, and the members of a \
                 cluster share them.
                 The `reputation` setting of each listener selects the action. This section applies to all listeners.

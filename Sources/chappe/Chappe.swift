@@ -16,7 +16,7 @@ struct Chappe: ParsableCommand {
             gets 5 seconds for `status` and `members`, an hour for requests that read the whole queue or \
             store, and a minute for the rest. CHAPPE_TIMEOUT (1 to 3600 seconds) replaces the 5 seconds.
 
-            Durations are written as 90s, 15m, 1h30m, 2d or 1w. A number without a unit means seconds.
+            Durations are written as 90s, 15m, 1h30m, 2d or 1w. In options, a number alone means seconds.
 
             An order is a change for the whole cluster, signed with the operator's key that `chappe init` \
             creates.

@@ -50,7 +50,7 @@ struct SettingDeclarationTests {
         #expect(
             problems.inOrder.map(\.message) == [
                 "unknown setting `scanner.wrokers`; did you mean `workers`?",
-                "`scanner.timeout` expects a duration from 1s to 5m, such as 1h30m, not `301s`",
+                "`scanner.timeout` expects a duration from 1s to 5m, such as 30s, not `301s`",
             ])
     }
 

@@ -52,12 +52,15 @@ listeners:                         # [restart if a listener is added, removed or
     client-certificates: false     # request a client certificate; default: true if `relay` lists any, except for mx
     proxy-protocol-from: []        # addresses of load balancers, which must send a PROXY header [restart]
     xclient-from: []               # addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy
-                                   # must send the client's address (ADDR). Until then, the client could send XCLIENT
-                                   # itself
+                                   # must send the client's address (ADDR). Otherwise its client may send XCLIENT too,
+                                   # and claim any login
     dsn: false                     # offer delivery status notifications (RFC 3461); default: true except for mx
 
-    # Addresses that an account may use in the From header: own (only its allowed senders), sender (any, if Sender,
-    # Resent-Sender or Resent-From is its own) or any. MAIL FROM must always be one of its allowed senders.
+    # Addresses that an account may use in the From header. MAIL FROM must always be one of its allowed senders.
+    # - own: only its allowed senders;
+    # - sender: also other addresses, if the Sender, Resent-Sender or Resent-From header has one of its allowed senders
+    # (sending on behalf of someone);
+    # - any: any address.
     authors: own
 
     # Messages with a bare CR or LF: repair (each becomes CRLF) or refuse. With repair, an `inside` listener also
@@ -81,6 +84,7 @@ listeners:                         # [restart if a listener is added, removed or
     # - note: only record it, but hold the message if the operator added the campaign;
     # - hold: accept the message and hold it;
     # - reject: refuse the message, but hold it if only one other node reported the campaign.
+    # Nodes do not detect campaigns by themselves yet.
     verdicts: reject
 
     greeting: ESMTP                # text after the host name in the greeting
@@ -160,9 +164,9 @@ limits:
   # keeps sending may finish its message, until `shutdown.grace` ends.
   drain-timeout: 5s
 
-# Protection against abusive clients. The node counts unknown recipients, refused relay attempts, failed logins and spam
-# for each client. A client with many of these and little good mail has a bad reputation; see `chappe reputation show`.
-# The counts halve each day, and the members of a cluster share them.
+# Protection against abusive clients. The node counts unknown recipients, refused relay attempts, failed logins and
+# invalid commands for each client. One with many of these and little good mail has a bad reputation; see `chappe
+# reputation show`. The counts halve each day, and the members of a cluster share them.
 # The `reputation` setting of each listener selects the action. This section applies to all listeners.
 gate:
   # Networks that are never delayed or blocked, even by `chappe host block`. Default: loopback and `relay.networks`. A
@@ -182,12 +186,17 @@ filter:
   # Authentication-Results header, and `chappe explain` shows the results. It refuses no mail because of them.
   authentication:
     enabled: false                 # run the checks
-    trusted-sealers: []            # domains of forwarders and mailing lists whose ARC seals the node validates
-    timeout: 20s                   # time for all checks of a message; unfinished checks report temperror
 
-    # Name in the Authentication-Results header. The node removes incoming headers with this name or its `hostname`.
-    # With several nodes, give all the same name and let your mail server trust only that one: otherwise a sender can
-    # forge the header of another node. Default: `hostname`.
+    # Forwarders and mailing lists whose ARC seals are checked: the exact d= domain of the newest ARC-Seal header. The
+    # result appears as arc= and does not change the DMARC result.
+    trusted-sealers: []
+
+    timeout: 20s                   # time for all checks of a message, while the client waits; unfinished checks report
+                                   # temperror
+
+    # Name in the Authentication-Results header. The node always removes incoming headers with this name or its
+    # `hostname`. With several nodes, give all the same name and let your mail server trust only that one: otherwise a
+    # sender can forge the header of another node. Default: `hostname`.
     #server-name: mail.example.org
 
 # Relay permissions. The node refuses mail that neither this section nor a login allows.
@@ -316,7 +325,8 @@ delivery:
     # 2s without an answer, a connection counts as slow and makes room for the next one. Few nodes need to change these
     # limits.
     opening-unknown: 500           # connections to new sites, which the node has not tried yet [restart]
-    opening-newest: 50             # reserve for the most recently queued sites, if that limit is reached [restart]
+    opening-newest: 50             # extra connections for the most recently queued sites when `opening-unknown` is
+                                   # reached [restart]
     opening-slow: 1500             # slow connections to new sites [restart]
     opening-probes: 100            # connections to sites that were unreachable the last time [restart]
     opening-probes-slow: 500       # slow connections to sites that were unreachable the last time [restart]
@@ -346,8 +356,8 @@ delivery:
 
 # DNS lookups.
 dns:                               # [restart]
-  # Resolvers to forward queries to. If empty, the node resolves names itself. In both cases it validates DNSSEC itself,
-  # so the resolvers must support DNSSEC.
+  # Resolvers to forward queries to, such as [10.0.0.53, 127.0.0.1:5353]. If empty, the node resolves names itself. In
+  # both cases it validates DNSSEC itself, so the resolvers must support DNSSEC.
   forward: []
 
   # Internal zones and their name servers.
@@ -358,7 +368,7 @@ dns:                               # [restart]
   #hosts:
   #  relay.corp.example: 10.0.0.25
 
-  # Concurrent DNS lookups. Slow lookups are counted separately. Default: 256.
+  # Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: 256.
   #lookups: 256
 
   # File with the DNSSEC root key (Debian package dns-root-data), or none to turn validation off.

@@ -103,7 +103,9 @@ extension SettingKind where Value == SocketEndpoint {
     static func endpoint(defaultPort: UInt16? = nil) -> SettingKind {
         let example =
             defaultPort == nil ? "127.0.0.1:25 or \"[::1]:25\"" : "192.0.2.53 or \"[2001:db8::53]:53\""
-        return SettingKind("an address and a port such as \(example)") { text in
+        return SettingKind(
+            "an IP address with \(defaultPort == nil ? "a" : "an optional") port, such as \(example)"
+        ) { text in
             guard let (host, port) = hostAndPort(text, defaultPort: defaultPort),
                 let address = IPAddress(host)
             else { return nil }

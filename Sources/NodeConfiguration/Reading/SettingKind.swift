@@ -141,7 +141,9 @@ extension SettingKind where Value == Double {
 extension SettingKind where Value == Duration {
     /// The bounds are written as in the file.
     static func duration(from lowest: String, to highest: String) -> SettingKind {
-        bounded("a duration", lowest, highest, examples: "1h30m") { Duration(written: $0) }.written(
+        bounded("a duration", lowest, highest, examples: lowest.hasSuffix("s") ? "30s" : "1d12h") {
+            Duration(written: $0)
+        }.written(
             durationText)
     }
 }

@@ -48,7 +48,8 @@ extension ConcurrencyLimits {
                 "connections to new sites, which the node has not tried yet", .needsRestart)
             Setting(
                 "opening-newest", \.openingNewest, count,
-                "reserve for the most recently queued sites, if that limit is reached", .needsRestart)
+                "extra connections for the most recently queued sites when `opening-unknown` is reached",
+                .needsRestart)
             Setting("opening-slow", \.openingSlow, count, "slow connections to new sites", .needsRestart)
             Setting(
                 "opening-probes", \.openingProbes, count,

@@ -17,7 +17,8 @@ package struct DNSConfiguration: Sendable, Equatable {
             Setting(
                 "forward", list: \.forwarders, server,
                 """
-                Resolvers to forward queries to. If empty, the node resolves names itself. In both cases it \
+                Resolvers to forward queries to, such as [10.0.0.53, 127.0.0.1:5353]. \
+                If empty, the node resolves names itself. In both cases it \
                 validates DNSSEC itself, so the resolvers must support DNSSEC.
                 """)
             Setting<Self>(
@@ -36,7 +37,7 @@ package struct DNSConfiguration: Sendable, Equatable {
             }
             Setting(
                 "lookups", optional: \.lookupsInFlight, .count(16...65_536), default: lookups,
-                "Concurrent DNS lookups. Slow lookups are counted separately. Default: \(lookups).",
+                "Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: \(lookups).",
                 .example("\(lookups)"))
             Setting(
                 "trust-anchor", \.trustAnchorFile, SettingKind<String>.pathOrNone,
@@ -50,7 +51,7 @@ package struct DNSConfiguration: Sendable, Equatable {
         guard let file = trustAnchorFile else {
             return section.warning(
                 "trust-anchor",
-                "is `none`, so DNS answers are not validated and DANE cannot be used; to validate them, remove the setting"
+                "is `none`, so DNS answers are not validated; to validate them, remove the setting"
             )
         }
         guard section.paths.files.inspect(file) == nil else { return }

@@ -25,14 +25,18 @@ extension MailAuthenticationSettings {
             Setting("enabled", \.isEnabled, .flag, "run the checks")
             Setting(
                 "trusted-sealers", list: \.trustedSealers, .domain,
-                "domains of forwarders and mailing lists whose ARC seals the node validates")
+                """
+                Forwarders and mailing lists whose ARC seals are checked: the exact d= domain of the newest \
+                ARC-Seal header. The result appears as arc= and does not change the DMARC result.
+                """)
             Setting(
                 "timeout", \.timeout, .duration(from: "1s", to: "5m"),
-                "time for all checks of a message; unfinished checks report temperror")
+                "time for all checks of a message, while the client waits; unfinished checks report temperror"
+            )
             Setting(
                 "server-name", optional: \.serverName, .domain,
                 """
-                Name in the Authentication-Results header. The node removes incoming headers with this name or its \
+                Name in the Authentication-Results header. The node always removes incoming headers with this name or its \
                 `hostname`. With several nodes, give all the same name and let your mail server trust only that one: \
                 otherwise a sender can forge the header of another node. Default: `hostname`.
                 """, .example("mail.example.org"))

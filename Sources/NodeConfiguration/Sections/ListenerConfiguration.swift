@@ -102,7 +102,7 @@ extension ListenerConfiguration {
                 "xclient-from", list: \.xclientPeers, proxy,
                 """
                 addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy must send the \
-                client's address (ADDR). Until then, the client could send XCLIENT itself
+                client's address (ADDR). Otherwise its client may send XCLIENT too, and claim any login
                 """)
             Setting(
                 "dsn", \.offersDSN, .flag,
@@ -110,9 +110,12 @@ extension ListenerConfiguration {
             Setting(
                 "authors", \.authors, .choice,
                 """
-                Addresses that an account may use in the From header: own (only its allowed senders), sender (any, \
-                if Sender, Resent-Sender or Resent-From is its own) or any. MAIL FROM must always be one of its \
+                Addresses that an account may use in the From header. MAIL FROM must always be one of its \
                 allowed senders.
+                - own: only its allowed senders;
+                - sender: also other addresses, if the Sender, Resent-Sender or Resent-From header has one of its \
+                allowed senders (sending on behalf of someone);
+                - any: any address.
                 """)
             Setting(
                 "line-endings", \.lineEnds, .words(["repair": .repair, "refuse": .refuse]),
@@ -146,6 +149,7 @@ extension ListenerConfiguration {
                 - note: only record it, but hold the message if the operator added the campaign;
                 - hold: accept the message and hold it;
                 - reject: refuse the message, but hold it if only one other node reported the campaign.
+                Nodes do not detect campaigns by themselves yet.
                 """)
             Setting("greeting", \.greeting, greeting, "text after the host name in the greeting")
             Setting(

@@ -98,7 +98,7 @@ package final class RelayNode: Sendable {
         guard plan.configuration.settingsThatNeedRestart(since: bound).isEmpty else {
             throw NodeError("\(path) was changed while it was read: start the node again")
         }
-        for warning in problems { NodeLog.say("warning: \(path): \(warning)") }
+        for warning in problems { NodeLog.say("\(path):\(warning)") }
         return plan
     }
 

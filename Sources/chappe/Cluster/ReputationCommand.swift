@@ -6,7 +6,7 @@ import ArgumentParser
 struct ReputationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reputation",
-        abstract: "Show the reputation of networks, sender domains, DKIM signing domains and accounts.",
+        abstract: "Show the reputation of networks, sender domains and accounts.",
         subcommands: [ReputationShowCommand.self])
 }
 
@@ -24,7 +24,7 @@ struct ReputationShowCommand: NodeCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "An IP address, a network, a sender domain, `signer DOMAIN` (the d= domain of a DKIM signature) or `account NAME`.",
+            "An IP address, a network, a sender domain, `signer DOMAIN` (the d= domain of a DKIM signature; not counted yet) or `account NAME`.",
             valueName: "subject"))
     var words: [String]
 
