@@ -29,6 +29,12 @@ struct ConfigurationSafetyTests {
         arguments: [
             Case("listeners: [{kind: mx, address: 127.0.0.1:25}]", nil),
             Case(
+                "routes: {default: {smarthost: localhost}}\nlisteners: [{kind: mx, address: 0.0.0.0:25}]",
+                "mail would loop"),
+            Case(
+                "routes: {default: {smarthost: 127.0.0.1:26}}\nlisteners: [{kind: mx, address: 0.0.0.0:25}]",
+                nil),
+            Case(
                 "filter: {authentication: {enabled: true}}\nlisteners: [{kind: mx, address: 127.0.0.1:25}]",
                 nil),
             Case(

@@ -20,6 +20,7 @@ extension ConfigurationReader {
             for endpoint in listener.endpoints {
                 checkAddress(endpoint.address, "address", section)
                 checkPort(endpoint, of: listener.label, at: section.place(of: "address"), &ports)
+                checkLoops(to: endpoint, listener)
             }
             checkTLS(listener, section, configuration.tls)
             checkProxies(listener, section)
@@ -30,6 +31,17 @@ extension ConfigurationReader {
             checkRights(listener, section, configuration.relay)
             checkTimeouts(listener, section, configuration.filter)
             configuration.listeners.append(listener)
+        }
+    }
+
+    private func checkLoops(to endpoint: SocketEndpoint, _ listener: ListenerConfiguration) {
+        let loopback = endpoint.address.isV4 ? "127.0.0.1" : "::1"
+        let own = endpoint.address.isUnspecified ? loopback : endpoint.address.description
+        for (hop, place) in problems.nextHops where hop.port == endpoint.port {
+            guard (hop.host == "localhost" ? loopback : hop.host) == own else { continue }
+            problems.warning(
+                at: place,
+                "\(hop) is \(listener.label) of this node, so mail would loop; correct the host or port")
         }
     }
 

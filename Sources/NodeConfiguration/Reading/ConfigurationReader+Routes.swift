@@ -64,6 +64,7 @@ extension ConfigurationReader {
         _ section: Section, _ kind: String, _ configuration: Configuration
     ) -> SmarthostRoute? {
         let hosts = section.values(kind, .hostPort(defaultPort: kind == "lmtp" ? 24 : 25))
+        problems.nextHops += hosts.map { ($0, section.place(of: kind)) }
         var route = SmarthostRoute(hosts: hosts)
         SmarthostRoute.settings.read(section, into: &route)
         if route.allowsClearCredentials, route.tls != .none || route.credentials == nil {

@@ -1,3 +1,4 @@
+import RoutingPolicy
 package import Yams
 
 /// Collects problems, positions and values while one file is read.
@@ -13,6 +14,9 @@ package final class ProblemList {
     private(set) var places: [String: Place] = [:]
 
     func note(place: Place, of setting: String) { places[setting] = place }
+
+    /// The hosts of all routes, to compare them with the listeners, which are read later.
+    var nextHops: [(hop: HostPort, place: Place)] = []
 
     /// The names of each section, in the order in which they are read.
     package private(set) var names: [String: [String]] = [:]
