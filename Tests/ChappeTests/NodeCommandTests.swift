@@ -99,7 +99,7 @@ struct NodeCommandTests {
         let id = "01JC938NKRKAY0000003000000"
         backend.with { state in
             state.ledger[id] = [
-                #"{"at":"2026-11-24T23:59:59.100+00:00","kind":"reception","id":"\#(id)","session":7,"listener":"mx","client":"203.0.113.9","client_name":"mx.example.com","hello":"mx","from":"news@example.com","to":["bob0@example.org"],"size":4096}"#,
+                #"{"at":"2026-11-24T23:59:59.100+00:00","kind":"reception","id":"\#(id)","session":7,"listener":"mx","client":"203.0.113.9","client_name":"mx.example.com","hello":"mx","from":"news@example.com","to":["bob0@example.org"],"size":4096,"authentication":["spf=pass","dkim=none"]}"#,
                 #"{"at":"2026-11-25T00:00:02.400+00:00","kind":"deferral","id":"\#(id)","to":"bob0@example.org","host":"mx1.example.org","address":"192.0.2.1","reply":"450 4.7.1 Greylisted","attempt":1}"#,
                 #"{"at":"2026-11-25T00:05:02.400+00:00","kind":"delivery","id":"\#(id)","to":"bob0@example.org","host":"mx1.example.org","age_ms":3300,"tls":"TLSv1.3","reply":"250 2.0.0 Ok"}"#,
             ].map { Array($0.utf8) }
@@ -109,6 +109,8 @@ struct NodeCommandTests {
             run.output == """
                 2026-11-24
                 23:59:59.100  RECEPTION   from news@example.com  to bob0@example.org  client mx.example.com [203.0.113.9] (mx)  4.0 KiB  listener=mx
+                              spf=pass
+                              dkim=none
                 2026-11-25
                 00:00:02.400  DEFERRAL    to bob0@example.org  at mx1.example.org[192.0.2.1]  "450 4.7.1 Greylisted"  attempt=1
                 00:05:02.400  DELIVERY    to bob0@example.org  by mx1.example.org  "250 2.0.0 Ok"  after 3300 ms  tls=TLSv1.3

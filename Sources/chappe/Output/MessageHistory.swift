@@ -16,6 +16,9 @@ enum MessageHistory {
             let kind = event.kind.uppercased()
             let padding = String(repeating: " ", count: max(0, 11 - kind.count))
             lines.append(Table.harmless("\(clock)  \(kind)\(padding) \(sentence(event, wide: wide))"))
+            if case .list(let results) = event.fields["authentication"] {
+                lines += results.map { Table.harmless("              \($0)") }
+            }
         }
         let wasRefused = explanation.events.last?.kind == "rejection"
         lines.append(wasRefused ? "It was refused and never queued." : end(explanation.entry, now: now))
@@ -48,6 +51,7 @@ enum MessageHistory {
         func take(_ name: String) -> String? { rest.removeValue(forKey: name)?.description }
         if let from = take("from") { words.append("from \(Wording.sender(from))") }
         if let to = take("to") { words.append("to \(to)") }
+        rest["authentication"] = nil  // has lines of its own
         rest["rcpt_to"] = nil  // repeats `to` as a list
         if let host = take("host") {
             let address = take("address").map { "[\($0)]" } ?? ""
