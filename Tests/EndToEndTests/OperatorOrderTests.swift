@@ -74,6 +74,23 @@ struct OperatorOrderTests {
         }
     }
 
+    @Test("undrain works right after a restart, while the node waits for the other members")
+    func undrainsWhileStarting() async throws {
+        try await Threads.run {
+            let cluster = try Cluster(2)
+            let node = cluster.nodes[1]
+            #expect(try node.chappe("drain", "--reason", "a test").code == 0)
+            for each in cluster.nodes { try each.crash() }
+            try node.start()
+            try node.waitForAdmin()
+            let undrained = try node.chappe("undrain")
+            #expect(undrained.code == 0, "\(undrained.output)")
+            try cluster.nodes[0].start()
+            try cluster.agree(on: 2)
+            _ = try Wire.session(node.port).deliver("Subject: x\r\n\r\n")
+        }
+    }
+
     @Test("who hears none of the others suspects itself, and evicts nobody unless told twice")
     func isolated() async throws {
         try await Threads.run {

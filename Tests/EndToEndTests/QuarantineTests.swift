@@ -98,7 +98,7 @@ extension ClusterTests {
                 try original.start()
                 try cluster.sink.wait(for: 5)
                 try copy.start()
-                try Self.expectBarred(copy, "but gets no replies")
+                try Self.expectBarred(copy, "this node can connect to other members but gets no replies")
                 let leave = try copy.chappe("leave")
                 #expect(leave.code == 2 && leave.output.contains("but gets no replies"), "\(leave.output)")
                 #expect(try copy.chappe("status").output.contains("and the members know it at 127.0.0.1:"))

@@ -83,6 +83,11 @@ struct Participation: Sendable {
     /// Whether the node is in no cluster, or in none any more.
     var isOut: Bool { condition == nil || isEvicted || hasLeft }
 
+    /// Whether the node is starting and has seen no sign of a problem.
+    var isStartingNormally: Bool {
+        condition == .starting && !start.isRefused && start.secondsDeaf < Self.secondsDeafLongest
+    }
+
     mutating func handle(_ event: Event) -> [Action] {
         switch event {
         case .loaded(let outside):

@@ -5,6 +5,8 @@ import Membership
 
 /// The time in which this node asks the members what they last saw of it.
 extension ClusterService {
+    package var isStartingNormally: Bool { participation.isStartingNormally }
+
     /// Called once a second.
     func watchStart() async {
         guard condition == .starting, let start = await member?.driver.start else { return }

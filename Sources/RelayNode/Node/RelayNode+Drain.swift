@@ -47,6 +47,8 @@ extension RelayNode {
     /// Why `chappe undrain` is refused; nil if it is not.
     func undrainObstacle() async -> AdminProblem? {
         if let problem = await leavingObstacle() { return problem }
+        // Restart scripts undrain at once. Intake still refuses mail until the start is complete.
+        if await cluster.isStartingNormally { return nil }
         return intake.bar.why.map {
             AdminProblem(
                 .refused, "this node accepts no mail: \($0)", advice: "`chappe status` says what to do")
