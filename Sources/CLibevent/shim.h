@@ -1,3 +1,6 @@
+// First: libevent defines _GNU_SOURCE, which would give fd_set other fields here than in the other C modules.
+#include <features.h>
+
 #include <event2/event.h>
 #include <event2/event_struct.h>
 #include <sys/eventfd.h>
