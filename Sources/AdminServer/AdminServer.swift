@@ -36,17 +36,19 @@ package final class AdminServer: Service {
     private let settings: Settings
     private let backend: any AdminBackend
     private let cluster: (any ClusterBackend)?
+    private let operations: [AdminOperation]
     private let onRunning: @Sendable () async -> Void
     private let failure = Mutex<Failure?>(nil)
 
     /// `onRunning` is called once clients can come in.
     package init(
         _ settings: Settings, backend: any AdminBackend, cluster: (any ClusterBackend)? = nil,
-        onRunning: @escaping @Sendable () async -> Void = {}
+        operations: [AdminOperation] = [], onRunning: @escaping @Sendable () async -> Void = {}
     ) {
         self.settings = settings
         self.backend = backend
         self.cluster = cluster
+        self.operations = operations
         self.onRunning = onRunning
     }
 
@@ -103,6 +105,7 @@ package final class AdminServer: Service {
         ConfigurationRoutes(backend: backend).add(to: routes)
         MaintenanceRoutes(backend: backend).add(to: routes)
         if let cluster { ClusterRoutes(backend: cluster).add(to: routes) }
+        OperationRoutes(operations: operations, readers: settings.rawReaders).add(to: routes)
         return router
     }
 }

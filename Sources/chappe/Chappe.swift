@@ -24,7 +24,9 @@ struct Chappe: ParsableCommand {
         version: NodeVersion.text,
         subcommands: [
             StatusCommand.self, QueueCommand.self, ExplainCommand.self, ConfigCommand.self,
-            ReloadCommand.self,
+            ReloadCommand.self, ScoreCommand.self, RulesCommand.self, ModelCommand.self, ListsCommand.self,
+            RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
+            QuarantineCommand.self,
             DrainCommand.self, UndrainCommand.self, MembersCommand.self, InitCommand.self,
             JoinLineCommand.self,
             JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,

@@ -14,15 +14,23 @@ struct RawRoutes {
 
     private func raw(_ context: AdminContext) async throws -> Response {
         let caller = try context.knownCaller
+        try Self.require(caller, among: readers)
+        let id = try context.queueID
+        guard let message = try await backend.rawMessage(id, for: caller) else {
+            throw AdminProblem.notQueued(id)
+        }
+        return Self.response(message)
+    }
+
+    static func require(_ caller: Caller, among readers: Set<UInt32>) throws(AdminProblem) {
         guard readers.contains(caller.uid) else {
             throw AdminProblem(
                 .forbidden, "user \(caller.uid) may not read messages",
                 advice: "run the command as root")
         }
-        let id = try context.queueID
-        guard let message = try await backend.rawMessage(id, for: caller) else {
-            throw AdminProblem.notQueued(id)
-        }
+    }
+
+    static func response(_ message: RawMessage) -> Response {
         let body = ResponseBody(contentLength: message.sizeOctets) { writer in
             var number = 0
             while let piece = try await message.piece(number) {

@@ -1,13 +1,25 @@
+package import FilterValues
 package import Intake
 import MailValues
 
 /// Checks of complete messages.
 package struct FilterConfiguration: Sendable, Equatable {
+    package var mode = CheckMode.off
+    package var decision = DecisionConfiguration()
+    package var rules = RuleConfiguration()
+    package var model = ModelConfiguration()
+    package var files = FileConfiguration()
+    package var lists = ListConfiguration()
+    package var relays = OpenRelayConfiguration()
+    package var viruses = VirusConfiguration()
+    package var senders = SenderConfiguration()
+    package var quarantine = QuarantineConfiguration()
     package var authentication = MailAuthenticationSettings()
     package init() {}
 
     static var settings: SettingTable<Self> {
         SettingTable<Self> {
+            Setting("mode", \.mode, .choice, "on, off, or watch: record what the filter would do")
             Setting(
                 "authentication", section: \.authentication, MailAuthenticationSettings.settings,
                 """
@@ -15,6 +27,15 @@ package struct FilterConfiguration: Sendable, Equatable {
                 an Authentication-Results header, and `chappe explain` shows the results. It refuses no mail \
                 because of them.
                 """)
+            RuleConfiguration.settings
+            ModelConfiguration.settings
+            FileConfiguration.settings
+            ListConfiguration.settings
+            OpenRelayConfiguration.settings
+            VirusConfiguration.settings
+            SenderConfiguration.settings
+            QuarantineConfiguration.settings
+            DecisionConfiguration.settings
         }
     }
 }

@@ -1,0 +1,63 @@
+package import AdminProtocol
+package import FilterValues
+package import MailValues
+package import MessageAnalysis
+package import NodeConfiguration
+
+/// A message on its way through the filter.
+package struct ExaminedMessage: Sendable {
+    package var context: MailContext
+    package let octets: MessageOctets
+    package let view: MessageView
+
+    package init(context: MailContext, octets: MessageOctets, view: MessageView) {
+        self.context = context
+        self.octets = octets
+        self.view = view
+    }
+}
+
+/// One group of checks with its state. It lives as long as the node, or for one run of `chappe score`.
+///
+/// For each message the filter runs the `query` of all parts concurrently, then their `examine` in order, and then
+/// decides. Messages are filtered concurrently, so a part guards its own state.
+package protocol FilterPart: AnyObject, Sendable {
+    typealias Query = @Sendable () async -> CheckResult
+
+    /// Called before the first message and at each reload, also while the filter is off.
+    func adopt(_ configuration: Configuration)
+
+    /// Background work in a node, until the task is cancelled.
+    func run() async
+
+    /// A client that may not relay has connected. Called on the event loop: the part may only start work.
+    func clientConnected(_ address: IPAddress)
+
+    /// The checks that wait for DNS or another process; nil if there are none for this message.
+    ///
+    /// The query enforces its own timeout. If its task is cancelled, it returns what it has at once.
+    func query(for message: ExaminedMessage) -> Query?
+
+    /// The checks that wait for nothing. `result` contains what all queries and earlier parts found.
+    func examine(_ message: ExaminedMessage, result: inout CheckResult)
+
+    /// The filter of a node has decided. `actions` has one element per recipient.
+    func decided(_ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction])
+
+    /// What `chappe status` and `chappe doctor` report.
+    var problems: [NodeStatus.Problem] { get }
+
+    var operations: [AdminOperation] { get }
+}
+
+extension FilterPart {
+    package func run() async {}
+    package func clientConnected(_ address: IPAddress) {}
+    package func query(for message: ExaminedMessage) -> Query? { nil }
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {}
+    package func decided(
+        _ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]
+    ) {}
+    package var problems: [NodeStatus.Problem] { [] }
+    package var operations: [AdminOperation] { [] }
+}

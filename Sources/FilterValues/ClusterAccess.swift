@@ -1,0 +1,104 @@
+package import MailValues
+
+/// The tables that the members share. The numbers are on the wire and on disk.
+package enum SharedTable: UInt8, Sendable, CaseIterable {
+    case greylist = 1
+    case listHealth, listQueries, localLists, relayEvidence, virusDatabases, goodMail, digests
+}
+
+/// The tables that only the operator's orders change. The numbers are on the wire and on disk.
+package enum OrderedTable: UInt8, Sendable, CaseIterable {
+    case senderEntries = 1
+    case ignoredSignatures
+}
+
+package struct MemberIdentity: Sendable, Hashable {
+    package var id: NodeID
+    package var name: String
+    package var isAlive: Bool
+
+    package init(id: NodeID, name: String, isAlive: Bool) {
+        self.id = id
+        self.name = name
+        self.isAlive = isAlive
+    }
+}
+
+/// What one member published under one key.
+package struct SharedValue: Sendable, Equatable {
+    package static let keyOctetsLongest = 64
+    package static let octetsLongest = 900
+
+    package var origin: NodeID
+    package var key: [UInt8]
+    package var octets: [UInt8]
+
+    package init(origin: NodeID, key: [UInt8], octets: [UInt8]) {
+        self.origin = origin
+        self.key = key
+        self.octets = octets
+    }
+}
+
+/// An entry that the operator added and that has not expired.
+package struct OrderedEntry: Sendable, Equatable {
+    package static let textOctetsLongest = 600
+
+    /// The entry in its table's own form. It is also its key.
+    package var text: String
+    package var reason: String
+    package var by: String
+    package var addedAt: Timestamp
+    package var expires: Timestamp?
+
+    package init(text: String, reason: String, by: String, addedAt: Timestamp, expires: Timestamp?) {
+        self.text = text
+        self.reason = reason
+        self.by = by
+        self.addedAt = addedAt
+        self.expires = expires
+    }
+}
+
+/// Why a call to a member has no answer.
+package struct CallFailure: Error, Sendable, Equatable, CustomStringConvertible {
+    package var description: String
+    package init(_ description: String) { self.description = description }
+}
+
+/// How the filter reaches the other members. A node outside a cluster behaves as a cluster of one.
+///
+/// All methods may be called from any thread. Those that are not `async` only touch memory. What another member
+/// publishes or answers is untrusted input.
+package protocol ClusterAccess: AnyObject, Sendable {
+    typealias Handler =
+        @Sendable (_ request: [UInt8], _ from: MemberIdentity) async throws(CallFailure) -> [UInt8]
+
+    /// Its id changes when the node joins or leaves a cluster.
+    var ownMember: MemberIdentity { get }
+    /// This node is one of them.
+    var members: [MemberIdentity] { get }
+    /// The living member that does a task for all. Members that agree on who is alive choose the same one.
+    func member(responsibleFor task: String) -> MemberIdentity
+
+    /// Replaces this node's value. It can be read here at once and survives a restart. A full table drops the oldest.
+    func publish(_ octets: [UInt8], key: [UInt8], in table: SharedTable, lifetime: Duration)
+    /// At most one per member.
+    func values(key: [UInt8], in table: SharedTable) -> [SharedValue]
+    func values(in table: SharedTable) -> [SharedValue]
+
+    func entries(in table: OrderedTable) -> [OrderedEntry]
+    /// Changes when an entry is added, removed or expires.
+    func revision(of table: OrderedTable) -> UInt64
+
+    /// Sets the function that answers calls of this name.
+    func answer(_ name: String, with handler: @escaping Handler)
+    /// Calls a member, or this node. The request and the answer each have at most `CallLimits.octetsLongest`.
+    func call(
+        _ name: String, on member: NodeID, _ request: [UInt8], timeout: Duration
+    ) async throws(CallFailure) -> [UInt8]
+}
+
+package enum CallLimits {
+    package static let octetsLongest = 512 * 1024
+}

@@ -1,0 +1,12 @@
+package import FilterValues
+
+package struct DecisionConfiguration: Sendable, Equatable {
+    package init() {}
+
+    package var findingKinds: [FindingKind] { [] }
+
+    /// The keys that this part adds to the section `filter`.
+    static var settings: SettingTable<FilterConfiguration> {
+        SettingTable<FilterConfiguration> {}
+    }
+}

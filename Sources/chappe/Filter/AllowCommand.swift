@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct AllowCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "allow")
+}

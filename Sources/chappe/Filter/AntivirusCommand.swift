@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct AntivirusCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "av")
+}

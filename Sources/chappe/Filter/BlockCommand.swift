@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct BlockCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "block")
+}

@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct ListsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "lists")
+}

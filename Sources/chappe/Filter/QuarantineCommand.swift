@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct QuarantineCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "quarantine")
+}

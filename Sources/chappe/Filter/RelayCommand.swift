@@ -1,0 +1,5 @@
+import ArgumentParser
+
+struct RelayCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "relay")
+}
