@@ -21,6 +21,8 @@ package final class SharedKnowledge: Sendable {
         package var protected = NetworkSet()
         /// Whether to apply blocks that other members agree on.
         package var follows = true
+        /// Whether the filter's blocks of open relays apply on this node.
+        package var blocksOpenRelays = false
         package var observations = Observations.Settings()
         /// How long this node keeps a host out by its own evidence.
         package var blockLifetime: Duration = .seconds(24 * 3600)

@@ -1,7 +1,7 @@
 package import NodeConfiguration
 
 package final class OpenRelayPart: FilterPart {
-    package init(_ environment: FilterEnvironment) {}
+    package init(_ environment: FilterEnvironment, lists: ListPart) {}
 
     package func adopt(_ configuration: Configuration) {}
 }

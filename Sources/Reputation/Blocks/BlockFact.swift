@@ -52,6 +52,8 @@ package struct BlockFact: Fact {
     package var evidence: [String]
     /// When the first of it was seen.
     package var since: Timestamp
+    /// The filter found an open relay. Otherwise the block follows from reputation counters.
+    package var isOpenRelay = false
 
     package static let evidenceCountLongest = 8
     package static let evidenceOctetsLongest = 64
@@ -76,6 +78,7 @@ package struct BlockFact: Fact {
         var writer = FieldWriter()
         for id in evidence { writer.element(1, id.utf8) }
         writer.number(2, UInt64(clamping: since.milliseconds))
+        writer.number(3, isOpenRelay ? 1 : 0)
         return writer.octets
     }
 
@@ -91,6 +94,7 @@ package struct BlockFact: Fact {
                 else { return nil }
                 evidence.append(text)
             case (2, .number(let moment)): since = Timestamp(milliseconds: Int64(clamping: moment))
+            case (3, .number(let flag)): isOpenRelay = flag != 0
             default: break
             }
         }
