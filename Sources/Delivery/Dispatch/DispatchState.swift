@@ -64,6 +64,9 @@ struct DispatchState: ~Copyable, Sendable {
     /// Messages whose envelope a queue operation is rewriting. Other operations skip them.
     var amending: Set<QueueID> = []
 
+    /// The sizes of the messages in quarantine. They are not in the schedule.
+    var quarantined: [QueueID: Int] = [:]
+
     /// Everything that the store held at the start is scheduled.
     var isRebuilt = false
 
@@ -121,6 +124,10 @@ struct DispatchState: ~Copyable, Sendable {
     ) {
         // A message that was offered to another node may be delivered by that node.
         guard !isStopping, envelope.offered == nil, !scheduler.knows(envelope.id) else { return }
+        guard !envelope.isQuarantined else {
+            quarantined[envelope.id] = envelope.sizeOctets
+            return
+        }
         index(envelope)
         let schedule = settings.retry
         let dated = content == nil ? redatedAtStart(envelope, now: now + ahead) : envelope
@@ -212,6 +219,7 @@ struct DispatchState: ~Copyable, Sendable {
         status.ready = scheduler.readyCount
         status.inFlight = scheduler.inFlightCount
         status.held = scheduler.heldCount
+        status.quarantined = quarantined.count
         status.octets = scheduler.octets
         status.connections = reachableCount
         status.sites = sites.count

@@ -47,15 +47,15 @@ extension Dispatcher {
 
     /// One message; nil: it is not in the queue.
     package func item(_ id: QueueID) throws(StoreError) -> QueueItem? {
-        try seams.store.envelope(id).map { item(of: $0) }
+        try seams.store.envelope(id).flatMap { $0.isQuarantined ? nil : item(of: $0) }
     }
 
     func look(at selection: QueueSelection, _ body: (QueueItem) -> Bool) throws(StoreError) {
         switch selection {
-        case .all: try seams.store.scan { body(item(of: $0)) }
+        case .all: try seams.store.scan { $0.isQuarantined || body(item(of: $0)) }
         case .ids(let ids):
             for id in ids.sorted() {
-                guard let envelope = try seams.store.envelope(id) else { continue }
+                guard let envelope = try seams.store.envelope(id), !envelope.isQuarantined else { continue }
                 guard body(item(of: envelope)) else { return }
             }
         }

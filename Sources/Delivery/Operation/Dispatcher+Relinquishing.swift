@@ -20,7 +20,7 @@ extension Dispatcher {
         state.withLock { state in
             var answer = Relinquished()
             for id in ids {
-                if !state.scheduler.knows(id) {
+                if !state.scheduler.knows(id), state.quarantined[id] == nil {
                     answer.gone.append(id)
                 } else if state.relinquish(id) {
                     answer.fit.append(id)
@@ -38,7 +38,9 @@ extension Dispatcher {
 
 extension DispatchState {
     fileprivate mutating func relinquish(_ id: QueueID) -> Bool {
-        guard !amending.contains(id), let slots = scheduler.seize(id) else { return false }
+        guard !amending.contains(id) else { return false }
+        if quarantined.removeValue(forKey: id) != nil { return true }
+        guard let slots = scheduler.seize(id) else { return false }
         for slot in slots {
             _ = fresh.take(slot)
             scheduler.finish(slot)

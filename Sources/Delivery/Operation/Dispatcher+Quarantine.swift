@@ -1,0 +1,25 @@
+package import MailValues
+
+/// Quarantined messages are not scheduled. The dispatcher only tracks them, so that a release and a handover never
+/// work on the same message.
+extension Dispatcher {
+    /// The size of each quarantined message. Complete once `isRebuilt` is true.
+    package var quarantined: [QueueID: Int] { state.withLock { $0.quarantined } }
+
+    /// Reserves those of the messages that are in quarantine and not reserved yet, and returns their ids.
+    package func reserveQuarantined(_ ids: [QueueID]) -> [QueueID] {
+        state.withLock { state in
+            ids.filter {
+                state.isRebuilt && state.quarantined[$0] != nil && state.amending.insert($0).inserted
+            }
+        }
+    }
+
+    /// - Parameter removed: those that are no longer in the store.
+    package func endReservation(of ids: [QueueID], removed: [QueueID]) {
+        state.withLock { state in
+            state.amending.subtract(ids)
+            for id in removed { state.quarantined[id] = nil }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package import MailValues
+
+/// Why a message is in quarantine, and what a listing shows of it.
+///
+/// It is stored as the text of a hold. So release 0.1.0 also keeps the message back, and passes the record on in a
+/// handover.
+package struct QuarantineRecord: Sendable, Equatable {
+    /// Unicode scalars of each text.
+    package static let textLongest = 200
+    package static let findingsMost = 16
+    static let owner = "quarantine"
+
+    /// One line that the recipient may read.
+    package let reason: String
+    package let score: Double
+    package let subject: String
+    /// The From header.
+    package let author: String
+    /// Names of findings, strongest first.
+    package let findings: [String]
+    /// The recipient does not see the message and cannot release it.
+    package let isAdministratorOnly: Bool
+
+    package init(
+        reason: String, score: Double, subject: String, author: String, findings: [String] = [],
+        isAdministratorOnly: Bool = false
+    ) {
+        self.reason = Self.line(reason)
+        self.score = score.isFinite ? score : 0
+        self.subject = Self.line(subject)
+        self.author = Self.line(author)
+        self.findings = findings.prefix(Self.findingsMost).map(Self.line)
+        self.isAdministratorOnly = isAdministratorOnly
+    }
+
+    fileprivate init(stored: String) {
+        let fields = stored.utf8.split(separator: 0x09).map { $0.split(separator: 0x3D, maxSplits: 1) }
+        func values(_ name: String) -> [String] {
+            fields.filter { $0.count == 2 && $0[0].elementsEqual(name.utf8) }
+                .map { String(decoding: $0[1], as: UTF8.self) }
+        }
+        self.init(
+            reason: values("reason").joined(), score: Double(values("score").joined()) ?? 0,
+            subject: values("subject").joined(), author: values("author").joined(),
+            findings: values("finding"), isAdministratorOnly: values("release") != ["recipient"])
+    }
+
+    package func hold(since: Timestamp) -> Envelope.Hold {
+        let fields = [
+            "reason=\(reason)", "release=\(isAdministratorOnly ? "administrator" : "recipient")",
+            "score=\(score)", "subject=\(subject)", "author=\(author)",
+        ]
+        let text = (fields + findings.map { "finding=\($0)" }).joined(separator: "\t")
+        return Envelope.Hold(by: Self.owner, reason: text, since: since)
+    }
+
+    /// Replaces what could start a line, control a terminal or reverse the direction of writing.
+    private static func line(_ text: String) -> String {
+        var line = ""
+        for scalar in text.unicodeScalars.prefix(textLongest) {
+            switch scalar.properties.generalCategory {
+            case .control, .format, .lineSeparator, .paragraphSeparator: line += " "
+            default: line.unicodeScalars.append(scalar)
+            }
+        }
+        return line
+    }
+}
+
+extension Envelope.Hold {
+    package var isQuarantine: Bool { by == QuarantineRecord.owner }
+    package var quarantine: QuarantineRecord? { isQuarantine ? QuarantineRecord(stored: reason) : nil }
+}
+
+extension Envelope {
+    /// A quarantined message is stored like a held one, but it is not scheduled and queue commands ignore it.
+    package var isQuarantined: Bool { holds.contains { $0.isQuarantine } }
+    package var quarantine: QuarantineRecord? { holds.first { $0.isQuarantine }?.quarantine }
+}
