@@ -19,6 +19,7 @@ package final class IntakeFlow: MailReceiverFactory {
     package let ids: QueueIDSource
     /// Nil: nothing is known of anybody.
     package let gate: (any IntakeGate)?
+    let responder: (any MailResponder)?
     package let slowing: Slowing
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
@@ -29,6 +30,7 @@ package final class IntakeFlow: MailReceiverFactory {
         policy: IntakePolicy, store: any QueueStore, feed: any MessageFeed, events: any EventSink,
         metrics: NodeMetrics, authenticator: Authenticator, resolver: (any DNSResolver)?, budget: OctetBudget,
         census: SessionCensus, ids: QueueIDSource, gate: (any IntakeGate)? = nil,
+        responder: (any MailResponder)? = nil,
         slowing: Slowing = Slowing(),
         clock: @escaping @Sendable () -> Timestamp
     ) {
@@ -44,6 +46,7 @@ package final class IntakeFlow: MailReceiverFactory {
         self.census = census
         self.ids = ids
         self.gate = gate
+        self.responder = responder
         self.slowing = slowing
         self.clock = clock
     }

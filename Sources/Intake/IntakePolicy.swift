@@ -60,4 +60,12 @@ package final class IntakePolicy: Sendable {
         self.chunkOctets = chunkOctets
         self.judge = judge
     }
+
+    /// The same policy with another judge, such as the node's filter, which outlives a reload.
+    package func with(judge: (any MessageJudge)?) -> IntakePolicy {
+        IntakePolicy(
+            hostname: hostname, postmaster: postmaster, relay: relay, listeners: listeners,
+            headerRules: headerRules, sessionLimits: sessionLimits, slowing: slowing, hopLimit: hopLimit,
+            chunkOctets: chunkOctets, judge: judge)
+    }
 }

@@ -137,6 +137,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             if terms?.looksUpNames == true && clientName == nil && facts.isClientKnown {
                 lookUpName(asker.lane)
             }
+            if kind == .mx, !isTrusted, account == nil, facts.isClientKnown {
+                policy.judge?.clientConnected(facts.client)
+            }
             return paced(.accept, ticket, asker)
         case .tooManyFromNetwork:
             return tooManySessions(.networkLimit)
@@ -211,6 +214,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return .refuse(Reply(503, EnhancedStatus(5, 5, 1), "MAIL first"))
         }
         let command = kind == .mx ? command : command.completed(with: policy.hostname)
+        if let answer = answerForResponder(command) { return answer }
         switch policy.relay.recipientDecision(command, sender: sender, client: clientIdentity) {
         case .accept(let right, let mailbox):
             transaction?.right = right
@@ -229,6 +233,22 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, sender: sender, recipient: command)
             return refuse(reply, stage: .recipient)
         }
+    }
+
+    /// Nil if neither this recipient nor an earlier one belongs to the `MailResponder`.
+    private func answerForResponder(_ command: RecipientCommand) -> Answer? {
+        guard transaction?.isForResponder == true || flow.responder?.owns(command.mailbox) == true else {
+            return nil
+        }
+        guard transaction?.recipients.isEmpty == true else {
+            // RFC 5321 §4.5.3.1.10: the client sends to this recipient in another transaction.
+            let reply = Reply(452, EnhancedStatus(4, 5, 3), "Send to this recipient in a separate message")
+            record(refusal: reply, sender: transaction?.mail.reversePath, recipient: command)
+            return refuse(reply, stage: .recipient)
+        }
+        transaction?.isForResponder = true
+        transaction?.add(command, as: command.mailbox)
+        return .accept
     }
 
     func refuse(_ reply: Reply, stage: NodeMetrics.RefusalStage) -> Answer {

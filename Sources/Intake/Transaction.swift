@@ -15,6 +15,10 @@ struct Transaction {
     var readers: Set<Mailbox>?
     /// An alias leads to an address that only SMTPUTF8 can name.
     var needsUTF8 = false
+    /// See `ReceivedMessage.aliases`.
+    var aliases: [Int: Mailbox] = [:]
+    /// The recipients belong to the `MailResponder`.
+    var isForResponder = false
 
     init(_ mail: MailCommand, clientIdentity: ClientIdentity) {
         self.mail = mail
@@ -23,6 +27,7 @@ struct Transaction {
 
     mutating func add(_ command: RecipientCommand, as mailbox: Mailbox) {
         if readers?.insert(mailbox).inserted == false { return }
+        if mailbox != command.mailbox { aliases[recipients.count] = command.mailbox }
         recipients.append(
             Recipient(
                 mailbox: mailbox, notify: command.notify, originalRecipient: command.originalRecipient))

@@ -50,6 +50,8 @@ final class IncomingMessage: @unchecked Sendable {
     var firstPiece: [[UInt8]] = []
     /// `firstPiece` as the client sent it. Only kept for a `MessageJudge`.
     var original: [[UInt8]] = []
+    /// Chosen when the header section is read.
+    var judge: (any MessageJudge)?
     var chunks: Chunks?
     /// Octets counted in the `OctetBudget`.
     var budgeted = 0

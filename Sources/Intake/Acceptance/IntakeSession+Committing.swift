@@ -10,7 +10,7 @@ extension IntakeSession {
     func commit(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData) {
         guard let transaction = transaction.take() else { return }
         let envelope = envelope(of: transaction, message, end.facts, judgement)
-        let line = reception(envelope, transaction, judgement, messageID: message.messageID)
+        let line = reception(envelope, transaction, judgement, messageID: message.messageID).encoded()
         message.phase = .committing
         flow.store.commit(
             [
@@ -25,7 +25,7 @@ extension IntakeSession {
         }
     }
 
-    private func envelope(
+    func envelope(
         of transaction: Transaction, _ message: IncomingMessage, _ messageFacts: MessageFacts,
         _ judgement: Judgement
     ) -> Envelope {
@@ -57,10 +57,10 @@ extension IntakeSession {
         return envelope
     }
 
-    /// The event of acceptance, encoded once for the ledger and for the event file.
-    private func reception(
+    /// The event of acceptance, for the ledger and for the event file.
+    func reception(
         _ envelope: Envelope, _ transaction: Transaction, _ judgement: Judgement, messageID: String?
-    ) -> [UInt8] {
+    ) -> Event {
         var event = Event(.reception, at: envelope.acceptedAt, message: envelope.id)
         event.add("session", .number(Int64(facts.session)))
         event.add("listener", listener)
@@ -83,12 +83,12 @@ extension IntakeSession {
         judgement.describe(in: &event)
         if let hold = envelope.hold {
             event.add("held_by", hold.by)
-            event.add("reason", hold.reason)
+            event.add("reason", hold.quarantine?.reason ?? hold.reason)
         }
         if envelope.holds.count > 1 {
             event.add("also_held_by", .list(envelope.holds.dropFirst().map(\.by)))
         }
-        return event.encoded()
+        return event
     }
 
     /// A session's messages have one right after another.
@@ -103,23 +103,28 @@ extension IntakeSession {
         _ envelope: Envelope, _ content: [[UInt8]], _ line: [UInt8], _ result: Result<Void, StoreError>,
         _ lane: any Lane
     ) -> Answer {
-        switch result {
-        case .success:
-            flow.events.write(line)
-            flow.metrics.messagesAccepted.increment()
-            flow.metrics.octetsAccepted.increment(by: envelope.sizeOctets)
-            flow.metrics.recipientsAccepted.increment(by: envelope.recipients.count)
-            countGood()
-            if envelope.repairedLineEnds { flow.metrics.lineEndsRepaired.increment() }
-            flow.feed.arrived(envelope, content: content, on: lane)
-            return .reply(Reply(250, EnhancedStatus(2, 0, 0), "Ok: queued as \(envelope.id)"))
-        case .failure(let error):
-            if envelope.chunkCount > 0 { flow.store.dropChunks(envelope.id, count: envelope.chunkCount) }
-            var event = rejection(
-                error.reply, id: envelope.id, sender: envelope.reversePath, to: envelope.recipients)
-            event.add("reason", Refusal.store(error).reason)
-            flow.events.write(event.encoded())
-            return refuse(error.reply, stage: .store)
-        }
+        if case .failure(let error) = result { return notStored(envelope, error) }
+        flow.events.write(line)
+        countGood()
+        let answer = accepted(envelope)
+        flow.feed.arrived(envelope, content: content, on: lane)
+        return answer
+    }
+
+    func accepted(_ envelope: Envelope) -> Answer {
+        flow.metrics.messagesAccepted.increment()
+        flow.metrics.octetsAccepted.increment(by: envelope.sizeOctets)
+        flow.metrics.recipientsAccepted.increment(by: envelope.recipients.count)
+        if envelope.repairedLineEnds { flow.metrics.lineEndsRepaired.increment() }
+        return .reply(Reply(250, EnhancedStatus(2, 0, 0), "Ok: queued as \(envelope.id)"))
+    }
+
+    func notStored(_ envelope: Envelope, _ error: StoreError) -> Answer {
+        if envelope.chunkCount > 0 { flow.store.dropChunks(envelope.id, count: envelope.chunkCount) }
+        var event = rejection(
+            error.reply, id: envelope.id, sender: envelope.reversePath, to: envelope.recipients)
+        event.add("reason", Refusal.store(error).reason)
+        flow.events.write(event.encoded())
+        return refuse(error.reply, stage: .store)
     }
 }

@@ -22,7 +22,8 @@ extension IntakeSession {
             return discard(message, .policy(reply))
         }
         let head = head(of: message, edit, transaction)
-        if messageJudge(for: transaction) != nil {
+        message.judge = messageJudge(for: transaction)
+        if message.judge != nil {
             message.original = isWhole ? message.buffer : [received.originalSection]
         }
         message.firstPiece = isWhole ? edit.content(prepending: head) : [head, edit.editedSection]

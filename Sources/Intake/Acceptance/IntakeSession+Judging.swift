@@ -1,33 +1,35 @@
+import FilterValues
 import MailValues
-import MessageFormat
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
+import Telemetry
 
 /// The second step of acceptance: the node decides about the complete message.
 extension IntakeSession {
-    private static let headTooLong = Reply(
-        451, EnhancedStatus(4, 3, 0), "The filter added too many header lines, try again later")
-
     /// Returns the answer, or nil if it follows later. Without a `MessageJudge`, nothing leaves the lane.
     func judge(_ message: IncomingMessage, _ end: IncomingMessage.EndOfData) -> Answer? {
         if let refusal = message.refusal { return refuse(message, refusal) }
         let judgement = judgeByCampaigns(message)
-        guard judgement.refusal == nil, let transaction, let judge = messageJudge(for: transaction) else {
-            return apply(judgement, to: message, end)
+        if let reply = judgement.refusal { return refuse(message, .policy(reply), judgement) }
+        guard let judge = message.judge, let transaction else {
+            commit(message, judgement, end)
+            return nil
         }
         let received = ReceivedMessage(
             id: message.id, receivedAt: message.startedAt, listener: listener,
-            client: transaction.clientIdentity,
+            client: transaction.clientIdentity, direction: direction(of: transaction),
             clientName: clientName, helloName: helloName, reversePath: transaction.mail.reversePath,
-            recipients: transaction.recipients, facts: end.facts,
+            recipients: transaction.recipients, aliases: transaction.aliases, facts: end.facts,
             original: OriginalOctets(
                 id: message.id, inMemory: message.original, chunkCount: message.chunks?.count ?? 1,
                 store: flow.store),
             resolver: flow.resolver)
         let task = Task.detached { [self, lane = end.asker.lane] in
             let result = judgement.merging(await judge.judge(received))
-            lane.run { self.judged(message, result, end) }
+            let copies = copies(of: received, result)
+            let failure = await copyChunks(of: received.original, to: copies.dropFirst())
+            lane.run { self.judged(message, result, copies, failure, end) }
         }
         message.phase = .judging(task, judge: judge.name)
         return nil
@@ -35,35 +37,57 @@ extension IntakeSession {
 
     /// The judge that examines this transaction's message, if any.
     func messageJudge(for transaction: Transaction) -> (any MessageJudge)? {
+        if transaction.isForResponder { return flow.responder }
         guard let judge = policy.judge else { return nil }
-        if judge.examinesRelayClients { return judge }
+        return judge.examinesRelayClients || direction(of: transaction) == .incoming ? judge : nil
+    }
+
+    private func direction(of transaction: Transaction) -> MailDirection {
+        if transaction.clientIdentity.account != nil { return .submission }
         // A message that does not prove its provisional right is refused before it is judged.
         let mayRelay =
             transaction.provisional != nil || policy.relay.right(of: transaction.clientIdentity) != nil
-        return mayRelay ? nil : judge
+        return mayRelay ? .outgoing : .incoming
     }
 
-    private func judged(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData)
-    {
-        guard case .judging = message.phase else { return flow.budget.remove(message.releaseOctets()) }
-        guard let answer = apply(judgement, to: message, end) else { return }
-        flow.budget.remove(message.releaseOctets())
-        end.asker.answer(end.ticket, answer)
-    }
-
-    private func apply(
-        _ judgement: Judgement, to message: IncomingMessage, _ end: IncomingMessage.EndOfData
-    ) -> Answer? {
-        if let reply = judgement.refusal { return refuse(message, .policy(reply), judgement) }
-        if !judgement.tags.isEmpty {
-            // RFC 8601 §4.1: results stand above the Received field of the host that found them.
-            let head = judgement.tags.flatMap(\.octets) + message.firstPiece[0]
-            guard head.count <= Envelope.Head.octetsLongest else {
-                return refuse(message, .policy(Self.headTooLong), judgement)
-            }
-            message.firstPiece[0] = head
+    private func copies(of message: ReceivedMessage, _ judgement: Judgement) -> [MessageCopy] {
+        guard judgement.refusal == nil, !Task.isCancelled else { return [] }
+        let groups = RecipientGroup.partition(judgement.groups, recipientCount: message.recipients.count)
+        return groups.enumerated().map {
+            MessageCopy(id: $0 == 0 ? message.id : flow.ids.next(at: message.receivedAt), group: $1)
         }
-        commit(message, judgement, end)
+    }
+
+    private func copyChunks(
+        of original: OriginalOctets, to copies: ArraySlice<MessageCopy>
+    ) async -> StoreError? {
+        for copy in copies where copy.isStored && original.chunkCount > 1 {
+            do {
+                try await flow.store.copyChunks(of: original.id, count: original.chunkCount, to: copy.id)
+            } catch { return error }
+        }
         return nil
+    }
+
+    private func judged(
+        _ message: IncomingMessage, _ judgement: Judgement, _ copies: [MessageCopy], _ failure: StoreError?,
+        _ end: IncomingMessage.EndOfData
+    ) {
+        var refusal: Answer?
+        if case .judging = message.phase {
+            if let reply = judgement.refusal {
+                // A client that is deferred must send the message again, so that is not held against it.
+                if let offence = judgement.offence, !reply.isTransient { count(offence) }
+                refusal = refuse(message, .policy(reply), judgement)
+            } else if let failure {
+                refusal = refuse(message, .store(failure), judgement, stage: .store)
+            } else {
+                refusal = commit(copies, of: message, judgement, end)
+                if refusal == nil { return }
+            }
+        }
+        dropChunks(of: copies, message)
+        flow.budget.remove(message.releaseOctets())
+        if let refusal { end.asker.answer(end.ticket, refusal) }
     }
 }

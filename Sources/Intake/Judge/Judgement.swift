@@ -2,6 +2,7 @@ package import MailAuthentication
 package import MailValues
 package import MessageFormat
 package import QueueEngine
+package import Reputation
 import Telemetry
 
 /// What the checks found in one message, and what intake does with it. An empty judgement accepts the message.
@@ -33,6 +34,12 @@ package struct Judgement: Sendable, Equatable {
     package var refusal: Reply?
     /// Nil if the sender was not checked.
     package var authentication: AuthenticationResults?
+    /// The results by recipient. The message is delivered to recipients that are in no group.
+    package var groups: [RecipientGroup] = []
+    /// For the event of the acceptance or refusal. If there are fields here or in a group, they replace `findings`.
+    package var fields: [EventField] = []
+    /// What counts against the client's reputation: `spam` or `virus`. Nothing counts with a 4yz reply.
+    package var offence: Counters.Kind?
     var fingerprints: [Fingerprint] = []
 
     package init() {}
@@ -45,6 +52,9 @@ package struct Judgement: Sendable, Equatable {
         merged.findings += later.findings
         merged.tags += later.tags
         merged.holds += later.holds
+        merged.groups += later.groups
+        merged.fields += later.fields
+        merged.offence = offence ?? later.offence
         merged.refusal = refusal ?? later.refusal
         merged.authentication = authentication ?? later.authentication
         return merged
@@ -54,7 +64,8 @@ package struct Judgement: Sendable, Equatable {
     func describe(in event: inout Event) {
         if !fingerprints.isEmpty { event.add("fingerprints", .list(fingerprints.map(\.description))) }
         if let authentication { event.add("authentication", .list(authentication.lines)) }
-        guard !findings.isEmpty else { return }
+        for field in fields { event.add(field.name, field.value) }
+        guard !findings.isEmpty, fields.isEmpty, groups.allSatisfy({ $0.fields.isEmpty }) else { return }
         let sorted = findings.sorted { abs($0.weight) > abs($1.weight) }
         var entries = sorted.prefix(Self.findingsRecordedMost).map {
             let text = "\($0.rule) \(Self.text($0.weight)): \($0.evidence)"

@@ -1,3 +1,5 @@
+package import MailValues
+
 /// Examines a complete message before the node replies to the end of data.
 ///
 /// Intake calls it in a task of its own, outside the event loop, and it may take seconds. It does not throw: if a
@@ -12,9 +14,21 @@ package protocol MessageJudge: AnyObject, Sendable {
     /// If false, intake skips the judge for clients that may relay: by login, network or certificate.
     var examinesRelayClients: Bool { get }
 
+    /// A client that may not relay has connected to an MX listener. Called on the event loop: it must not wait.
+    func clientConnected(_ address: IPAddress)
+
     func judge(_ message: ReceivedMessage) async -> Judgement
 }
 
 extension MessageJudge {
     package var examinesRelayClients: Bool { true }
+    package func clientConnected(_ address: IPAddress) {}
+}
+
+/// Receives the mail for an address that the node serves itself, from any client and instead of the filter.
+///
+/// Such a message has no other recipients. The judgement must refuse or discard it.
+package protocol MailResponder: MessageJudge {
+    /// Called for each recipient, on the event loop.
+    func owns(_ recipient: Mailbox) -> Bool
 }

@@ -18,10 +18,6 @@ package struct OriginalOctets: Sendable {
     /// If the transaction was aborted, the chunks are deleted and this throws.
     package func piece(_ index: Int) throws(StoreError) -> [UInt8] {
         if index < inMemory.count { return inMemory[index] }
-        let number = UInt32(index - inMemory.count + 1)
-        guard let chunk = try store.contentPiece(id, number: number) else {
-            throw .sick(detail: "chunk \(number) of \(id) is missing")
-        }
-        return chunk
+        return try store.requiredPiece(id, number: UInt32(index - inMemory.count + 1))
     }
 }

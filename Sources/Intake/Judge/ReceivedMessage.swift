@@ -1,4 +1,5 @@
 package import DNSRecords
+package import FilterValues
 package import MailValues
 package import QueueEngine
 package import RoutingPolicy
@@ -10,14 +11,21 @@ package struct ReceivedMessage: Sendable {
     package let receivedAt: Timestamp
     package let listener: ListenerName
     package let client: ClientIdentity
+    package let direction: MailDirection
     /// The confirmed reverse DNS name, if the lookup has finished.
     package let clientName: String?
     package let helloName: String?
     package let reversePath: ReversePath
     /// After the expansion of aliases.
     package let recipients: [Recipient]
+    /// For each recipient that an alias led to, by its index: the address that the client gave.
+    package let aliases: [Int: Mailbox]
     package let facts: MessageFacts
     package let original: OriginalOctets
-    /// The node's resolver. It outlives the judge, which is replaced at each reload.
+    /// The node's resolver.
     package let resolver: (any DNSResolver)?
+
+    package var octets: MessageOctets {
+        MessageOctets(pieceCount: original.pieceCount) { [original] in try? original.piece($0) }
+    }
 }

@@ -1,0 +1,83 @@
+import MailValues
+import QueueEngine
+import SMTPProtocol
+import Telemetry
+
+/// The commit of a judged message: one synced write stores the copies for all groups of recipients.
+extension IntakeSession {
+    private static let headTooLong = Reply(
+        451, EnhancedStatus(4, 3, 0), "The filter added too many header lines, try again later")
+
+    /// Returns a refusal, or nil if the answer follows after the commit.
+    func commit(
+        _ copies: [MessageCopy], of message: IncomingMessage, _ judgement: Judgement,
+        _ end: IncomingMessage.EndOfData
+    ) -> Answer? {
+        guard let transaction else { return nil }
+        let whole = envelope(of: transaction, message, end.facts, judgement)
+        var changes: [QueueChange] = []
+        for copy in copies {
+            let tags = copy.tags(after: judgement.tags)
+            var new = NewMessage(
+                envelope: copy.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece)
+            guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
+                return refuse(message, .policy(Self.headTooLong), judgement)
+            }
+            new.content[0] = tags + new.content[0]
+            if copy.isStored { changes.append(.accept(new)) }
+            let event = reception(new.envelope, transaction, judgement, messageID: message.messageID)
+            changes += history(of: copy, among: copies, reception: event).map {
+                .ledger(LedgerLine(id: copy.id, at: $0.at, line: $0.encoded()))
+            }
+        }
+        self.transaction = nil
+        message.phase = .committing
+        flow.store.commit(changes, lane: end.asker.lane) { [self, changes] result in
+            flow.budget.remove(message.budgeted)
+            if incoming === message { incoming = nil }
+            if case .failure(let error) = result {
+                dropChunks(of: copies, message)
+                return end.asker.answer(end.ticket, notStored(whole, error))
+            }
+            if !copies[0].isStored { dropChunks(of: message) }
+            if let offence = judgement.offence {
+                count(offence)
+            } else if copies.allSatisfy({ $0.group.kind == .good }) {
+                countGood()
+            }
+            announce(changes, on: end.asker.lane)
+            end.asker.answer(end.ticket, accepted(whole))
+        }
+        return nil
+    }
+
+    /// Deletes the chunks that were written for the additional copies.
+    func dropChunks(of copies: [MessageCopy], _ message: IncomingMessage) {
+        guard let count = message.chunks?.count else { return }
+        for copy in copies.dropFirst() where copy.isStored { flow.store.dropChunks(copy.id, count: count) }
+    }
+
+    private func history(of copy: MessageCopy, among copies: [MessageCopy], reception: Event) -> [Event] {
+        var reception = reception
+        for field in copy.group.fields { reception.add(field.name, field.value) }
+        if copy.id != copies[0].id {
+            reception.add("copy_of", copies[0].id.description)
+        } else if copies.count > 1 {
+            reception.add("copies", .list(copies.dropFirst().map(\.id.description)))
+        }
+        guard case .discard(let reason) = copy.group.disposition else { return [reception] }
+        var deletion = Event(.deletion, at: reception.at, message: copy.id)
+        deletion.add("by", MessageCopy.holdOwner)
+        deletion.add("reason", reason)
+        deletion.add("operation", "discard")
+        return [reception, deletion]
+    }
+
+    private func announce(_ changes: [QueueChange], on lane: any Lane) {
+        for case .ledger(let line) in changes { flow.events.write(line.line) }
+        for case .accept(let new) in changes {
+            flow.feed.arrived(
+                new.envelope, content: new.envelope.chunkCount == 0 ? new.content : [], on: lane)
+        }
+    }
+}

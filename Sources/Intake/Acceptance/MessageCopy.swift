@@ -1,0 +1,40 @@
+import MailValues
+import MessageFormat
+import QueueEngine
+
+/// A message for one group of recipients. The first copy has the id that the client gets.
+struct MessageCopy: Sendable {
+    static let holdOwner = "filter"
+
+    let id: QueueID
+    let group: RecipientGroup
+
+    var isStored: Bool { group.kind != .discarded }
+
+    /// The header lines above Received (RFC 8601 §4.1).
+    func tags(after common: [AddedField]) -> [UInt8] {
+        var tags = common + group.tags
+        if case .quarantine = group.disposition {
+            // It is only delivered if somebody releases it, and then it must not go to the Junk folder.
+            tags.removeAll { $0.octets.starts(with: "X-Spam-".utf8) }
+            tags.append(AddedField("X-Quarantine-ID", id.description))
+        }
+        return tags.flatMap(\.octets)
+    }
+
+    func envelope(from whole: Envelope, tagOctets: Int) -> Envelope {
+        var envelope = whole
+        envelope.id = id
+        envelope.recipients = group.recipients.map { whole.recipients[$0] }
+        envelope.sizeOctets += tagOctets
+        envelope.head.sizeOctets += tagOctets
+        switch group.disposition {
+        case .deliver: break
+        case .hold(let reason):
+            envelope.add(Envelope.Hold(by: Self.holdOwner, reason: reason, since: whole.acceptedAt))
+        case .quarantine(let record): envelope.add(record.hold(since: whole.acceptedAt))
+        case .discard: envelope.holds = []
+        }
+        return envelope
+    }
+}
