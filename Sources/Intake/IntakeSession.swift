@@ -214,6 +214,10 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return .refuse(Reply(503, EnhancedStatus(5, 5, 1), "MAIL first"))
         }
         let command = kind == .mx ? command : command.completed(with: policy.hostname)
+        if let reply = refusalOfOpenRelay(to: command.mailbox) {
+            record(refusal: reply, sender: sender, recipient: command)
+            return refuse(reply, stage: .recipient)
+        }
         if let answer = answerForResponder(command) { return answer }
         switch policy.relay.recipientDecision(command, sender: sender, client: clientIdentity) {
         case .accept(let right, let mailbox):

@@ -50,6 +50,8 @@ package struct GateOpinion: Sendable, Equatable {
 
     package var consequence: Rating.Consequence
     package var cause: Cause
+    /// The filter has blocked the client as an open relay.
+    package var isOpenRelay = false
 
     package static let nothing = GateOpinion(.none, .reputation)
 

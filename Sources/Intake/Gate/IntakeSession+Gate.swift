@@ -10,6 +10,7 @@ struct GateMemory {
     var edition: UInt64?
     /// Answers of this session wait.
     var isSlow = false
+    var isOpenRelay = false
     /// Messages taken and not counted yet: one count for several is cheaper by as much.
     var goodCount = 0
 
@@ -27,9 +28,19 @@ extension IntakeSession {
         guard let gate = gateIfAsked else { return nil }
         gateMemory.edition = gate.edition
         guard facts.isClientKnown else { return nil }
-        let consequence = weigh(gate.opinion(of: facts.client), about: facts.client.description)
+        let opinion = gate.opinion(of: facts.client)
+        // An open relay is refused at RCPT, so that its operator can still write to postmaster@.
+        gateMemory.isOpenRelay = opinion.isOpenRelay && rule != .note
+        let consequence = gateMemory.isOpenRelay ? .none : weigh(opinion, about: facts.client.description)
         gateMemory.isSlow = consequence == .slowDown
         return consequence == .refuse ? GateReplies.client(facts.client, policy) : nil
+    }
+
+    func refusalOfOpenRelay(to mailbox: Mailbox) -> Reply? {
+        guard gateMemory.isOpenRelay, policy.relay.right(of: clientIdentity) == nil,
+            mailbox.localPart.lowercased() != "postmaster"
+        else { return nil }
+        return GateReplies.openRelay(facts.client, policy)
     }
 
     /// Once it is known who speaks. Nil: go on.
@@ -130,6 +141,12 @@ enum GateReplies {
     /// 554 in place of the greeting (RFC 5321 §3.1).
     static func client(_ client: IPAddress, _ policy: IntakePolicy) -> Reply {
         Reply(554, EnhancedStatus(5, 7, 1), "Mail from \(client) is blocked here\(whomToAsk(policy))")
+    }
+
+    static func openRelay(_ client: IPAddress, _ policy: IntakePolicy) -> Reply {
+        Reply(
+            550, EnhancedStatus(5, 7, 1),
+            "Mail from \(client) is blocked here: the host is an open relay\(whomToAsk(policy))")
     }
 
     static func account(_ policy: IntakePolicy) -> Reply {
