@@ -30,4 +30,13 @@ struct ContentUse: Equatable, Sendable {
         let most = Double(max(needed, 0)) * share
         return most <= Double(space) ? files : Int(Double(files) * Double(space) / most)
     }
+
+    /// The share of `files` that a compaction may rewrite if there is space for `count` of them.
+    ///
+    /// It goes down by halves, so that the option seldom changes. RocksDB rounds the number of files down.
+    static func ageCutoff(files: Int, atMost count: Int) -> Double {
+        var cutoff = DatabaseSettings.blobAgeCutoff
+        while Int(cutoff * Double(files)) > max(count, 0) { cutoff /= 2 }
+        return cutoff
+    }
 }

@@ -1,6 +1,7 @@
 import CRocksDB
 import Glibc
 import StoreFiles
+import Synchronization
 
 /// Compaction of blob files. A blob file stays as long as it contains one queued message.
 extension Database {
@@ -51,8 +52,8 @@ extension Database {
         }
     }
 
-    /// Merges tables while that may empty `count` of the blob files, the oldest. Otherwise each merge may empty the oldest
-    /// quarter. The library has no such choice for a single merge in its C interface.
+    /// Merges tables while that may empty `count` of the blob files, the oldest. Otherwise each merge may empty up to
+    /// a quarter. The library has no such choice for a single merge in its C interface.
     func collecting(
         _ count: Int, of files: Int, _ merge: () throws(DatabaseError) -> Void
     ) throws(DatabaseError) {
@@ -62,10 +63,18 @@ extension Database {
         try setCollection(ageCutoff: part, forceThreshold: 1)
         defer {
             try? setCollection(
-                ageCutoff: DatabaseSettings.blobAgeCutoff,
+                ageCutoff: blobAgeCutoff.withLock { $0 },
                 forceThreshold: DatabaseSettings.blobForceThreshold)
         }
         try merge()
+    }
+
+    /// Limits every later compaction to rewriting `count` blob files. The caller holds `OpenDatabase.merging`.
+    func limitCollection(toFiles count: Int) throws(DatabaseError) {
+        let cutoff = ContentUse.ageCutoff(files: property("rocksdb.num-blob-files", .content), atMost: count)
+        guard cutoff != blobAgeCutoff.withLock({ $0 }) else { return }
+        try setCollection(ageCutoff: cutoff, forceThreshold: DatabaseSettings.blobForceThreshold)
+        blobAgeCutoff.withLock { $0 = cutoff }
     }
 
     private func setCollection(ageCutoff: Double, forceThreshold: Double) throws(DatabaseError) {

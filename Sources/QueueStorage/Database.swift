@@ -1,6 +1,7 @@
 import CRocksDB
 import Glibc
 import StoreFiles
+import Synchronization
 
 /// A RocksDB error, classified by how the store reacts to it.
 enum DatabaseError: Error, CustomStringConvertible {
@@ -54,6 +55,8 @@ final class Database: @unchecked Sendable {
     private let readOptions: OpaquePointer
     let syncedWrite: OpaquePointer
     let unsyncedWrite: OpaquePointer
+    /// The share of the blob files that a compaction may rewrite, outside `collecting`.
+    let blobAgeCutoff = Mutex(DatabaseSettings.blobAgeCutoff)
 
     /// On the calling thread: RocksDB counts each comparison of two keys for who asks for it, and nobody does.
     static func countNoComparisons() { rocksdb_set_perf_level(Int32(rocksdb_disable)) }

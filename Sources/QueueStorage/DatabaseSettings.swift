@@ -123,7 +123,7 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_options_set_max_write_buffer_number(content, 4)
         rocksdb_options_set_enable_blob_files(content, 1)
         rocksdb_options_set_min_blob_size(content, 512)
-        rocksdb_options_set_blob_file_size(content, UInt64(options.contentBufferOctets) * 2)
+        rocksdb_options_set_blob_file_size(content, UInt64(options.blobFileOctets))
         rocksdb_options_set_blob_compression_type(content, Int32(rocksdb_no_compression))
         rocksdb_options_set_enable_blob_gc(content, 1)
         rocksdb_options_set_blob_gc_age_cutoff(content, Self.blobAgeCutoff)

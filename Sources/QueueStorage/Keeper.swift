@@ -11,14 +11,17 @@ final class Keeper: Sendable {
     private let health: StoreHealth
     private let directory: StoreDirectory
     private let witness: Witness
+    /// The free space needed to rewrite one blob file, with a margin for other writes.
+    private let octetsPerBlobFile: Int
     private let manifestSeen = Mutex(Witness.Note(number: 0, octets: 0))
     private let wake = Semaphore()
     private let isClosing = Atomic<Bool>(false)
 
     init(
         database: OpenDatabase, space: DiskSpace, health: StoreHealth, directory: StoreDirectory,
-        witness: Witness
+        witness: Witness, options: StoreOptions
     ) {
+        octetsPerBlobFile = options.blobFileOctets * 5 / 4
         self.directory = directory
         self.witness = witness
         self.database = database
@@ -32,6 +35,7 @@ final class Keeper: Sendable {
             wake.wait(atMost: .seconds(1))
             guard !isClosing.load(ordering: .acquiring) else { return }
             look()
+            fitCompactions()
             witnessManifest()
             // Short of space: what was removed since the last time still lies in the tables.
             let waiting = health.statistics.waitingMessages
@@ -81,10 +85,23 @@ final class Keeper: Sendable {
         }
     }
 
+    /// Old blob files stay until their content is rewritten, so a compaction can fill a disk that is almost full.
+    private func fitCompactions() {
+        guard health.isWell else { return }
+        _ = database.merging.withLockIfAvailable { _ in
+            try? database.read { (database) throws(DatabaseError) in try fitCompactions(of: database) }
+        }
+    }
+
+    private func fitCompactions(of database: Database) throws(DatabaseError) {
+        try database.limitCollection(toFiles: space.freeOctets / octetsPerBlobFile)
+    }
+
     /// False: space is being given back already.
     private func reclaim() -> Bool {
         database.merging.withLockIfAvailable { _ in
             _ = try? database.read { (database) throws(DatabaseError) in
+                try fitCompactions(of: database)
                 for family in [Family.content, .envelope] { try database.reclaim(family) }
             }
         } != nil

@@ -41,7 +41,8 @@ package final class RocksQueue: QueueStore {
         witness = Witness(folder.path)
         witness.forgetLog()
         keeper = Keeper(
-            database: self.database, space: space, health: health, directory: folder, witness: witness)
+            database: self.database, space: space, health: health, directory: folder, witness: witness,
+            options: options)
         keeper.look()
         keeper.witnessManifest()
         shrinker = Shrinker(database: self.database, space: space, health: health, options: options)

@@ -34,6 +34,7 @@ package struct StoreOptions: Sendable, Equatable {
     /// … in contents of so many octets at least, while no more than this is written in a second.
     package var quietOctetsPerSecond = 1 << 20
     package var shrinkOctetsLeast: Int { 2 * contentBufferOctets }
+    var blobFileOctets: Int { 2 * contentBufferOctets }
 
     package init() {}
 

@@ -54,6 +54,14 @@ import Testing
         #expect(unneeded.filesToEmpty(by: unneeded.tables[0], space: 1) == 11)
     }
 
+    @Test("deleting mail from an almost full disk starts no compaction that fills it")
+    func cutoffFitsSpace() {
+        let cases = [(0, 0, 0), (20, 99, 5), (20, 5, 5), (20, 2, 2), (20, 0, 0), (4000, 3, 3), (4000, 2, 1)]
+        for (files, space, rewritten) in cases {
+            #expect(Int(ContentUse.ageCutoff(files: files, atMost: space) * Double(files)) == rewritten)
+        }
+    }
+
     @Test("what was written anew before an interruption is not written once more after it")
     func goesOn() {
         let tables = (UInt8(0)..<4).map { ContentUse.Table(first: [$0, 0], last: [$0, 9], entries: 1) }
