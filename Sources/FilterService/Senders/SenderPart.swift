@@ -1,11 +1,55 @@
 package import FilterValues
+import MailValues
+import MessageAnalysis
 package import NodeConfiguration
+import SenderPolicy
+import Synchronization
 
+/// Applies allow and block entries, and greylisting, to incoming mail.
 package final class SenderPart: FilterPart {
-    package init(_ environment: FilterEnvironment) {}
+    private struct State {
+        var greylist = Greylist()
+        var entries = SenderEntries([])
+        var revision: UInt64?
+    }
 
-    package func adopt(_ configuration: Configuration) {}
+    private let cluster: (any ClusterAccess)?
+    private let state = Mutex(State())
+
+    package init(_ environment: FilterEnvironment) { cluster = environment.cluster }
+
+    package func adopt(_ configuration: Configuration) {
+        state.withLock { $0.greylist = configuration.filter.senders.greylist }
+    }
+
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        guard message.context.direction == .incoming, let cluster else { return }
+        let entries = currentEntries(of: cluster)
+        guard !entries.isEmpty else { return }
+        let authors = message.view.from.map {
+            Mailbox(localPart: $0.localPart, domain: Domain($0.host?.name ?? ""))
+        }
+        let isAuthenticated = result.circumstances.contains(.authenticated)
+        result.merge(entries.matches(authors: authors, isAuthenticated: isAuthenticated, message.context))
+    }
 
     /// Records an attempt whose score calls for greylisting. Returns the time until a retry passes; nil if this one does.
-    package func greylistDelay(for message: ExaminedMessage, result: CheckResult) -> Duration? { nil }
+    package func greylistDelay(for message: ExaminedMessage, result: CheckResult) -> Duration? {
+        guard let cluster else { return nil }
+        let text = Array((message.view.subject ?? "").utf8) + message.view.texts.flatMap(\.visible)
+        return state.withLock { $0.greylist }.attempt(
+            message.context, result: result, text: text, in: cluster)
+    }
+
+    private func currentEntries(of cluster: any ClusterAccess) -> SenderEntries {
+        let revision = cluster.revision(of: .senderEntries)
+        return state.withLock { state in
+            if state.revision != revision {
+                state.entries = SenderEntries(
+                    cluster.entries(in: .senderEntries).compactMap { SenderEntry($0.text) })
+                state.revision = revision
+            }
+            return state.entries
+        }
+    }
 }
