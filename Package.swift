@@ -40,6 +40,8 @@ let formats: [Target] = [
     library(1, "Convergence", on: ["MailValues"]),
     // Digests, signatures, SCRAM
     library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
+    // Findings and other values of the filter
+    library(1, "FilterValues", on: ["MailValues"]),
     // Events and metrics
     library(1, "Telemetry", on: ["MailValues"]),
     // Requests and responses of the admin API
@@ -50,6 +52,10 @@ let formats: [Target] = [
 let engines: [Target] = [
     // SPF, DKIM, DMARC and ARC
     library(2, "MailAuthentication", on: ["MailValues", "MessageFormat", "DNSRecords", "Cryptography"]),
+    // Text, links and parts of a message
+    library(2, "MessageAnalysis", on: ["MailValues", "FilterValues"]),
+    // Allow and block entries, greylisting
+    library(2, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues"]),
     // Spam campaigns
     library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
     // Reputation and blocks of hosts and accounts
@@ -64,14 +70,17 @@ let engines: [Target] = [
     library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol"]),
 ]
 
+/// The filter's checks of a whole message and its decision, without I/O.
+let checks: [Target] = []
+
 /// The ways of a message. They reach sockets and disks through protocols.
 let flows: [Target] = [
     // From the first octet to the queue
     library(
         3, "Intake",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "Telemetry",
-            "MailAuthentication", "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
+            "Telemetry", "MailAuthentication", "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
         ]),
     // From the queue to the next hop
     library(
@@ -127,9 +136,10 @@ let services: [Target] = [
     library(
         6, "NodeConfiguration",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "AdminProtocol",
-            "RoutingPolicy", "QueueEngine", "Intake", "Delivery", "SmallFiles", "SMTPTransport",
-            "DNSResolution", "QueueStorage", "EventRecording", "HostSystem", yams,
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
+            "AdminProtocol", "SenderPolicy", "RoutingPolicy", "QueueEngine", "Intake", "Delivery",
+            "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "EventRecording", "HostSystem",
+            yams,
         ]),
     // Moving a queue between running nodes
     library(
@@ -137,6 +147,13 @@ let services: [Target] = [
         on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
     // Whole clusters on a virtual clock
     library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap]),
+    // The running filter
+    library(
+        7, "FilterService",
+        on: [
+            "MailValues", "DNSRecords", "FilterValues", "Telemetry", "AdminProtocol", "MessageAnalysis",
+            "SenderPolicy", "NodeConfiguration",
+        ]),
     // The running cluster member
     library(
         7, "ClusterNode",
@@ -183,7 +200,8 @@ let programs: [Target] = [
 /// Fakes and programs that tests and trials share.
 let support: [Target] = [
     .target(
-        name: "TestSupport", dependencies: ["Delivery"], path: "Tests/TestSupport", swiftSettings: strict),
+        name: "TestSupport", dependencies: ["FilterValues", "Delivery"], path: "Tests/TestSupport",
+        swiftSettings: strict),
     .target(
         name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"], path: "Tests/AdminSupport",
         swiftSettings: strict),
@@ -215,6 +233,7 @@ let suites: [Target] = [
     tests("TelemetryTests", on: ["Telemetry"]),
     tests("AdminProtocolTests", on: ["AdminProtocol"]),
     tests("MailAuthenticationTests", on: ["MailAuthentication", "TestSupport"]),
+    tests("SenderPolicyTests", on: ["SenderPolicy", "TestSupport"]),
     tests("FilteringTests", on: ["Filtering"]),
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
@@ -266,7 +285,8 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
     ],
     targets: [
-        ground, formats, engines, flows, system, inputOutput, services, node, programs, support, suites,
+        ground, formats, engines, checks, flows, system, inputOutput, services, node, programs, support,
+        suites,
     ].flatMap { $0 })
 
 // MARK: Kinds of targets
