@@ -6,6 +6,13 @@ package struct Explanation: Codable, Hashable, Sendable {
     package var entry: QueueEntry?
     /// Lines of its ledger.
     package var events: [EventRecord]
+    /// In a cluster: the member that has `entry` in its queue.
+    package var queuedOn: String?
+    /// In a cluster: the members that did not answer, each with the reason.
+    package var unanswered: [String: String]?
+
+    /// In a cluster, this field of each event names the member that recorded it.
+    package static let memberField = "member"
 
     package init(id: String, entry: QueueEntry?, events: [EventRecord]) {
         self.id = id

@@ -101,7 +101,7 @@ package final class AdminServer: Service {
         StatusRoutes(backend: backend).add(to: routes)
         QueueRoutes(backend: backend).add(to: routes)
         RawRoutes(backend: backend, readers: settings.rawReaders).add(to: routes)
-        ExplainRoutes(backend: backend).add(to: routes)
+        ExplainRoutes(backend: backend, cluster: cluster).add(to: routes)
         ConfigurationRoutes(backend: backend).add(to: routes)
         MaintenanceRoutes(backend: backend).add(to: routes)
         if let cluster { ClusterRoutes(backend: cluster).add(to: routes) }

@@ -120,7 +120,7 @@ package actor ClusterDriver: FactPublisher {
         let (inputs, inbox) = AsyncStream.makeStream(of: Input.self)
         let queue = FrameQueue()
         transport = try GossipTransport(settings.transport, linkKey: linkKey) { event in
-            // Handover traffic bypasses the machine, so that it cannot delay failure detection.
+            // Handovers and calls bypass the machine, so that they cannot delay failure detection.
             if case .frame(let frame) = event, frame.channel == .bulk {
                 callbacks.bulk(frame)
                 return
@@ -235,6 +235,13 @@ package actor ClusterDriver: FactPublisher {
         inbox.yield(
             .change { machine, now, actions in
                 try? machine.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
+            })
+    }
+
+    nonisolated func publish(_ updates: [FactUpdate], limiting limited: [FactKind]) {
+        inbox.yield(
+            .change { machine, now, actions in
+                machine.publish(updates, limiting: limited, now: now, into: &actions)
             })
     }
 

@@ -8,8 +8,8 @@ import QueueHandover
 /// It is in the same store as the queue, so a backup has both at the same age. That lets the members detect a
 /// restore.
 package struct ClusterStore: Sendable {
-    private let store: any QueueStore
-    private let lane: any Lane
+    let store: any QueueStore
+    let lane: any Lane
 
     package init(_ store: any QueueStore, lane: any Lane) {
         self.store = store

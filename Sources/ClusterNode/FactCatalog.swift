@@ -1,4 +1,6 @@
+import ClusterSharing
 import Convergence
+import FilterValues
 import Filtering
 import Membership
 import Reputation
@@ -6,7 +8,7 @@ import Reputation
 /// The kinds of facts that a node sends and receives, one line for each.
 enum FactCatalog {
     static let table: FactTable = {
-        let table = FactTable([
+        let kinds = [
             OrderFact.description,
             MemberLoad.description,
             AdmissionFact.description,
@@ -14,7 +16,8 @@ enum FactCatalog {
             ReputationFact.description,
             BlockFact.description,
             CampaignFact.description,
-        ])
+        ]
+        let table = FactTable(kinds + SharedTable.allCases.map(\.factDescription))
         guard let table else { preconditionFailure("two kinds of facts share a number") }
         return table
     }()

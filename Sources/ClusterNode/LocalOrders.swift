@@ -12,7 +12,7 @@ package final class LocalOrders: Sendable {
     /// The same limit as in a cluster.
     package static let countLongest = OrderBook.countLongest
     /// Orders about members have no meaning outside their cluster.
-    private static let keptKinds: Set<OrderKind> = [.block, .verdict, .revocation]
+    private static let keptKinds: Set<OrderKind> = [.block, .verdict, .revocation, .entry]
 
     private static let prefix = Array("order/".utf8)
 

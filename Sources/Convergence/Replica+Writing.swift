@@ -66,6 +66,13 @@ extension Replica {
         write(key, nil, lifetime: left, now, into: &changes)
     }
 
+    /// Trims this node's facts of a kind to what a member accepts that does not know the kind.
+    package mutating func trimForOlderMembers(
+        _ kind: FactKind, now: ClockReading, into changes: inout [FactChange]
+    ) {
+        trim(kind, .unknown, now, into: &changes)
+    }
+
     private mutating func write(
         _ key: FactKey, _ value: [UInt8]?, lifetime: Int64?, _ now: ClockReading,
         into changes: inout [FactChange]

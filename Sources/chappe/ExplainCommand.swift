@@ -10,7 +10,7 @@ struct ExplainCommand: NodeCommand {
         discussion: """
             The queue id appears in the reply to the sender, in the Received header and in every event. You \
             can also give the Message-ID header, with or without angle brackets, to show all messages that \
-            have it.
+            have it. In a cluster, the command asks all members and names those that did not answer.
             """)
 
     @OptionGroup var node: NodeOptions
@@ -25,17 +25,54 @@ struct ExplainCommand: NodeCommand {
             screen.put(try client.octets(resource) + [0x0A])
             return .ok
         }
-        if isMessageID {
-            let found: Explanations = try client.get(resource)
-            try screen.answer(
-                form, found, rows: found.messages.flatMap(\.events), page: page(found, now: screen.now))
-            return .ok
-        }
-        let explanation: Explanation = try client.get(resource)
+        var found =
+            try isMessageID
+            ? client.get(resource) : Explanations(messageID: "", messages: [client.get(resource)])
+        try addCopies(to: &found.messages, client, on: screen)
         try screen.answer(
-            form, explanation, rows: explanation.events,
-            page: MessageHistory.lines(explanation, wide: form.output == .wide, now: screen.now))
+            form, found, rows: found.messages.flatMap(\.events), page: page(found, now: screen.now))
+        warn(of: found.messages.last?.unanswered, on: screen)
         return .ok
+    }
+
+    /// Recipients with different results get copies with their own ids, which the events name.
+    private func addCopies(to messages: inout [Explanation], _ client: AdminClient, on screen: Screen) throws
+    {
+        var seen = Set(messages.map(\.id))
+        var events = messages.flatMap(\.events)[...]
+        while let event = events.popFirst() {
+            guard case .list(let ids) = event.fields["copies"] else { continue }
+            for id in ids where seen.count < Explanations.longest && seen.insert(id).inserted {
+                do {
+                    let copy: Explanation = try client.get("explain/\(AdminClient.escaped(id))")
+                    messages.append(copy)
+                    events += copy.events
+                } catch AdminClient.Failure.problem(let problem) {
+                    screen.warn(Table.harmless("chappe: warning: \(problem)"))
+                }
+            }
+        }
+    }
+
+    private func warn(of unanswered: [String: String]?, on screen: Screen) {
+        for (name, reason) in (unanswered ?? [:]).sorted(by: { $0.key < $1.key }) {
+            screen.warn(
+                Table.harmless("chappe: warning: \(name) did not answer, so events may be missing: \(reason)")
+            )
+        }
+    }
+
+    /// If one member recorded all events, it is named once instead of in each line.
+    private func page(_ explanation: Explanation, now: Timestamp) -> [String] {
+        var shown = explanation
+        let names = Set(shown.events.compactMap { $0.fields[Explanation.memberField]?.description }).sorted()
+        for index in shown.events.indices where names.count == 1 {
+            shown.events[index].fields[Explanation.memberField] = nil
+        }
+        let lines = MessageHistory.lines(shown, wide: form.output == .wide, now: now)
+        guard !names.isEmpty else { return lines }
+        let queue = shown.queuedOn.map { "; now on \($0)" } ?? ""
+        return [Table.harmless("Recorded on \(names.joined(separator: ", "))\(queue).")] + lines
     }
 
     private func page(_ found: Explanations, now: Timestamp) -> [String] {
@@ -44,7 +81,7 @@ struct ExplainCommand: NodeCommand {
         for (index, message) in found.messages.enumerated() {
             if index > 0 { lines.append("") }
             if found.messages.count > 1 { lines.append("message \(message.id)") }
-            lines += MessageHistory.lines(message, wide: form.output == .wide, now: now)
+            lines += page(message, now: now)
         }
         return lines
     }

@@ -68,6 +68,8 @@ package final class FakeCluster: ClusterBackend {
     package func clusterFacts() async throws(AdminProblem) -> ClusterFacts { try read { $0.facts } }
     package func members() async throws(AdminProblem) -> MemberList { try read { $0.list } }
     package func blocks() async throws(AdminProblem) -> BlockList { try read { BlockList($0.blocks) } }
+    package func records(about subject: String, skipping names: Set<String>) async -> MemberRecords? { nil }
+    package func entries(in table: String) async throws(AdminProblem) -> EntryList { EntryList([]) }
     package func canStop() async throws(AdminProblem) -> Checkup { try read { $0.checkup } }
     package func doctor() async throws(AdminProblem) -> Checkup { try read { $0.checkup } }
 

@@ -21,6 +21,10 @@ package protocol ClusterBackend: AnyObject, Sendable {
     func depart(reason: String, by caller: Caller) async throws(AdminProblem) -> DepartureAnswer
     func operators() async throws(AdminProblem) -> OperatorList
 
+    /// Asks the other members about a queue id or a Message-ID. Nil if there are no other members.
+    func records(about subject: String, skipping names: Set<String>) async -> MemberRecords?
+    func entries(in table: String) async throws(AdminProblem) -> EntryList
+
     func blocks() async throws(AdminProblem) -> BlockList
     /// nil: all.
     func verdicts(_ fingerprint: String?) async throws(AdminProblem) -> VerdictList

@@ -1,11 +1,12 @@
 /// The body of `POST /v1/orders`: an unsigned order for a standalone node. Members use `POST
 /// /v1/cluster/orders`.
 package struct LocalOrderRequest: Codable, Hashable, Sendable {
-    package enum Kind: String, Codable, Sendable, CaseIterable { case block, verdict, revocation }
+    package enum Kind: String, Codable, Sendable, CaseIterable { case block, verdict, revocation, entry }
 
     package var schema: Int? = AdminAPI.schema
     package var kind: Kind
-    /// Of a block: `198.51.100.7`, `198.51.100.0/24` or `account anna`; else a fingerprint.
+    /// Of a block: `198.51.100.7`, `198.51.100.0/24` or `account anna`. Of an entry: the name of its
+    /// table, a space and its text. Else a fingerprint.
     package var subject: String
     /// Whether it takes back what an older one ordered; nil: no.
     package var isLifted: Bool?

@@ -67,6 +67,9 @@ struct ClusterRoutes {
 
     private func addShared(to routes: RouterGroup<AdminContext>) {
         routes.get("blocks") { _, _ in .json(try await backend.blocks()) as Response }
+        routes.get("entries/:table") { _, context in
+            .json(try await backend.entries(in: context.parameters.get("table") ?? "")) as Response
+        }
         routes.get("verdicts") { request, _ in
             let one = request.queryPairs.first { $0.name == "fingerprint" }?.value
             return .json(try await backend.verdicts(one)) as Response

@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterSharing
 import Convergence
 import Cryptography
 import GossipTransport
@@ -130,6 +131,7 @@ extension ClusterService {
         }
         let now = WallClock.now()
         try member?.orderChecks.check(fact.order, now: now, name: name)
+        try sharing.ordered.check(fact.order)
         guard let taking = self.member?.orders.take(fact.order, now: now) else {
             throw AdminProblem(.unavailable, "the node is leaving its cluster")
         }

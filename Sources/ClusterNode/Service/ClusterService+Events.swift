@@ -1,3 +1,4 @@
+import ClusterSharing
 import Convergence
 import GossipTransport
 import HandoverProtocol
@@ -81,6 +82,7 @@ extension ClusterService {
         guard let driver = member?.driver, let me = member?.me else { return }
         await handle(announcements: .started)
         host?.mailPolicy.knowledge.join(as: me, publisher: driver)
+        sharing.tables.restart { driver.publish($0, limiting: $1) }
         introduce()
         await publishLoad()
         if isDrained { driver.declare(.draining) }
@@ -124,7 +126,9 @@ extension ClusterService {
         let availability =
             member.book.isMember(node)
             ? MemberAvailability(state, isReached: member.reaches(node)) : .evicted
+        self.member?.isRunning[node] = state?.isPresent == true && member.linked.contains(node)
         if member.availability[node] != availability { await set(availability, of: node) }
+        updateRoster()
     }
 
     func set(_ availability: MemberAvailability, of node: NodeID) async {
@@ -225,15 +229,21 @@ extension ClusterService {
     private func republish() async {
         guard let member else { return }
         let now = WallClock.now()
-        for order in member.orders.unspoken(now: now) { publish(order, now: now) }
+        for order in member.orders.unspoken(now: now) where order.subject.kind != .entry {
+            publish(order, now: now)
+        }
         let published = Set(await member.driver.all(AdmissionFact.self).map(\.value.admission))
         for admission in member.book.all where !published.contains(admission) {
             member.driver.publish(AdmissionFact(admission), about: admission.node)
         }
     }
 
+    /// Entries are facts only briefly, because thousands of them would leave no room for urgent orders. A member
+    /// that misses one gets it when the members compare their orders.
+    private static let entryFactLifetime: Duration = .seconds(10)
+
     package func publish(_ order: Order, now: Timestamp) {
-        member?.driver.publish(
-            OrderFact(order), about: order.subject, lifetime: order.expires.map { $0 - now })
+        let lifetime = order.subject.kind == .entry ? Self.entryFactLifetime : order.expires.map { $0 - now }
+        member?.driver.publish(OrderFact(order), about: order.subject, lifetime: lifetime)
     }
 }

@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterSharing
 import Convergence
 import GossipTransport
 import HandoverProtocol
@@ -13,6 +14,7 @@ extension ClusterService {
     /// rest.
     func learn(_ changes: [FactChange]) async {
         host?.mailPolicy.knowledge.apply(changes)
+        if let me = member?.me { sharing.tables.apply(changes, ownID: me) }
         for change in changes {
             guard case .said(let origin, let record, _) = change, let value = record.value,
                 origin != member?.me
@@ -97,6 +99,7 @@ extension ClusterService {
         let node = fact.introduction.node
         guard let me = member?.me else { return }
         member?.abilities[node] = fact.abilities
+        updateRoster()
         handle(copies: .reported(fact.copies, by: node))
         if member?.directory.take(fact.introduction) == true {
             if let introduction = member?.directory.introduction(of: node) {
@@ -142,6 +145,7 @@ extension ClusterService {
         member?.directory.forget(node)
         handle(copies: .evicted(node))
         member?.abilities[node] = nil
+        member?.isRunning[node] = nil
         member?.linked.forget(node)
         member?.withoutBulk.remove(node)
         if node == member?.me {

@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterSharing
 import HostSystem
 import MailValues
 import Membership
@@ -16,13 +17,13 @@ extension ClusterService {
             // Stop publishing any older order about the same subject.
             member?.driver.withdraw(OrderFact.self, about: order.subject)
         }
-        record(
-            "order",
-            fields: [
-                ("subject", order.subject.kind.word), ("number", "\(order.number)"), ("by", order.by),
-                ("reason", order.reason), ("lifted", "\(order.isLifted)"),
-                ("stored", failure.map(\.description) ?? "yes"),
-            ])
+        var fields: [(name: StaticString, value: String)] = [
+            ("subject", order.subject.kind.word), ("number", "\(order.number)"), ("by", order.by),
+            ("reason", order.reason), ("lifted", "\(order.isLifted)"),
+            ("stored", failure.map(\.description) ?? "yes"),
+        ]
+        if let entry = order.entry { fields.append(("entry", entry.text)) }
+        record("order", fields: fields)
         return await handle(orders: .received(order))
     }
 

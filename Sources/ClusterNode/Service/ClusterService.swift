@@ -1,3 +1,4 @@
+package import ClusterSharing
 import Convergence
 import Cryptography
 import GossipTransport
@@ -61,6 +62,10 @@ package actor ClusterService {
         var tokenExpiry: Timestamp?
         /// As last reported to the host.
         var availability: [NodeID: MemberAvailability] = [:]
+        /// Whether each member is alive and its control link works.
+        var isRunning: [NodeID: Bool] = [:]
+        /// The driver has stopped.
+        var hasEnded = false
         var linked = LinkWatch()
         /// Members whose link for handovers has failed.
         var withoutBulk: Set<NodeID> = []
@@ -84,6 +89,8 @@ package actor ClusterService {
 
     let settings: Settings
     package let store: ClusterStore
+    /// The filter's access to the other members. It also works before `start` and outside a cluster.
+    package nonisolated let sharing: SharedCluster
     let keys: ClusterKeys
     private(set) weak var host: (any ClusterHost)?
     let clock = SharedKnowledge.systemClock()
@@ -102,6 +109,9 @@ package actor ClusterService {
         self.store = store
         participation = Participation(patience: settings.start.patience)
         keys = ClusterKeys(folder: settings.folder)
+        sharing = SharedCluster(
+            alone: SharedCluster.Roster(id: SharedKnowledge.nobody, name: settings.name), store: store.store,
+            lane: store.lane, clock: { WallClock.now() })
     }
 
     /// Call it before `start`.
@@ -111,6 +121,9 @@ package actor ClusterService {
 
     /// Continues the stored membership, if there is one.
     package func start(_ content: ClusterStore.Content?) async throws(NodeError) {
+        if let failure = sharing.tables.loadFailure {
+            record("shared-tables", fields: [("failed", "\(failure)")])
+        }
         guard let content else { return handle(.loaded(.noCluster)) }
         let identity = try? keys.identity()
         if let identity, content.isForeign(to: identity.node) {
@@ -131,6 +144,7 @@ package actor ClusterService {
     package func stop() async {
         member?.driver.stop()
         await running?.value
+        await sharing.tables.flush()
     }
 
     /// `isAdmittedNow`: a member has just let this node in, or it founds the cluster.
@@ -255,7 +269,13 @@ package actor ClusterService {
                     persist: { incarnation in
                         await store.persist(incarnation: incarnation).map(\.description)
                     }, hold: { [weak host] in host?.holdQueueAtNextStart() }, tell: { tell.yield($0) },
-                    bulk: { [weak host] in host?.receive($0) }))
+                    bulk: { [weak host, sharing] frame in
+                        if frame.octets.first == CallFrame.marker {
+                            sharing.receive(frame.octets, from: frame.peer, age: frame.age)
+                        } else {
+                            host?.receive(frame)
+                        }
+                    }))
         } catch {
             throw NodeError(
                 "cluster: cannot listen at \(address), ports \(ports.control) and \(ports.bulk): \(error)")
@@ -263,6 +283,8 @@ package actor ClusterService {
     }
 
     private func ended(_ end: ClusterEnd) async {
+        member?.hasEnded = true
+        sharing.endMembership()
         // Store first: a late write could mark a node as evicted that has already joined again.
         if end == .evicted { _ = await store.turnedAway() }
         handle(.ended(end))
@@ -297,6 +319,7 @@ package actor ClusterService {
         }
         member.driver.setEvictions(Self.evictions(member))
         member.driver.setMembers(all)
+        updateRoster()
     }
 
     private static func evictions(_ member: Member) -> [NodeID: (order: Order, address: PeerAddress)] {

@@ -378,6 +378,14 @@ extension ClusterMachine {
         try gossip?.say(fact, about: subject, lifetime: lifetime, now: now, into: &actions)
     }
 
+    package mutating func publish(
+        _ updates: [FactUpdate], limiting limited: [FactKind], now: ClockReading,
+        into actions: inout [ClusterAction]
+    ) {
+        tellPeers(now.uptime)
+        gossip?.publish(updates, limiting: limited, now: now, into: &actions)
+    }
+
     /// Withdraws a fact of this node.
     package mutating func withdraw<F: Fact>(
         _ kind: F.Type, about subject: F.Subject, now: ClockReading, into actions: inout [ClusterAction]

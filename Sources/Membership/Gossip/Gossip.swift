@@ -140,6 +140,26 @@ package struct Gossip: Sendable {
         said(F.key(subject), changes, now: now, into: &actions)
     }
 
+    /// Publishes the updates that fit their kinds, then trims the `limited` kinds for members of older versions.
+    package mutating func publish(
+        _ updates: [FactUpdate], limiting limited: [FactKind], now: ClockReading,
+        into actions: inout [ClusterAction]
+    ) {
+        var changes: [FactChange] = []
+        for update in updates {
+            let count = changes.count
+            if update.lifetime > .zero {
+                try? replica.say(
+                    update.key, update.value, lifetime: update.lifetime, now: now, into: &changes)
+            } else {
+                replica.withdraw(update.key, now: now, into: &changes)
+            }
+            if changes.count > count { said(update.key, [], now: now, into: &actions) }
+        }
+        for kind in limited { replica.trimForOlderMembers(kind, now: now, into: &changes) }
+        tell(changes, into: &actions)
+    }
+
     private mutating func said(
         _ key: FactKey, _ changes: [FactChange], now: ClockReading, into actions: inout [ClusterAction]
     ) {

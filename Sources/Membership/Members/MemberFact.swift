@@ -22,8 +22,10 @@ package struct MemberFact: Fact {
 
         /// Orders and permits by other operators' keys than the first.
         package static let operatorKeys = Abilities(rawValue: 1)
+        /// Shared tables, and calls between members.
+        package static let sharing = Abilities(rawValue: 2)
 
-        package static let ours: Abilities = [.operatorKeys]
+        package static let ours: Abilities = [.operatorKeys, .sharing]
     }
 
     /// Copies that one fact can speak of.

@@ -23,6 +23,8 @@ package struct OrderKind: RawRepresentable, Hashable, Sendable {
     package static let verdict = OrderKind(rawValue: 17)
     /// What was said of a fingerprint, or by a node, is taken back.
     package static let revocation = OrderKind(rawValue: 18)
+    /// An entry in one of the filter's tables; lifted, it is removed.
+    package static let entry = OrderKind(rawValue: 19)
 
     /// As events name it.
     package var word: String {
@@ -34,6 +36,7 @@ package struct OrderKind: RawRepresentable, Hashable, Sendable {
         case .block: "block"
         case .verdict: "verdict"
         case .revocation: "revocation"
+        case .entry: "entry"
         default: "kind \(rawValue)"
         }
     }

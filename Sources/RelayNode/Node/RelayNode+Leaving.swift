@@ -1,5 +1,6 @@
 package import AdminProtocol
 import ClusterNode
+import ClusterSharing
 import Delivery
 package import GossipTransport
 import HandoverProtocol
@@ -16,6 +17,7 @@ import Telemetry
 extension RelayNode {
     /// Starts the handover shell, so that this node can leave and can receive mail from members that do.
     package func startHandover(as me: NodeID, over transport: GossipTransport) async {
+        cluster.sharing.offerRecords(of: self)
         // Two shells on one store would not see each other's writes.
         await endLeaving()
         let seams = LeavingShell.Seams(

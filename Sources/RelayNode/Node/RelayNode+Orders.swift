@@ -1,7 +1,9 @@
 package import AdminProtocol
 import ClusterNode
+import ClusterSharing
 import Cryptography
 import Delivery
+import FilterValues
 import Filtering
 import HostSystem
 import MailValues
@@ -10,7 +12,7 @@ import QueueEngine
 import Reputation
 import Telemetry
 
-/// Orders about blocks and campaigns, from the cluster or given locally.
+/// Orders about blocks, campaigns and entries, from the cluster or given locally.
 extension RelayNode {
     /// Returns the number of queued messages that the orders affect.
     package func obey(_ orders: [Order]) -> Int {
@@ -20,6 +22,7 @@ extension RelayNode {
 
     private func apply(_ orders: [Order]) -> Int {
         knowledge.apply(orders: orders)
+        cluster.sharing.ordered.apply(orders)
         return orders.reduce(0) { sum, order in
             sum + (order.fingerprint.map { dispatcher.bearers(of: $0).count } ?? 0)
         }
@@ -50,6 +53,7 @@ extension RelayNode {
         if let problem = await cluster.localOrderObstacle() { throw problem }
         let now = WallClock.now()
         let order = try Self.order(request, above: localOrders.newest ?? 0, by: caller, now: now)
+        try cluster.sharing.ordered.check(order)
         guard localOrders.reserveSpace(for: order.subject, now: now) else {
             throw AdminProblem(
                 .refused, "\(LocalOrders.countLongest) orders are in force, which is the limit",
@@ -74,7 +78,9 @@ extension RelayNode {
             throw AdminProblem(
                 .badRequest,
                 "\"\(request.subject.prefix(80))\" cannot be the subject of a \(request.kind.rawValue)",
-                advice: "a block: an address, a network or `account NAME`; else a fingerprint")
+                advice:
+                    "a block: an address, a network or `account NAME`; an entry: `TABLE TEXT`; else a fingerprint"
+            )
         }
         let longest = Order.daysLongest
         if let seconds = request.seconds, !(1...longest * 86_400).contains(seconds) {
@@ -101,6 +107,10 @@ extension RelayNode {
             guard let fingerprint = Fingerprint(request.subject) else { return nil }
             let revocation = Revocation(.fingerprint(fingerprint), covered: [:])
             return (Order.Subject(.revocation, revocation.subjectOctets), revocation.octets)
+        case .entry:
+            let words = request.subject.utf8.split(separator: 0x20, maxSplits: 1).compactMap { String($0) }
+            guard words.count == 2 else { return nil }
+            return OrderedTable(name: words[0])?.subject(of: words[1]).map { ($0, Array(words[1].utf8)) }
         }
     }
 
@@ -126,6 +136,7 @@ extension RelayNode {
         event.add("by", caller.recordName)
         event.add("reason", order.reason)
         event.add("lifted", .flag(order.isLifted))
+        if let entry = order.entry { event.add("entry", entry.text) }
         events.write(event.encoded())
     }
 }

@@ -1,12 +1,14 @@
 import AdminClient
 import AdminProtocol
+import ClusterSharing
 import Convergence
+import FilterValues
 import Filtering
 import MailValues
 import Membership
 import Reputation
 
-/// Sends orders about hosts and campaigns: signed for a cluster, unsigned for a standalone node.
+/// Sends orders about hosts, campaigns and entries: signed for a cluster, unsigned for a standalone node.
 struct OrderSender {
     /// Nil on a standalone node, where access to the admin socket is enough.
     let keyHolder: Operator?
@@ -30,6 +32,22 @@ struct OrderSender {
         }
         return try keyHolder.order(
             Order.Subject(.block, subject.octets), isLifted: isLifted, reason: reason, expires: end)
+    }
+
+    func entry(
+        _ text: String, in table: OrderedTable, isLifted: Bool = false, reason: String, lifetime: Span?
+    ) throws -> OrderAnswer {
+        let end = try end(of: lifetime)
+        guard let subject = table.subject(of: text) else {
+            throw Complaint("an entry must have 1 to \(OrderedEntry.textOctetsLongest) bytes", .usage)
+        }
+        guard let keyHolder else {
+            return try order(
+                .entry, "\(table.name) \(text)", isLifted: isLifted, reason: reason,
+                seconds: lifetime?.seconds)
+        }
+        return try keyHolder.order(
+            subject, isLifted: isLifted, reason: reason, payload: Array(text.utf8), expires: end)
     }
 
     func addCampaign(_ fingerprint: Fingerprint, reason: String, lifetime: Span) throws -> OrderAnswer {

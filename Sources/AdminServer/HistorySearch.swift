@@ -1,0 +1,106 @@
+import AdminProtocol
+import FoundationEssentials
+import MailValues
+
+/// Collects the records for one `explain` request, and writes them as JSON.
+///
+/// Ledger lines are copied as text, so that their fields keep the recorded order.
+struct HistorySearch {
+    let backend: any AdminBackend
+    let cluster: (any ClusterBackend)?
+    /// Nil without other members. A member that did not answer is not asked again.
+    private(set) var unanswered: [String: String]?
+
+    /// An `Explanation`.
+    mutating func explanation(_ id: QueueID) async throws -> String {
+        if let json = try await history(id) { return json }
+        throw notFound(
+            "no record of \(id)", advice: "look in the event files of the days around \(id.time.rfc3339)")
+    }
+
+    /// An `Explanations`.
+    mutating func explanations(_ messageID: String) async throws -> String {
+        let name = messageID.filter { $0 != "<" && $0 != ">" }
+        let found = try await records(about: messageID).flatMap(\.records.ids)
+        let ids = Set(found.compactMap { QueueID($0) }).sorted()
+        var messages: [String] = []
+        for id in ids.suffix(Explanations.longest) {
+            if let json = try await history(id) { messages.append(json) }
+        }
+        guard !messages.isEmpty else {
+            throw notFound(
+                "received no message with the Message-ID <\(name.printable(limit: 250))>",
+                advice: "for old messages, search the event files")
+        }
+        return """
+            {"schema":\(AdminAPI.schema),"messageID":\(try Self.json(name)),\
+            "omitted":\(ids.count - messages.count),"messages":[\(messages.joined(separator: ","))]}
+            """
+    }
+
+    private func notFound(_ what: String, advice: String) -> AdminProblem {
+        guard let unanswered, !unanswered.isEmpty else {
+            let place = unanswered == nil ? "this node" : "the cluster"
+            return AdminProblem(.notFound, "\(place) has \(what)", advice: advice)
+        }
+        let missing = unanswered.map { "\($0.key) did not answer (\($0.value))" }.sorted()
+        return AdminProblem(
+            .notFound, "the members that answered have \(what)", advice: missing.joined(separator: "; "))
+    }
+
+    /// The name is nil if this node has no other members.
+    private mutating func records(
+        about subject: String
+    ) async throws -> [(name: String?, records: NodeRecords)] {
+        let (cluster, skipped) = (cluster, Set((unanswered ?? [:]).keys))
+        async let asked = cluster?.records(about: subject, skipping: skipped)
+        let own = try await NodeRecords(about: subject, in: backend)
+        guard var members = await asked else { return [(nil, own)] }
+        unanswered = members.unanswered.merging(unanswered ?? [:]) { $1 }
+        members.answers[members.ownName] = own
+        return members.answers.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    private mutating func history(_ id: QueueID) async throws -> String? {
+        var events: [(at: Timestamp, json: String)] = []
+        var entries: [(at: Timestamp, entry: QueueEntry, member: String?)] = []
+        for (member, records) in try await records(about: id.description) {
+            // The time never goes back within a member's lines, so they keep their order.
+            var time = Timestamp(milliseconds: 0)
+            for line in records.lines {
+                let (at, json) = try Self.event(line, of: member)
+                time = max(time, at?.timestamp ?? time)
+                events.append((time, json))
+            }
+            if let entry = records.entry { entries.append((time, entry, member)) }
+        }
+        guard !events.isEmpty || !entries.isEmpty else { return nil }
+        var json = "{\"schema\":\(AdminAPI.schema),\"id\":\"\(id)\","
+        // During a handover two members have the message, and the receiver has the last event.
+        if let last = entries.max(by: { $0.at < $1.at }) {
+            json += "\"entry\":\(try Self.json(last.entry)),"
+            if let member = last.member { json += "\"queuedOn\":\(try Self.json(member))," }
+        }
+        if let unanswered { json += "\"unanswered\":\(try Self.json(unanswered))," }
+        events.sort { $0.at < $1.at }
+        return json + "\"events\":[\(events.map(\.json).joined(separator: ","))]}"
+    }
+
+    /// A line that cannot be read becomes an event that says so: it must not hide the others.
+    private static func event(_ line: String, of member: String?) throws -> (Moment?, String) {
+        let record = try? JSONDecoder().decode(EventRecord.self, from: Data(line.utf8))
+        var text = line
+        if record == nil || record?.fields[Explanation.memberField] != nil || line.last != "}" {
+            let start = String(decoding: line.utf8.prefix(1000), as: UTF8.self)
+            text = try json(EventRecord(at: nil, kind: "unreadable", fields: ["text": .text(start)]))
+        }
+        if let member { text = "\(text.dropLast()),\"\(Explanation.memberField)\":\(try json(member))}" }
+        return (record?.at, text)
+    }
+
+    private static func json(_ value: some Encodable) throws -> String {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return String(decoding: try encoder.encode(value), as: UTF8.self)
+    }
+}

@@ -1,0 +1,116 @@
+import FilterValues
+import MailValues
+import Membership
+import Synchronization
+
+/// The calls in progress, in both directions.
+///
+/// A request is never repeated, so a handler runs at most once. After a timeout it may or may not have run.
+final class MemberCalls: Sendable {
+    /// Per member and direction. The link's send queue has room for all of them beside a handover.
+    static let concurrentMost = 16
+    private static let failureLongest = 400
+
+    private typealias Outcome = Result<[UInt8], CallFailure>
+
+    private struct State {
+        var handlers: [String: ClusterAccess.Handler] = [:]
+        var waiting: [NodeID: [UInt64: AsyncStream<Outcome>.Continuation]] = [:]
+        var running: [NodeID: Int] = [:]
+    }
+
+    private let state = Mutex(State())
+
+    func answer(_ name: String, with handler: @escaping ClusterAccess.Handler) {
+        state.withLock { $0.handlers[name] = handler }
+    }
+
+    func call(
+        _ name: String, on member: NodeID, _ body: [UInt8], timeout: Duration, send: (CallFrame) -> Bool
+    ) async throws(CallFailure) -> [UInt8] {
+        try Self.checkSize(of: body, "request")
+        // Random, so that an answer to this node's previous process matches no call.
+        var request = CallFrame(.request, number: .random(in: 1 ... .max), body: body)
+        (request.name, request.timeoutMilliseconds) = (name, UInt32(clamping: timeout.wholeMilliseconds))
+        let (outcomes, inbox) = AsyncStream.makeStream(of: Outcome.self, bufferingPolicy: .bufferingOldest(1))
+        let count = state.withLock {
+            $0.waiting[member, default: [:]][request.number] = inbox
+            return $0.waiting[member]?.count ?? 0
+        }
+        defer { state.withLock { $0.waiting[member]?[request.number] = nil } }
+        guard count <= Self.concurrentMost, send(request) else { throw .busy }
+        let timer = Task {
+            try? await Task.sleep(for: timeout)
+            inbox.yield(.failure(CallFailure("no answer within \(timeout.wholeMilliseconds) ms")))
+        }
+        defer { timer.cancel() }
+        for await outcome in outcomes { return try outcome.get() }
+        throw CallFailure("the request was cancelled")
+    }
+
+    /// Ends the calls to all other members, which would only time out.
+    func keepCalls(to living: Set<NodeID>) {
+        for (member, calls) in state.withLock({ $0.waiting }) where !living.contains(member) {
+            for call in calls.values { call.yield(.failure(.unreachable)) }
+        }
+    }
+
+    /// Returns at once. `reply` gets the result of a request.
+    func receive(
+        _ frame: CallFrame, from member: MemberIdentity, reply: @escaping @Sendable (CallFrame) -> Void
+    ) {
+        let outcome: Outcome
+        switch frame.kind {
+        case .request: return start(frame, from: member, reply: reply)
+        case .answer: outcome = .success(frame.body)
+        case .failure:
+            let text = String(decoding: frame.body.prefix(Self.failureLongest), as: UTF8.self)
+            outcome = .failure(CallFailure(text.printable(limit: Self.failureLongest)))
+        }
+        state.withLock { $0.waiting[member.id]?[frame.number] }?.yield(outcome)
+    }
+
+    private func start(
+        _ request: CallFrame, from member: MemberIdentity, reply: @escaping @Sendable (CallFrame) -> Void
+    ) {
+        guard let handler = state.withLock({ $0.handlers[request.name] }) else {
+            return reply(request.failed(.unsupported))
+        }
+        let hasRoom = state.withLock { state in
+            guard state.running[member.id, default: 0] < Self.concurrentMost else { return false }
+            state.running[member.id, default: 0] += 1
+            return true
+        }
+        guard hasRoom else { return reply(request.failed(.busy)) }
+        Task {
+            let result: CallFrame
+            do throws(CallFailure) {
+                let answer = try await handler(request.body, member)
+                try Self.checkSize(of: answer, "answer")
+                result = CallFrame(.answer, number: request.number, body: answer)
+            } catch { result = request.failed(error) }
+            state.withLock { $0.running[member.id]? -= 1 }
+            reply(result)
+        }
+    }
+
+    private static func checkSize(of body: [UInt8], _ what: String) throws(CallFailure) {
+        guard body.count > CallLimits.octetsLongest else { return }
+        throw CallFailure("the \(what) is larger than \(CallLimits.octetsLongest) bytes")
+    }
+}
+
+extension CallFrame {
+    fileprivate func failed(_ failure: CallFailure) -> CallFrame {
+        CallFrame(.failure, number: number, body: Array(failure.description.utf8))
+    }
+}
+
+extension CallFailure {
+    static let unknown = CallFailure("the node is not a member of this cluster")
+    static let unreachable = CallFailure("the node is down or unreachable")
+    static let older = CallFailure(
+        "the node runs an older version that cannot answer this request; upgrade it")
+    static let unsupported = CallFailure("the node does not have this feature, or has it switched off")
+    static let busy = CallFailure("too many requests are in progress; try again")
+}

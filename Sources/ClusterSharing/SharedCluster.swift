@@ -1,0 +1,128 @@
+import AdminProtocol
+import Cryptography
+package import FilterValues
+package import MailValues
+import Membership
+package import QueueEngine
+import Synchronization
+
+/// A node's `ClusterAccess`. It lasts as long as the process, while memberships begin and end.
+package final class SharedCluster: ClusterAccess {
+    /// The members as this node sees them.
+    package struct Roster: Sendable {
+        package var own: MemberIdentity
+        /// Without members that have left.
+        package var others: [MemberIdentity] = []
+        /// Members whose version has no shared tables and no calls.
+        package var older: Set<NodeID> = []
+        /// Queues a frame on the bulk channel. Returns false if the queue is full.
+        package var send: @Sendable ([UInt8], NodeID) -> Bool = { _, _ in false }
+
+        package init(id: NodeID, name: String) { own = MemberIdentity(id: id, name: name, isAlive: true) }
+    }
+
+    package let tables: SharedTables
+    package let ordered: OrderedEntries
+    private let calls = MemberCalls()
+    private let alone: Roster
+    private let roster: Mutex<Roster>
+
+    /// Reads this node's stored values, and waits for the disk. `alone` applies outside a cluster.
+    package init(
+        alone: Roster, store: any QueueStore, lane: any Lane, clock: @escaping @Sendable () -> Timestamp
+    ) {
+        self.alone = alone
+        roster = Mutex(alone)
+        tables = SharedTables(store: store, lane: lane, clock: clock)
+        ordered = OrderedEntries(clock: clock)
+    }
+
+    // MARK: Members
+
+    package func update(_ new: Roster) {
+        roster.withLock { $0 = new }
+        calls.keepCalls(to: Set(new.others.filter(\.isAlive).map(\.id) + [new.own.id]))
+        tables.setHasOlderMembers(!new.older.isEmpty)
+    }
+
+    package func endMembership() {
+        tables.restart(publisher: nil)
+        update(alone)
+    }
+
+    package var ownMember: MemberIdentity { roster.withLock { $0.own } }
+
+    package var members: [MemberIdentity] {
+        roster.withLock { $0.others + [$0.own] }.sorted { $0.name < $1.name }
+    }
+
+    /// Rendezvous hashing: if a member fails, only its own tasks move.
+    package func member(responsibleFor task: String) -> MemberIdentity {
+        let roster = roster.withLock { $0 }
+        func rank(_ member: MemberIdentity) -> [UInt8] { SHA256.digest(of: member.id.octets + task.utf8) }
+        return roster.others.filter { $0.isAlive && !roster.older.contains($0.id) }
+            .reduce(roster.own) { rank($0).lexicographicallyPrecedes(rank($1)) ? $0 : $1 }
+    }
+
+    // MARK: Tables
+
+    package func publish(_ octets: [UInt8], key: [UInt8], in table: SharedTable, lifetime: Duration) {
+        tables.publish(octets, key: key, in: table, lifetime: lifetime)
+    }
+
+    package func values(key: [UInt8], in table: SharedTable) -> [SharedValue] {
+        tables.values(key: key, in: table, ownID: ownMember.id)
+    }
+
+    package func values(in table: SharedTable) -> [SharedValue] {
+        tables.values(key: nil, in: table, ownID: ownMember.id)
+    }
+
+    package func entries(in table: OrderedTable) -> [OrderedEntry] {
+        ordered.rows(in: table).map {
+            OrderedEntry(
+                text: $0.text, reason: $0.reason, by: $0.by, addedAt: $0.addedAt.timestamp,
+                expires: $0.expires?.timestamp)
+        }
+    }
+
+    package func revision(of table: OrderedTable) -> UInt64 { ordered.revision(of: table) }
+
+    // MARK: Calls
+
+    package func answer(_ name: String, with handler: @escaping Handler) { calls.answer(name, with: handler) }
+
+    package func call(
+        _ name: String, on member: NodeID, _ request: [UInt8], timeout: Duration
+    ) async throws(CallFailure) -> [UInt8] {
+        let roster = roster.withLock { $0 }
+        if member == roster.own.id {
+            return try await calls.call(name, on: member, request, timeout: timeout) {
+                loopBack($0, as: roster.own)
+                return true
+            }
+        }
+        guard let other = roster.others.first(where: { $0.id == member }) else { throw .unknown }
+        guard other.isAlive else { throw .unreachable }
+        guard !roster.older.contains(member) else { throw .older }
+        return try await calls.call(name, on: member, request, timeout: timeout) {
+            roster.send($0.octets, member)
+        }
+    }
+
+    private func loopBack(_ frame: CallFrame, as own: MemberIdentity) {
+        calls.receive(frame, from: own) { self.loopBack($0, as: own) }
+    }
+
+    /// Handles a `CallFrame` without blocking. `peer` is the owner of the link, and `age` the time in transit.
+    package func receive(_ octets: [UInt8], from peer: NodeID, age: Duration) {
+        let roster = roster.withLock { $0 }
+        guard let member = roster.others.first(where: { $0.id == peer }),
+            let frame = CallFrame(octets: octets),
+            frame.body.count <= CallLimits.octetsLongest,
+            // A node that was frozen must not act on a request that the caller has reported as failed.
+            frame.kind != .request || age <= .milliseconds(frame.timeoutMilliseconds)
+        else { return }
+        calls.receive(frame, from: member) { _ = roster.send($0.octets, peer) }
+    }
+}

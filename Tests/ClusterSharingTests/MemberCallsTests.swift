@@ -1,0 +1,76 @@
+import FilterValues
+import MailValues
+import TestSupport
+import Testing
+
+@testable import ClusterSharing
+
+@Suite("Calls between members")
+struct MemberCallsTests {
+    private let one = SharingFixture().start(1)
+    private let two = SharingFixture().start(2)
+
+    init() {
+        one.connect(to: two)
+        two.connect(to: one)
+        two.answer("greet") { request, caller in request + caller.name.utf8 }
+    }
+
+    /// The end of the answer, or the failure.
+    private func call(
+        _ name: String = "greet", size: Int = 0, timeout: Duration = .seconds(600)
+    ) async -> String {
+        do {
+            let request = [UInt8](repeating: 0, count: size)
+            let answer = try await one.call(name, on: two.ownMember.id, request, timeout: timeout)
+            return String(decoding: answer.dropFirst(size), as: UTF8.self)
+        } catch { return error.description }
+    }
+
+    @Test("a call is answered, or fails with the reason")
+    func results() async throws {
+        let longest = CallLimits.octetsLongest
+        var results = await [
+            call(size: longest - 2), call(size: longest), call(size: longest + 1), call("other"),
+        ]
+        one.connect(to: two, age: .seconds(1))
+        results.append(await call(timeout: .milliseconds(20)))
+        one.connect(to: two, isOlder: true)
+        results.append(await call())
+        let expected = [
+            "n1", "answer is larger", "request is larger", "switched off", "20 ms", "older version",
+        ]
+        for (result, part) in zip(results, expected) { #expect(result.contains(part)) }
+        #expect(
+            try await two.call("greet", on: two.ownMember.id, [], timeout: .seconds(600)) == [0x6E, 0x32])
+    }
+
+    @Test("both sides limit the calls in progress, and calls end when the member fails")
+    func limit() async {
+        let (started, inbox) = AsyncStream.makeStream(of: Void.self)
+        let clock = ManualClock()
+        two.answer("hang") { _, _ in
+            inbox.yield()
+            await clock.untilSomebodySleeps()
+            return []
+        }
+        let calls = (1...MemberCalls.concurrentMost).map { _ in Task { await call("hang") } }
+        for await _ in started.prefix(calls.count) {}
+        #expect(await call() == CallFailure.busy.description)
+        one.connect(to: two, isAlive: false)
+        for call in calls { #expect(await call.value == CallFailure.unreachable.description) }
+        one.connect(to: two)
+        #expect(await call() == CallFailure.busy.description)
+    }
+
+    @Test("members agree on the responsible one, which is never down or of an older version")
+    func responsible() {
+        func names(_ node: SharedCluster) -> [String] {
+            (1...20).map { node.member(responsibleFor: "\($0)").name }
+        }
+        #expect(names(one) == names(two) && Set(names(one)).count == 2)
+        one.connect(to: two, isOlder: true)
+        two.connect(to: one, isAlive: false)
+        #expect(!names(one).contains("n2") && !names(two).contains("n1"))
+    }
+}
