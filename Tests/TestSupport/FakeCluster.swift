@@ -1,5 +1,5 @@
 package import FilterValues
-package import MailValues
+import MailValues
 import Synchronization
 
 /// Several members in memory, named `node1`, `node2`, …. All of them see a published value at once.
