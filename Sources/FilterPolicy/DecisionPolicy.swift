@@ -1,0 +1,177 @@
+package import FilterValues
+package import MailValues
+
+/// Decides what happens to a message for each recipient.
+///
+/// The steps run in this order, and each may override the ones before it: thresholds, allow and block entries, hard
+/// reasons, the postmaster exception, checks that could not run, greylisting.
+package struct DecisionPolicy: Sendable, Equatable {
+    /// Whether the thresholds `reject` and `discard` apply. If not, they mean `quarantine`.
+    package enum RejectByScore: String, Sendable, CaseIterable {
+        /// After `GoodMailCount.needed` good messages.
+        case auto
+        case on, off
+    }
+
+    package var scoring = Scoring()
+    /// `decide` needs them resolved to points.
+    package var thresholds = ThresholdTable()
+    package var rejectByScore = RejectByScore.auto
+    /// A reason without an entry only adds its points.
+    package var hardActions: [Finding.HardReason: FilterAction] = [
+        .virus: .reject, .forgedOwnDomain: .reject, .criminalNetwork: .reject, .openRelay: .reject,
+        .program: .quarantine, .test: .reject,
+    ]
+    /// Addresses that a refused sender must be able to reach, besides postmaster@ and abuse@ of each domain.
+    package var contacts: [Mailbox] = []
+
+    package init() {}
+
+    /// - Parameters:
+    ///   - goodMessages: the cluster's `GoodMailCount`.
+    ///   - greylistDelay: called at most once, if the score calls for greylisting. Nil lets the message pass.
+    package func decide(
+        _ result: CheckResult, _ context: MailContext, goodMessages: Int, greylistDelay: () -> Duration?
+    ) -> Verdict {
+        let sheet = scoring.sheet(for: result)
+        let hard = sheet.lines.compactMap { line in
+            line.hardReason.flatMap { reason in hardActions[reason].map { HardFinding(line, reason, $0) } }
+        }
+        // The points of a hard reason must not override the action that the operator chose for it.
+        let score = Points.rounded(hard.reduce(sheet.score) { $0 - $1.line.points })
+        let entries = Dictionary(result.entries.map { ($0.recipient, $0) }) { $0.isAllowed ? $1 : $0 }
+        let recipients = (0..<max(1, context.recipients.count)).map { index in
+            var names = Array(context.recipients.dropFirst(index).prefix(1))
+            if let alias = context.aliases[index] { names.append(alias) }
+            let thresholds = thresholds.thresholds(for: names, context)
+            var recipient = Verdict.Recipient(score: score, thresholds, hasHardReason: !hard.isEmpty)
+            limitRejecting(&recipient, goodMessages: goodMessages)
+            if let entry = entries[index] { recipient.apply(entry) }
+            for finding in hard { recipient.apply(finding) }
+            if recipient.isKeptBack, names.contains(where: { isContact($0, context.direction) }) {
+                recipient.letThrough(despite: hard)
+            }
+            if recipient.action == .reject, thresholds.rejectMeans == .quarantine {
+                recipient.set(.quarantine, "reject-means is set to quarantine")
+            }
+            recipient.isSpam = recipient.action != .accept
+            return recipient
+        }
+        var verdict = Verdict(sheet: sheet, recipients: recipients)
+        guard recipients.contains(where: { $0.action != .reject }) else { return verdict }
+        verdict.change(
+            where: { $0 == .reject }, to: .quarantine, "the message is not refused for all recipients")
+        verdict.apply(result.skipped)
+        if context.direction == .incoming, result.circumstances.isDisjoint(with: Self.neverGreylisted) {
+            verdict.greylist(greylistDelay)
+        }
+        return verdict
+    }
+
+    private static let neverGreylisted: Circumstances = [.authenticated, .mailingList, .forwarded]
+
+    private func limitRejecting(_ recipient: inout Verdict.Recipient, goodMessages: Int) {
+        guard recipient.action.severity >= FilterAction.reject.severity,
+            let why = whyNotRejecting(goodMessages: goodMessages)
+        else { return }
+        recipient.set(.quarantine, why)
+    }
+
+    /// Nil if a score alone may reject a message.
+    package func whyNotRejecting(goodMessages: Int) -> String? {
+        switch rejectByScore {
+        case .on: nil
+        case .off: "filter.reject-by-score is off"
+        case .auto where goodMessages >= GoodMailCount.needed: nil
+        case .auto:
+            "filter.reject-by-score waits for \(GoodMailCount.needed) good messages (\(goodMessages) so far)"
+        }
+    }
+
+    private func isContact(_ mailbox: Mailbox, _ direction: MailDirection) -> Bool {
+        let name = mailbox.localPart.lowercased()
+        // RFC 5321 §4.5.1. Our own clients get no exception for the postmasters of other sites.
+        if direction == .incoming, name == "postmaster" || name == "abuse" { return true }
+        return contacts.contains { $0.domain == mailbox.domain && $0.localPart.lowercased() == name }
+    }
+}
+
+private typealias HardFinding = (line: ScoreSheet.Line, reason: Finding.HardReason, action: FilterAction)
+
+extension Verdict.Recipient {
+    fileprivate init(score: Double, _ thresholds: Thresholds, hasHardReason: Bool) {
+        self.init()
+        var reached: (action: FilterAction, points: Double)?
+        for action in Thresholds.actions {
+            guard let points = thresholds.points(for: action) else { continue }
+            if action == .greylist {
+                mayBeGreylisted = score >= points
+                continue
+            }
+            required = min(required ?? points, points)
+            if score >= points { reached = (action, points) }
+        }
+        let subject = hasHardReason ? "the score without hard reasons" : "the score"
+        if let reached {
+            set(reached.action, "\(subject) reaches the threshold \(Points.text(reached.points))")
+        } else if !hasHardReason {
+            set(.accept, required.map { "the score is below \(Points.text($0))" } ?? "no threshold applies")
+        }
+    }
+
+    fileprivate var isDelivered: Bool { action.severity <= FilterAction.tag.severity }
+    fileprivate var isKeptBack: Bool { mayBeGreylisted || !isDelivered }
+
+    fileprivate mutating func apply(_ entry: SenderEntryMatch) {
+        mayBeGreylisted = false
+        if !entry.isAllowed { reason = .blockEntry }
+        set(entry.isAllowed ? .accept : .reject, entry.evidence)
+    }
+
+    fileprivate mutating func apply(_ hard: HardFinding) {
+        guard hard.action.severity >= action.severity else { return }
+        if hard.action == action, reason == .hard(hard.reason) || reason == .hard(.virus) { return }
+        reason = .hard(hard.reason)
+        set(hard.action, "\(hard.line.finding.name) is a hard reason (\(hard.reason.rawValue))")
+    }
+
+    /// The postmaster gets everything except what can harm a computer.
+    fileprivate mutating func letThrough(despite hard: [HardFinding]) {
+        mayBeGreylisted = false
+        guard !isDelivered, reason != .hard(.virus), reason != .hard(.program) else { return }
+        set(.tag, "the postmaster is always reachable")
+        for finding in hard where finding.reason == .virus || finding.reason == .program { apply(finding) }
+    }
+}
+
+extension Verdict {
+    fileprivate mutating func change(
+        where applies: (FilterAction) -> Bool, to action: FilterAction, _ why: String, reason: Reason? = nil
+    ) {
+        for index in recipients.indices where applies(recipients[index].action) {
+            recipients[index].set(action, why)
+            if let reason { recipients[index].reason = reason }
+        }
+    }
+
+    /// If one engine has found a virus, the failure of another changes nothing.
+    fileprivate mutating func apply(_ skipped: [SkippedCheck]) {
+        if let check = skipped.first(where: { $0.action == .tempfail }), !hasVirus {
+            change(where: { _ in true }, to: .tempfail, "\(check.check) gave no result", reason: .notChecked)
+        } else if let check = skipped.first(where: { $0.action == .hold }) {
+            // Also instead of quarantine, from which a recipient could release the unchecked message.
+            let hasVirus = hasVirus
+            change(
+                where: { $0 != .discard && !hasVirus }, to: .hold, "\(check.check) gave no result",
+                reason: .notChecked)
+        }
+    }
+
+    /// A 4yz reply delays the message for all recipients, so all who would get it must call for it.
+    fileprivate mutating func greylist(_ delay: () -> Duration?) {
+        guard recipients.contains(where: \.isDelivered), recipients.allSatisfy(\.isKeptBack) else { return }
+        greylistDelay = delay()
+        guard greylistDelay != nil else { return }
+        change(where: { _ in true }, to: .greylist, "the score reaches its threshold and the sender is new")
+    }
+}
