@@ -2,7 +2,7 @@ package import DNSRecords
 package import MailValues
 
 /// What the SMTP session shows about the sender of a message.
-package struct SessionIdentity: Sendable, Equatable {
+package struct SessionIdentity: Sendable, Hashable {
     static let unknownClient = Outcome(.temperror, "the client's address is not known")
 
     /// Nil if a proxy did not pass it on.
@@ -21,6 +21,8 @@ package struct SessionIdentity: Sendable, Equatable {
 package struct AuthenticationResults: Sendable, Equatable {
     package let client: IPAddress?
     package let iprev: Outcome
+    /// The reverse name that `iprev` confirmed.
+    package let clientName: String?
     package let spf: SPFResult
     /// Never empty: an unsigned message has one result with the status `absent`.
     package let dkim: [DKIMResult]
@@ -48,11 +50,15 @@ package struct AuthenticationResults: Sendable, Equatable {
         var dmarcCheck = await discovery
         let dmarc = await dmarcCheck.result(spf: spf, dkim: dkim)
         return await AuthenticationResults(
-            client: session.client, iprev: iprev, spf: spf, dkim: dkim, dmarc: dmarc, arc: arc)
+            client: session.client, iprev: iprev.0, clientName: iprev.name, spf: spf, dkim: dkim,
+            dmarc: dmarc, arc: arc)
     }
 
-    private static func checkReverseName(of client: IPAddress?, _ dns: Lookups) async -> Outcome {
-        guard let client else { return SessionIdentity.unknownClient }
-        return await ReverseNames(of: client, stopsAtFirst: true, dns).outcome
+    private static func checkReverseName(
+        of client: IPAddress?, _ dns: Lookups
+    ) async -> (Outcome, name: String?) {
+        guard let client else { return (SessionIdentity.unknownClient, nil) }
+        let names = await ReverseNames(of: client, stopsAtFirst: true, dns)
+        return (names.outcome, names.confirmed.first)
     }
 }

@@ -7,6 +7,8 @@ package struct SPFResult: Sendable, Equatable {
     package let domain: String?
     /// The reverse path is null, so the HELO name was checked (RFC 7208 §2.4).
     package let isHello: Bool
+    /// The client passes only because the record has `+all` or a network as wide.
+    package internal(set) var allowsAll = false
 }
 
 /// One evaluation of `check_host()` (RFC 7208 §4), with the limits of §4.6.4.
@@ -24,22 +26,25 @@ struct SPFCheck {
     private let dns: Lookups
     private var lookupTerms = 0
     private var voidLookups = 0
+    private var matchesEverybody = false
     private var reverseNames: ReverseNames?
 
     static func result(for session: SessionIdentity, _ dns: Lookups) async -> SPFResult {
         let mailbox = session.reversePath.mailbox
         let domain = DNSName.normalized(mailbox?.domain.name ?? session.helloName ?? "")
         let outcome: Outcome
+        var allowsAll = false
         do throws(Outcome) {
             guard let domain else { throw Outcome(.absent, "the sender has no valid domain") }
             guard let client = session.client else { throw SessionIdentity.unknownClient }
             let sender = Mailbox(localPart: mailbox?.localPart ?? "postmaster", domain: Domain(domain))
             var check = SPFCheck(client, sender, hello: session.helloName ?? "unknown", dns)
             outcome = try await check.evaluate(domain)
+            allowsAll = outcome.status == .pass && check.matchesEverybody
         } catch {
             outcome = error
         }
-        return SPFResult(outcome: outcome, domain: domain, isHello: mailbox == nil)
+        return SPFResult(outcome: outcome, domain: domain, isHello: mailbox == nil, allowsAll: allowsAll)
     }
 
     private init(_ client: IPAddress, _ sender: Mailbox, hello: String, _ dns: Lookups) {
@@ -58,6 +63,7 @@ struct SPFCheck {
         let record = try SPFRecord(text, of: domain)
         for directive in record.directives {
             guard try await matches(directive.mechanism, in: domain) else { continue }
+            if directive.status == .pass, directive.mechanism.matchesEverybody { matchesEverybody = true }
             return Outcome(
                 directive.status, "\(client) matches \(directive.term.text) in the SPF record of \(domain)")
         }

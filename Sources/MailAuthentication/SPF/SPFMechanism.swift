@@ -19,6 +19,15 @@ enum SPFMechanism {
         }
     }
 
+    /// Also true for a quarter of all addresses, because spammers split the range to hide it.
+    var matchesEverybody: Bool {
+        switch self {
+        case .all: true
+        case .network(let network): network.prefixLength <= 2
+        case .include, .exists, .a, .mx, .ptr: false
+        }
+    }
+
     init?(_ octets: ArraySlice<UInt8>) {
         let keyword = octets.prefix { $0.isLetter || $0.isDigit }
         let name = keyword.lowerCaseText

@@ -15,6 +15,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     }
     let message = parts.last ?? []
     precondition(hashes([message]) == hashes(message.map { [$0] }), "the hash does not depend on the pieces")
+    precondition(!ReportedResults([message[...]]).passed.contains(""), "a reported pass names a domain")
 
     let finished = DispatchSemaphore(value: 0)
     Task.detached {
