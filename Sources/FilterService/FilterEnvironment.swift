@@ -1,6 +1,7 @@
 package import DNSRecords
 package import FilterValues
 package import MailValues
+package import Reputation
 package import Telemetry
 
 /// What the parts of the filter may use of the program that runs them.
@@ -9,6 +10,8 @@ package struct FilterEnvironment: Sendable {
     package var resolver: (any DNSResolver)?
     /// Nil in `chappe score`: then no part stores or shares anything.
     package var cluster: (any ClusterAccess)?
+    /// Nil in `chappe score`.
+    package var relayBlocks: (any RelayBlocks)?
     package var events: (any EventSink)?
     package var metrics = MetricRegistry()
     package var clock: @Sendable () -> Timestamp

@@ -6,6 +6,12 @@ package struct HeaderRules: Sendable, Equatable {
     /// §5).
     package var authenticationServiceIDs: [[UInt8]]
     package var limits = HeaderLimits()
+    /// Remove the spam results of other servers, which a Sieve script would take for ours.
+    package var removesSpamFields = false
+
+    fileprivate static let spamFields = [
+        "x-spam-flag", "x-spam-status", "x-spam-level", "x-spam-score", "x-spam", "x-spamd-result",
+    ]
 
     package init(authenticationServiceIDs: [String], limits: HeaderLimits = HeaderLimits()) {
         self.authenticationServiceIDs = authenticationServiceIDs.map { $0.utf8.map(\.loweredASCII) }
@@ -41,6 +47,11 @@ package struct HeaderEdit: Sendable {
             case .authenticationResults:
                 let ids = possibleAuthenticationServiceIDs(pieces[0][field.valueOctets])
                 if ids.contains(where: { rules.authenticationServiceIDs.contains($0) }) {
+                    removed.append(index)
+                }
+            case .other where rules.removesSpamFields && pieces[0][Int(field.start)].loweredASCII == 0x78:
+                let name = pieces[0][field.nameOctets]
+                if HeaderRules.spamFields.contains(where: { name.equalsIgnoringCase($0.utf8) }) {
                     removed.append(index)
                 }
             case .contentType, .sender, .other: break

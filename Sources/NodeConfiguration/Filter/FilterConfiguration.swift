@@ -17,15 +17,37 @@ package struct FilterConfiguration: Sendable, Equatable {
     package var authentication = MailAuthenticationSettings()
     package init() {}
 
+    /// The findings that each part can report, with the mode of the part.
+    package var findingKindsByMode: [(mode: CheckMode, kinds: [FindingKind])] {
+        [
+            (authentication.isEnabled ? .on : .off, decision.findingKinds),
+            (.on, rules.findingKinds),
+            (.on, model.findingKinds),
+            (.on, files.findingKinds),
+            (.on, lists.findingKinds),
+            (.on, relays.findingKinds),
+            (.on, viruses.findingKinds),
+            (.on, senders.findingKinds),
+        ]
+    }
+
+    package var findingKinds: [FindingKind] { findingKindsByMode.flatMap(\.kinds) }
+
     static var settings: SettingTable<Self> {
         SettingTable<Self> {
-            Setting("mode", \.mode, .choice, "on, off, or watch: record what the filter would do")
+            Setting(
+                "mode", \.mode, .choice, "on, off, or watch: record what the filter would do", .preset("on"))
+            Setting<Self>(step: { _, filter in
+                guard filter.mode != .off else { return }
+                filter.authentication.isEnabled = true
+                filter.authentication.timeout = .seconds(5)
+            })
             Setting(
                 "authentication", section: \.authentication, MailAuthenticationSettings.settings,
                 """
                 SPF, DKIM, DMARC, ARC and reverse DNS checks for mail from clients that may not relay. The node adds \
-                an Authentication-Results header, and `chappe explain` shows the results. It refuses no mail \
-                because of them.
+                an Authentication-Results header, and `chappe explain` shows the results. Unless `mode` is off, \
+                they count towards the score.
                 """)
             RuleConfiguration.settings
             ModelConfiguration.settings
@@ -43,7 +65,9 @@ package struct FilterConfiguration: Sendable, Equatable {
 extension MailAuthenticationSettings {
     static var settings: SettingTable<Self> {
         SettingTable<Self> {
-            Setting("enabled", \.isEnabled, .flag, "run the checks")
+            Setting(
+                "enabled", \.isEnabled, .flag, "Run the checks. Default: true, unless `mode` is off.",
+                .example("true"))
             Setting(
                 "trusted-sealers", list: \.trustedSealers, .domain,
                 """
@@ -52,7 +76,8 @@ extension MailAuthenticationSettings {
                 """)
             Setting(
                 "timeout", \.timeout, .duration(from: "1s", to: "5m"),
-                "time for all checks of a message, while the client waits; unfinished checks report temperror"
+                "Time for these checks, while the client waits; unfinished checks report temperror. Default: 5s, or 20s if `mode` is off.",
+                .example("5s")
             )
             Setting(
                 "server-name", optional: \.serverName, .domain,

@@ -2,6 +2,7 @@ import Cryptography
 import DNSRecords
 package import DNSResolution
 package import Delivery
+import FilterValues
 import HostSystem
 package import Intake
 import MailValues
@@ -172,6 +173,7 @@ package struct NodePlan: Sendable {
         let serverName = configuration.filter.authentication.serverName ?? configuration.hostname
         var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name, serverName.name])
         rules.limits.sectionOctets = configuration.intake.limits.headerOctets
+        rules.removesSpamFields = configuration.filter.mode == .on
         var listeners: [ListenerName: IntakePolicy.Listener] = [:]
         for listener in configuration.listeners {
             var policy = IntakePolicy.Listener(kind: listener.kind)

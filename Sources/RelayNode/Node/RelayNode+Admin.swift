@@ -4,6 +4,7 @@ import Cryptography
 import DNSResolution
 import Delivery
 import EventRecording
+import FilterService
 import Glibc
 import HostSystem
 import Intake
@@ -26,7 +27,8 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.path = admin.socket
         // A node that runs for one person, without the usual group, leaves its socket to that person.
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
-        let server = AdminServer(settings, backend: self, cluster: self, onRunning: opened)
+        let server = AdminServer(
+            settings, backend: self, cluster: self, operations: filter.operations, onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }
             if let endpoint = admin.metrics {
@@ -211,7 +213,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        return problems
+        return problems + filter.problems
     }
 
     // MARK: Configuration

@@ -1,6 +1,7 @@
 package import AdminProtocol
 import ClusterNode
 import Delivery
+import FilterService
 import Glibc
 import HostSystem
 import Intake
@@ -65,7 +66,8 @@ extension RelayNode {
     /// A transaction ends under what it began with, and the next of its session goes by this; what a session was offered,
     /// its TLS among it, stays as it is.
     private func adopt(_ plan: NodePlan) {
-        intake.adopt(plan.intake)
+        filter.adopt(plan.configuration)
+        intake.adopt(filter.installed(in: plan.intake))
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)
         dispatcher.apply(plan.delivery)

@@ -1,10 +1,12 @@
 import ClusterNode
+import ClusterSharing
 import Cryptography
 import DNSRecords
 import DNSResolution
 import Delivery
 import Dispatch
 import EventRecording
+import FilterService
 import Glibc
 package import HostSystem
 import Intake
@@ -45,6 +47,7 @@ package final class RelayNode: Sendable {
     let metrics = NodeMetrics()
     let dispatcher: Dispatcher
     let knowledge: SharedKnowledge
+    let filter: MailFilter
     let intake: IntakeFlow
     let campaignWatch: CampaignWatch
     let authenticator: Authenticator
@@ -157,9 +160,23 @@ package final class RelayNode: Sendable {
         knowledge = SharedKnowledge(
             node: SharedKnowledge.nobody, settings: SharedKnowledge.Settings(configuration),
             clock: SharedKnowledge.systemClock())
+        let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
+        cluster = ClusterService(
+            ClusterService.Settings(
+                folder: configuration.dataDirectory, address: configuration.cluster.address,
+                port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
+        var environment = FilterEnvironment { WallClock.now() }
+        environment.resolver = resolver
+        environment.cluster = cluster.sharing
+        environment.relayBlocks = knowledge
+        environment.events = events
+        environment.metrics = metrics.registry
+        filter = MailFilter(environment)
+        filter.adopt(configuration)
         var random = SystemRandomNumberGenerator()
         intake = IntakeFlow(
-            policy: plan.intake, store: store, feed: dispatcher, events: events, metrics: metrics,
+            policy: filter.installed(in: plan.intake), store: store, feed: dispatcher, events: events,
+            metrics: metrics,
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: QueueIDSource(using: &random), gate: knowledge, clock: { WallClock.now() })
@@ -174,11 +191,6 @@ package final class RelayNode: Sendable {
         sessions = Mutex(
             Dictionary(uniqueKeysWithValues: plan.listeners.map { ($0.configuration.name, $0.session) }))
         inForce = Mutex(InForce(plan: plan, loadedAt: now))
-        let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
-        cluster = ClusterService(
-            ClusterService.Settings(
-                folder: configuration.dataDirectory, address: configuration.cluster.address,
-                port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
         localOrders = LocalOrders(store, lane: DispatchLane.shared)
         // A member delivers once it knows that it may.
         dispatcher.pause(true)
@@ -206,6 +218,7 @@ package final class RelayNode: Sendable {
         let delivery = Task { await dispatcher.run() }
         let loading = Task { await load() }
         let judging = Task { await campaignWatch.run() }
+        let filtering = Task { await filter.run() }
         let watchdog = Task { await keepWatchdog() }
         publishInsideAddress()
         let reminding = Task { await remindOfLocalOrders() }
@@ -229,6 +242,8 @@ package final class RelayNode: Sendable {
         await closeListeners(forGood: true)
         dispatcher.stop(grace: grace)
         await server.drain(grace: grace)
+        filtering.cancel()
+        await filtering.value
         failure = await loading.value
         campaignWatch.stop()
         await judging.value

@@ -1,5 +1,163 @@
 import ArgumentParser
+import DNSResolution
+import Dispatch
+import FilterPolicy
+import FilterService
+import FilterValues
+import Glibc
+import MailValues
+import NodeConfiguration
+import Synchronization
 
-struct ScoreCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "score")
+/// `chappe score FILE…`: needs no running node.
+struct ScoreCommand: ScreenCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "score", abstract: "Show what the filter finds in message files, and what it would do.",
+        discussion: """
+            No node need be running, and the filter runs whatever filter.mode says. Allow and block entries \
+            and what the cluster has learned do not apply. Exits 1 if a file cannot be read; the score does \
+            not change the exit code.
+            """)
+
+    @Argument(help: "Files with one message each; - or none for standard input.") var files: [String] = []
+    @Option(
+        help:
+            "File with one JSON object per message: file (relative to the list), and optionally id, ip, helo, rdns, from, rcpt and date (seconds since 1970). Prints one JSON line each."
+    )
+    var list: String?
+    @Option(help: "Address of the client.") var ip: String?
+    @Option(help: "HELO name of the client.") var helo: String?
+    @Option(help: "Reverse DNS name of the client; '' if it has none. Default: look it up.") var rdns: String?
+    @Option(help: "Envelope sender; '' for a bounce.") var from: String?
+    @Option(help: "Envelope recipient. May be repeated.") var to: [String] = []
+    @Option(help: "Which checks and thresholds apply.") var direction = MailDirection.incoming
+    @Flag(help: "Use neither DNS nor virus scanners.") var offline = false
+    @OptionGroup var source: FilterSource
+    @OptionGroup var form: OutputOptions
+
+    /// Messages between two writes of the output.
+    private static let batchOffline = 64
+
+    func validate() throws {
+        if let ip, IPAddress(ip) == nil {
+            throw ValidationError("--ip expects an address such as 192.0.2.1.")
+        }
+        let addresses = to + [from ?? ""].filter { $0 != "" && $0 != "<>" }
+        guard addresses.allSatisfy({ Mailbox(written: $0) != nil }) else {
+            throw ValidationError("--from and --to expect an address such as user@example.org.")
+        }
+        if list != nil, !files.isEmpty || !to.isEmpty || (ip ?? helo ?? rdns ?? from) != nil {
+            throw ValidationError("With --list, the files and their sessions come from the list.")
+        }
+        if list == nil, files.isEmpty, isatty(STDIN_FILENO) == 1 {
+            throw ValidationError("Name a message file, or use --list.")
+        }
+    }
+
+    func perform(on screen: Screen) throws -> Outcome {
+        let rows = try list.map(ScoreRow.list) ?? (files.isEmpty ? ["-"] : files).map { .success(row($0)) }
+        let filter = try source.filter(offline: offline, on: screen)
+        let style: Style = list != nil || !form.isTable ? .json : form.quiet ? .number : .page
+        let isArray = form.output == .json
+        let progress = ProgressLine(on: screen)
+        var outcome = Outcome.ok
+        let batch = offline ? Self.batchOffline : 1
+        if isArray { screen.say("[") }
+        for start in stride(from: 0, to: rows.count, by: batch) {
+            if !screen.isTerminal { progress.show("\(start) of \(rows.count) messages") }
+            var output: [UInt8] = []
+            for (index, answer) in zip(
+                start..., answers(rows[start...].prefix(batch), filter, style, now: screen.now))
+            {
+                switch answer {
+                case .success(let octets): output += octets
+                case .failure(let problem):
+                    outcome = .partial
+                    progress.clear()
+                    screen.warn(Table.harmless("chappe: \(problem)"))
+                    guard style == .json else { continue }
+                    output += try Screen.json(
+                        ["id": try? rows[index].get().id, "error": "\(problem)"], pretty: false
+                    ).utf8
+                }
+                output += isArray && index < rows.count - 1 ? [0x2C, 0x0A] : [0x0A]
+            }
+            screen.put(output)
+        }
+        progress.clear()
+        if isArray { screen.say("]") }
+        return outcome
+    }
+
+    private enum Style { case page, number, json }
+    private typealias Answer = Result<[UInt8], ScoreRow.Problem>
+
+    private func row(_ file: String) -> ScoreRow {
+        var row = ScoreRow(file: file)
+        (row.ip, row.helo, row.rdns, row.from, row.rcpt) = (ip, helo, rdns, from, to)
+        return row
+    }
+
+    private func answers(
+        _ rows: ArraySlice<Result<ScoreRow, ScoreRow.Problem>>, _ filter: MailFilter, _ style: Style,
+        now: Timestamp
+    ) -> [Answer] {
+        let answers = Mutex<[Answer]>([])
+        let finished = DispatchSemaphore(value: 0)
+        Task.detached { [direction] in
+            for row in rows {
+                do throws(ScoreRow.Problem) {
+                    let (row, start) = (try row.get(), ContinuousClock.now)
+                    var message = try row.message(now: now)
+                    message.context.direction = direction
+                    let output = Self.output(
+                        await filter.assess(message), id: row.id, took: .now - start, style)
+                    answers.withLock { $0.append(.success(output)) }
+                } catch {
+                    answers.withLock { $0.append(.failure(error)) }
+                }
+            }
+            finished.signal()
+        }
+        finished.wait()
+        return answers.withLock { $0 }
+    }
+
+    private static func output(
+        _ assessment: Assessment, id: String, took time: Duration, _ style: Style
+    ) -> [UInt8] {
+        guard style != .json else { return assessment.json(id: id, took: time) }
+        let score = Points.text(assessment.verdict.sheet.score)
+        guard style == .page else { return Array(score.utf8) }
+        let lines =
+            ["\(id): \(assessment.verdict.action.rawValue), score \(score)"]
+            + assessment.page.map { "  " + $0 }
+        return Array(lines.map(Table.harmless).joined(separator: "\n").utf8)
+    }
+}
+
+extension MailDirection: ExpressibleByArgument {}
+
+/// Builds the filter for a command that needs no node.
+struct FilterSource: ParsableArguments {
+    private static let standardPath = "/etc/chappe/chappe.yaml"
+
+    @Option(
+        help: "Configuration file. Default: \(standardPath) if it exists, otherwise the shipped settings.")
+    var config: String?
+
+    func filter(offline: Bool, on screen: Screen) throws -> MailFilter {
+        var path = config
+        if path == nil, access(Self.standardPath, R_OK) == 0 {
+            path = Self.standardPath
+        } else if path == nil, errno == EACCES {
+            screen.warn("chappe: you may not read \(Self.standardPath); using the shipped settings")
+        }
+        let configuration = try Configuration.withFilterOn(path: path)
+        var environment = FilterEnvironment { Clock.now }
+        if !offline { environment.resolver = try UnboundResolver(NodePlan.resolver(configuration.dns)) }
+        let filter = MailFilter(environment)
+        filter.adopt(configuration)
+        return filter
+    }
 }

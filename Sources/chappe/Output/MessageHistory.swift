@@ -1,4 +1,5 @@
 import AdminProtocol
+import FilterPolicy
 import MailValues
 
 /// Formats the history of a message, one line for each event.
@@ -16,13 +17,36 @@ enum MessageHistory {
             let kind = event.kind.uppercased()
             let padding = String(repeating: " ", count: max(0, 11 - kind.count))
             lines.append(Table.harmless("\(clock)  \(kind)\(padding) \(sentence(event, wide: wide))"))
-            if case .list(let results) = event.fields["authentication"] {
-                lines += results.map { Table.harmless("              \($0)") }
-            }
+            lines += checks(event).map { Table.harmless("              \($0)") }
         }
-        let wasRefused = explanation.events.last?.kind == "rejection"
-        lines.append(wasRefused ? "It was refused and never queued." : end(explanation.entry, now: now))
-        return lines
+        lines.append(Table.harmless(endByFilter(explanation) ?? end(explanation.entry, now: now)))
+        let copies = explanation.events.flatMap { $0.list("copies") }
+        return lines + copies.map { Table.harmless("A copy has its own history: chappe explain \($0)") }
+    }
+
+    /// The fields that `checks` prints on lines of their own.
+    private static let checkFields = ["authentication", "score", "findings", "not_checked", "decision"]
+
+    private static func checks(_ event: EventRecord) -> [String] {
+        guard let score = event.fields["score"]?.description else { return event.list("authentication") }
+        let sum = ScorePage.lines(
+            score: score, findings: event.list("findings"), notChecked: event.list("not_checked"),
+            decision: event.list("decision"))
+        return event.list("authentication") + sum
+    }
+
+    /// The last line for a message that never entered the queue.
+    private static func endByFilter(_ explanation: Explanation) -> String? {
+        guard let last = explanation.events.last else { return nil }
+        if last.kind == "rejection" { return "It was refused and never queued." }
+        if last.fields["operation"] == .text("discard") { return "It was accepted and discarded." }
+        guard explanation.events.contains(where: { $0.fields["held_by"] == .text("quarantine") }) else {
+            return nil
+        }
+        let isOver = explanation.events.contains { $0.fields["remaining"] == .number(0) }
+        return isOver
+            ? "It is not in quarantine any more."
+            : "It is in quarantine: chappe quarantine show \(explanation.id)"
     }
 
     private static func end(_ entry: QueueEntry?, now: Timestamp) -> String {
@@ -51,7 +75,7 @@ enum MessageHistory {
         func take(_ name: String) -> String? { rest.removeValue(forKey: name)?.description }
         if let from = take("from") { words.append("from \(Wording.sender(from))") }
         if let to = take("to") { words.append("to \(to)") }
-        rest["authentication"] = nil  // has lines of its own
+        for name in checkFields { rest[name] = nil }
         rest["rcpt_to"] = nil  // repeats `to` as a list
         if let host = take("host") {
             let address = take("address").map { "[\($0)]" } ?? ""
@@ -79,5 +103,11 @@ enum MessageHistory {
 
     private static func duration(_ milliseconds: Int64) -> String {
         milliseconds < 10_000 ? "\(milliseconds) ms" : Wording.span(seconds: milliseconds / 1000)
+    }
+}
+
+extension EventRecord {
+    fileprivate func list(_ name: String) -> [String] {
+        if case .list(let items) = fields[name] { items } else { [] }
     }
 }

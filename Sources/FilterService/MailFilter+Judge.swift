@@ -1,0 +1,176 @@
+import FilterPolicy
+import FilterValues
+package import Intake
+package import MailValues
+import MessageAnalysis
+import NodeConfiguration
+import QueueEngine
+import Reputation
+import RoutingPolicy
+import SMTPProtocol
+import Telemetry
+
+extension MailFilter: MessageJudge {
+    package var name: String { "the filter" }
+
+    /// The policy with this filter as its judge, unless the filter is off.
+    package func installed(in policy: IntakePolicy) -> IntakePolicy {
+        plan.filter.mode == .off ? policy : policy.with(judge: self)
+    }
+
+    package func clientConnected(_ address: IPAddress) {
+        guard !plan.filter.decision.forwarders.contains(address) else { return }
+        for part in parts { part.clientConnected(address) }
+    }
+
+    package func judge(_ message: ReceivedMessage) async -> Judgement {
+        var context = MailContext(receivedAt: message.receivedAt)
+        context.id = message.id
+        context.direction = message.direction
+        if message.client.address != ConnectionFacts.unknownClient { context.client = message.client.address }
+        if let name = message.clientName { context.reverseName = .confirmed(name) }
+        context.helloName = message.helloName
+        context.account = message.client.account
+        context.reversePath = message.reversePath
+        context.recipients = message.recipients.map { $0.mailbox }
+        context.aliases = message.aliases
+        return await judge(message.octets, context)
+    }
+
+    func judge(_ octets: MessageOctets, _ context: MailContext) async -> Judgement {
+        let start = ContinuousClock.now
+        let assessment = await assess(
+            ExaminedMessage(context: context, octets: octets, view: MessageView(octets)))
+        if !Task.isCancelled {
+            statistics.add(assessment, took: .now - start)
+            report(assessment)
+        }
+        return assessment.judgement
+    }
+
+    /// Passes the decision to the parts, and counts good mail.
+    private func report(_ assessment: Assessment) {
+        let (verdict, isOn) = (assessment.verdict, assessment.plan.filter.mode == .on)
+        var result = assessment.result
+        result.findings = verdict.sheet.lines.compactMap {
+            if case .silenced = $0.state { nil } else { $0.finding }
+        }
+        let actions = verdict.recipients.map { isOn ? $0.action : .accept }
+        for part in parts {
+            part.decided(assessment.message, result: result, score: verdict.sheet.score, actions: actions)
+        }
+        guard isOn, result.circumstances.contains(.authenticated) else { return }
+        if verdict.sheet.score < assessment.plan.lowestRejecting {
+            if verdict.action == .accept { goodMail.count() }
+        } else if result.entries.contains(where: { $0.isAllowed && actions[$0.recipient] == .accept }) {
+            goodMail.share(hasFalsePositive: true)
+        }
+    }
+}
+
+extension Assessment {
+    static let skippedRecordedMost = 24
+
+    /// The checks that gave no result, as `checks: reason`. Checks with the same reason share a line.
+    var notChecked: [String] {
+        var groups: [(checks: String, reason: String)] = []
+        for skipped in result.skipped.prefix(Self.skippedRecordedMost) {
+            if let index = groups.firstIndex(where: { $0.reason == skipped.reason }) {
+                groups[index].checks += ", " + skipped.check
+            } else {
+                groups.append((skipped.check, skipped.reason))
+            }
+        }
+        let omitted = result.skipped.count - Self.skippedRecordedMost
+        return groups.map { "\($0.checks): \(ScoreSheet.cut($0.reason))" }
+            + (omitted > 0 ? ["\(omitted) more checks"] : [])
+    }
+
+    /// The steps that led to the actions.
+    var decision: [String] {
+        var steps = verdict.record(for: message.context.recipients)
+        if let forwarder = message.context.forwarder {
+            let origin = message.context.client?.description ?? "not known"
+            steps.insert("\(forwarder) is a forwarder; the host before it is \(origin)", at: 0)
+        }
+        return plan.filter.mode == .on
+            ? steps : steps + ["accept: filter.mode is \(plan.filter.mode.rawValue)"]
+    }
+
+    fileprivate var judgement: Judgement {
+        var judgement = Judgement()
+        judgement.fields = [
+            EventField("score", .text(Points.text(verdict.sheet.score))),
+            EventField("findings", .list(verdict.sheet.record)), EventField("decision", .list(decision)),
+        ]
+        if !result.skipped.isEmpty { judgement.fields.append(EventField("not_checked", .list(notChecked))) }
+        if let sender {
+            judgement.fields.append(EventField("authentication", .list(sender.lines)))
+            if plan.addsAuthenticationResults { judgement.tags = [sender.field] }
+        }
+        guard plan.filter.mode == .on else {
+            judgement.fields.append(EventField("watched_action", .text(verdict.action.rawValue)))
+            return judgement
+        }
+        judgement.refusal = verdict.refusal(contact: plan.contact)
+        judgement.offence = offence
+        if judgement.refusal == nil {
+            judgement.groups = groups
+        } else {
+            judgement.fields.append(EventField("action", .text(verdict.action.rawValue)))
+        }
+        return judgement
+    }
+
+    /// Lists and forwarders pass on what others sent, and a test or a block entry says nothing about the host.
+    private var offence: Counters.Kind? {
+        guard result.circumstances.isDisjoint(with: [.forwarded, .mailingList]) else { return nil }
+        if verdict.hasVirus { return .virus }
+        let isSpam = verdict.recipients.allSatisfy {
+            $0.action.severity >= FilterAction.reject.severity && $0.reason == .score
+        }
+        return isSpam ? .spam : nil
+    }
+
+    private var groups: [RecipientGroup] {
+        var groups: [RecipientGroup] = []
+        for (index, recipient) in verdict.recipients.enumerated() {
+            let same = groups.firstIndex { verdict.recipients[$0.recipients[0]].hasSameResult(as: recipient) }
+            if let same {
+                groups[same].recipients.append(index)
+                continue
+            }
+            groups.append(
+                RecipientGroup(
+                    recipients: [index], disposition(recipient), isSpam: recipient.isSpam,
+                    tags: showsScore(to: recipient) ? verdict.fields(for: recipient) : [],
+                    fields: [EventField("action", .text(recipient.action.rawValue))]))
+        }
+        return groups
+    }
+
+    /// Mail from our own clients to other sites gets no X-Spam fields, unless the action is `tag`.
+    private func showsScore(to recipient: Verdict.Recipient) -> Bool {
+        message.context.direction == .incoming || recipient.action == .tag
+            || message.context.recipients.allSatisfy { plan.senderRules.isOwn($0.domain) }
+    }
+
+    private func disposition(_ recipient: Verdict.Recipient) -> RecipientGroup.Disposition {
+        switch recipient.action {
+        case .accept, .tag, .greylist, .tempfail, .reject: return .deliver
+        case .hold: return .hold(reason: recipient.reason.text)
+        case .discard: return .discard(reason: recipient.reason.text)
+        case .quarantine:
+            let lines = verdict.sheet.lines
+            let harmful =
+                lines.filter { $0.hardReason == .virus } + lines.filter { $0.hardReason == .program }
+            let evidence = harmful.map(\.finding.evidence).joined(separator: "; ")
+            return .quarantine(
+                QuarantineRecord(
+                    reason: harmful.isEmpty ? recipient.reason.text : evidence, score: verdict.sheet.score,
+                    subject: message.view.subject ?? "", author: message.view.field("from")?.text ?? "",
+                    findings: lines.filter { $0.points > 0 || $0.hardReason != nil }.map(\.finding.name),
+                    isAdministratorOnly: !harmful.isEmpty || message.context.direction != .incoming))
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package import AdminProtocol
+package import FilterPolicy
+package import FilterValues
+import MailValues
+import MessageAnalysis
+package import NodeConfiguration
+import Synchronization
+import Telemetry
+
+/// What the filter found in one message, and what it decided.
+package struct Assessment: Sendable {
+    /// With the context that the checks used.
+    package let message: ExaminedMessage
+    package let result: CheckResult
+    package let verdict: Verdict
+    let sender: SenderFacts?
+    let plan: FilterPlan
+}
+
+/// The filter: runs all checks on a message and decides. It lives as long as the node, or for one `chappe score`.
+package final class MailFilter: Sendable {
+    /// `chappe status` reports DNS trouble after this many messages in a row without SPF and DMARC results.
+    static let dnsFailuresReported = 20
+
+    let parts: [any FilterPart]
+    let goodMail: GoodMail
+    let statistics: FilterStatistics
+    private let senders: SenderPart
+    private let environment: FilterEnvironment
+    private let adopted = Mutex<FilterPlan?>(nil)
+
+    package convenience init(_ environment: FilterEnvironment) {
+        let (lists, senders) = (ListPart(environment), SenderPart(environment))
+        let parts: [any FilterPart] = [
+            FilePart(environment), lists, VirusPart(environment), RulePart(environment),
+            ModelPart(environment),
+            senders, OpenRelayPart(environment, lists: lists),
+        ]
+        self.init(environment, parts: parts, senders: senders)
+    }
+
+    init(_ environment: FilterEnvironment, parts: [any FilterPart], senders: SenderPart) {
+        self.environment = environment
+        self.parts = parts
+        self.senders = senders
+        goodMail = GoodMail(environment)
+        statistics = FilterStatistics(environment.metrics, goodMail)
+    }
+
+    /// Must be called before the first message, and at each reload.
+    package func adopt(_ configuration: Configuration) {
+        for part in parts { part.adopt(configuration) }
+        let plan = FilterPlan(configuration, environment)
+        adopted.withLock { $0 = plan }
+    }
+
+    var isInNode: Bool { environment.cluster != nil }
+
+    var plan: FilterPlan {
+        guard let plan = adopted.withLock({ $0 }) else {
+            preconditionFailure("the filter has no configuration")
+        }
+        return plan
+    }
+
+    /// The background work of a node, until the task is cancelled.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            for part in parts { group.addTask { await part.run() } }
+            await goodMail.run()
+        }
+    }
+
+    package var problems: [NodeStatus.Problem] {
+        let failures = statistics.dnsFailuresInARow
+        let dns = NodeStatus.Problem(
+            .degraded,
+            "DNS lookups failed for the last \(failures) incoming messages: SPF and DMARC are not checked",
+            advice: "check the section `dns`; `chappe explain ID` shows the error")
+        let hasDNSProblem =
+            failures >= Self.dnsFailuresReported && plan.filter.mode != .off && plan.senderCheck != nil
+        return (hasDNSProblem ? [dns] : []) + parts.flatMap(\.problems)
+    }
+
+    package var operations: [AdminOperation] {
+        [AdminOperation(.get, RuleListing.resource) { _ in .json(self.listing) }]
+            + parts.flatMap(\.operations)
+    }
+
+    /// Somebody released a message that was in quarantine because of its score.
+    package func released(score: Double) {
+        if score >= plan.lowestRejecting { goodMail.share(hasFalsePositive: true) }
+    }
+
+    package func assess(_ message: ExaminedMessage) async -> Assessment {
+        let plan = plan
+        var message = message
+        let forwarding = Forwarding(&message, forwarders: plan.filter.decision.forwarders)
+        var result = CheckResult(skipped: message.view.skipped)
+        result.circumstances = message.circumstances
+        let sender = await query(message, plan, into: &result)
+        if let sender {
+            result.merge(plan.senderRules.result(sender, message.view, forwarding))
+        } else if message.context.direction == .incoming {
+            let reason = environment.resolver == nil ? "offline" : "filter.authentication is off"
+            result.skipped += ["spf", "dkim", "dmarc"].map { SkippedCheck($0, reason: reason) }
+        }
+        if message.context.reverseName == .unknown { message.context.reverseName = result.reverseName }
+        for part in parts { part.examine(message, result: &result) }
+        let verdict = plan.policy.decide(result, message.context, goodMessages: goodMail.total) {
+            // Without a node, and in watch mode, no attempt is recorded and each counts as the first.
+            !isInNode || plan.filter.mode != .on ? .zero : senders.greylistDelay(for: message, result: result)
+        }
+        return Assessment(message: message, result: result, verdict: verdict, sender: sender, plan: plan)
+    }
+
+    private enum Answer: Sendable {
+        case part(CheckResult)
+        case sender(SenderFacts)
+    }
+
+    /// Runs everything that may wait, concurrently.
+    private func query(
+        _ message: ExaminedMessage, _ plan: FilterPlan, into result: inout CheckResult
+    ) async -> SenderFacts? {
+        var jobs: [@Sendable () async -> Answer] = []
+        var sender: SenderFacts?
+        if message.context.direction == .incoming, let check = plan.senderCheck {
+            sender = check.recentFacts(for: message)
+            if sender == nil { jobs.append { .sender(await check.facts(for: message)) } }
+        }
+        for part in parts {
+            if let query = part.query(for: message) { jobs.append { .part(await query()) } }
+        }
+        for answer in await Deadline.run(jobs, within: plan.filter.decision.timeout) {
+            switch answer {
+            case .part(let found): result.merge(found)
+            case .sender(let facts): sender = facts
+            }
+        }
+        return sender
+    }
+}
+
+extension ExaminedMessage {
+    /// The circumstances that need no DNS.
+    fileprivate var circumstances: Circumstances {
+        var circumstances: Circumstances = context.direction == .incoming ? [] : .ownClient
+        if context.forwarder != nil { circumstances.insert(.forwarded) }
+        guard context.reversePath == .null else { return circumstances }
+        let author = view.from.first?.localPart
+        let isReport =
+            view.parts.first?.type == "multipart/report" || author == "mailer-daemon"
+            || author == "postmaster"
+        return isReport ? circumstances.union(.bounce) : circumstances
+    }
+}

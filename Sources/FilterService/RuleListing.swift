@@ -1,0 +1,78 @@
+import AdminProtocol
+import FilterPolicy
+import FilterValues
+import NodeConfiguration
+
+/// The findings and thresholds of a configuration: what `chappe rules ls` shows.
+package struct RuleListing: Codable, Sendable {
+    package struct Rule: Codable, Sendable {
+        package let name: String
+        package let weight: Double
+        package let mode: String
+        package let cause: String
+        package let summary: String
+        /// On this node since its start, counted or not. Nil without a node.
+        package let hits: Int?
+    }
+
+    package static let resource = "filter/rules"
+
+    package var schema = AdminAPI.schema
+    package let mode: String
+    package var rules: [Rule]
+    /// Points by direction and action.
+    package let thresholds: [String: [String: Double]]
+    /// Nil if a score alone may reject a message.
+    package let whyNotRejecting: String?
+    /// Messages that this node has filtered since its start.
+    package let messages: Int?
+
+    /// The lines below the table.
+    package var summary: [String] {
+        let levels = MailDirection.allCases.map { direction in
+            let actions = (thresholds[direction.rawValue] ?? [:]).sorted {
+                ($0.value, $0.key) < ($1.value, $1.key)
+            }
+            let text = actions.map { "\($0.key) \(Points.text($0.value))" }.joined(separator: ", ")
+            return "Thresholds for \(direction.rawValue) mail: \(text.isEmpty ? "none" : text)."
+        }
+        let rejecting =
+            whyNotRejecting.map { "A score alone rejects nothing: \($0)." } ?? "Rejecting by score is on."
+        let state = messages.map {
+            ["filter.mode is \(mode). Messages filtered since this node started: \($0)."]
+        }
+        return levels + [rejecting] + (state ?? [])
+    }
+}
+
+extension MailFilter {
+    package var listing: RuleListing {
+        let plan = plan
+        let hits = isInNode ? statistics.hits : nil
+        let rules = plan.filter.findingKindsByMode.flatMap { mode, kinds in
+            kinds.map { kind in
+                let standard = Finding(
+                    kind.name, weight: kind.weight, evidence: "", isWatched: mode == .watch)
+                let finding = mode == .off ? nil : plan.policy.scoring.configured(standard)
+                let mode: CheckMode = finding.map { $0.isWatched ? .watch : .on } ?? .off
+                return RuleListing.Rule(
+                    name: kind.name, weight: finding?.weight ?? kind.weight, mode: mode.rawValue,
+                    cause: kind.cause,
+                    summary: kind.summary, hits: hits.map { $0.byName[kind.name] ?? 0 })
+            }
+        }
+        var thresholds: [String: [String: Double]] = [:]
+        for direction in MailDirection.allCases {
+            for action in Thresholds.actions {
+                thresholds[direction.rawValue, default: [:]][action.rawValue] = plan.policy.thresholds[
+                    direction
+                ].points(for: action)
+            }
+        }
+        return RuleListing(
+            mode: plan.filter.mode.rawValue, rules: rules.sorted { $0.name < $1.name },
+            thresholds: thresholds,
+            whyNotRejecting: plan.policy.whyNotRejecting(goodMessages: goodMail.total),
+            messages: hits?.messages)
+    }
+}

@@ -1,0 +1,141 @@
+import FilterValues
+import FoundationEssentials
+import Glibc
+package import MailValues
+import MessageAnalysis
+import SmallFiles
+
+/// A message file and what is known about its session: one line of `chappe score --list`.
+package struct ScoreRow: Sendable {
+    package struct Problem: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    package static let fileOctetsLongest = 256 << 20
+
+    package var id: String
+    /// `-` is standard input.
+    package var file: String
+    package var ip: String?
+    package var helo: String?
+    /// Empty if the client has no reverse name.
+    package var rdns: String?
+    /// Empty for the null sender.
+    package var from: String?
+    package var rcpt: [String] = []
+    /// The time of receipt in seconds since 1970.
+    package var date: Double?
+
+    package init(file: String) { (id, self.file) = (file, file) }
+
+    /// The rows of a list, with their files relative to the list. A bad line gives a problem in its place.
+    package static func list(at path: String) throws(Problem) -> [Result<ScoreRow, Problem>] {
+        let text: FileText
+        let octets = try read(path)
+        do { text = try FileText(octets) } catch { throw Problem(description: "\(path): \(error)") }
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "./"
+        let decoder = JSONDecoder()
+        return text.lines.filter { $0.octets.contains { $0 > 0x20 } }.map { line in
+            do {
+                var row = try decoder.decode(ScoreRow.self, from: Data(line.octets))
+                if row.file.first != "/" { row.file = folder + row.file }
+                return .success(row)
+            } catch DecodingError.typeMismatch(_, let context) where !context.codingPath.isEmpty {
+                return .failure(
+                    Problem(
+                        description:
+                            "\(path):\(line.number): \"\(context.codingPath[0].stringValue)\" has the wrong type"
+                    ))
+            } catch {
+                return .failure(
+                    Problem(description: "\(path):\(line.number): expected a JSON object with \"file\""))
+            }
+        }
+    }
+
+    /// Reads the file. Without `date`, the time of receipt comes from the header, so that old mail scores as it did then.
+    package func message(now: Timestamp) throws(Problem) -> ExaminedMessage {
+        var context = try context(now: now)
+        let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(try Self.read(file))))
+        let view = MessageView(octets)
+        if date == nil { context.receivedAt = min(view.hops.first?.date ?? view.date ?? now, now) }
+        return ExaminedMessage(context: context, octets: octets, view: view)
+    }
+
+    private func context(now: Timestamp) throws(Problem) -> MailContext {
+        guard abs(date ?? 0) < 1e12 else {
+            throw Problem(description: "\(file): \"date\" must be in seconds since 1970")
+        }
+        var context = MailContext(receivedAt: date.map { Timestamp(seconds: Int64($0)) } ?? now)
+        // Lists are made from the headers of real mail, so a malformed value counts as not known.
+        context.client = ip.flatMap { IPAddress($0) }
+        if let helo, !helo.isEmpty { context.helloName = helo }
+        if let rdns, !rdns.isEmpty, rdns != "unknown" {
+            context.reverseName = .confirmed(Domain(rdns).name)
+        } else if rdns != nil, context.client != nil {
+            context.reverseName = .missing
+        }
+        context.reversePath =
+            from == "" || from == "<>" ? .null : from.flatMap(Mailbox.init(written:)).map { .mailbox($0) }
+        context.recipients = rcpt.compactMap(Mailbox.init(written:))
+        return context
+    }
+
+    private static func read(_ path: String) throws(Problem) -> [UInt8] {
+        do throws(SmallFileError) {
+            if path == "-" { return try SmallFile.read(STDIN_FILENO, limitOctets: fileOctetsLongest) }
+            return try SmallFile(path).read(limitOctets: fileOctetsLongest)
+        } catch {
+            throw Problem(description: "\(path): \(error)")
+        }
+    }
+
+    /// Mail stores keep messages with LF, but signatures cover CRLF.
+    private static func withCRLF(_ octets: [UInt8]) -> [UInt8] {
+        var converted: [UInt8] = []
+        converted.reserveCapacity(octets.count + octets.count / 16)
+        octets.withUnsafeBufferPointer { all in
+            guard let base = all.baseAddress else { return }
+            var (copied, position) = (0, 0)
+            while let found = memchr(base + position, 0x0A, all.count - position) {
+                let end = UnsafeRawPointer(found) - UnsafeRawPointer(base)
+                position = end + 1
+                guard end == 0 || all[end - 1] != 0x0D else { continue }
+                converted += UnsafeBufferPointer(rebasing: all[copied..<end])
+                converted.append(0x0D)
+                copied = end
+            }
+            converted += UnsafeBufferPointer(rebasing: all[copied...])
+        }
+        return converted
+    }
+}
+
+extension ScoreRow: Decodable {
+    private enum CodingKeys: String, CodingKey { case id, file, ip, helo, rdns, from, rcpt, date }
+
+    package init(from decoder: any Decoder) throws {
+        let row = try decoder.container(keyedBy: CodingKeys.self)
+        file = try row.decode(String.self, forKey: .file)
+        id =
+            try (try? row.decode(String.self, forKey: .id)) ?? row.decodeIfPresent(Int.self, forKey: .id)?
+            .description ?? file
+        ip = try row.decodeIfPresent(String.self, forKey: .ip)
+        helo = try row.decodeIfPresent(String.self, forKey: .helo)
+        rdns = try row.decodeIfPresent(String.self, forKey: .rdns)
+        from = try row.decodeIfPresent(String.self, forKey: .from)
+        rcpt =
+            try (try? [row.decode(String.self, forKey: .rcpt)]) ?? row.decodeIfPresent(
+                [String].self, forKey: .rcpt) ?? []
+        date = try row.decodeIfPresent(Double.self, forKey: .date)
+    }
+}
+
+extension Mailbox {
+    /// Splits `user@example.org` or `<user@example.org>`, without checking the parts.
+    package init?(written text: String) {
+        let text = text.utf8.first == 0x3C && text.utf8.last == 0x3E ? text.dropFirst().dropLast() : text[...]
+        guard let at = text.utf8.lastIndex(of: 0x40) else { return nil }
+        self.init(localPart: String(text[..<at]), domain: Domain(text[text.utf8.index(after: at)...]))
+    }
+}
