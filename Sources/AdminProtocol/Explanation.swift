@@ -19,6 +19,16 @@ package struct Explanation: Codable, Hashable, Sendable {
         self.entry = entry
         self.events = events
     }
+
+    /// Appends `memberField` to a ledger line, unless the line got it in a handover.
+    package static func naming(_ member: String, in line: [UInt8]) -> [UInt8] {
+        let start = ",\"\(memberField)\":\"".utf8
+        guard line.last == 0x7D, !line[(line.lastIndex(of: 0x2C) ?? 0)...].starts(with: start) else {
+            return line
+        }
+        let name = member.utf8.filter { $0 >= 0x20 && !"\",\\".utf8.contains($0) }
+        return Array([Array(line.dropLast()), Array(start), name, [0x22, 0x7D]].joined())
+    }
 }
 
 /// All messages received with one Message-ID, oldest first. There are several if a message looped or was sent

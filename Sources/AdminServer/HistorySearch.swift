@@ -64,13 +64,15 @@ struct HistorySearch {
     private mutating func history(_ id: QueueID) async throws -> String? {
         var events: [(at: Timestamp, json: String)] = []
         var entries: [(at: Timestamp, entry: QueueEntry, member: String?)] = []
+        var seen: Set<String> = []
         for (member, records) in try await records(about: id.description) {
             // The time never goes back within a member's lines, so they keep their order.
             var time = Timestamp(milliseconds: 0)
             for line in records.lines {
                 let (at, json) = try Self.event(line, of: member)
                 time = max(time, at?.timestamp ?? time)
-                events.append((time, json))
+                // A handover copies the lines to the receiver.
+                if member == nil || seen.insert(json).inserted { events.append((time, json)) }
             }
             if let entry = records.entry { entries.append((time, entry, member)) }
         }
@@ -90,11 +92,13 @@ struct HistorySearch {
     private static func event(_ line: String, of member: String?) throws -> (Moment?, String) {
         let record = try? JSONDecoder().decode(EventRecord.self, from: Data(line.utf8))
         var text = line
-        if record == nil || record?.fields[Explanation.memberField] != nil || line.last != "}" {
+        if record == nil {
             let start = String(decoding: line.utf8.prefix(1000), as: UTF8.self)
             text = try json(EventRecord(at: nil, kind: "unreadable", fields: ["text": .text(start)]))
         }
-        if let member { text = "\(text.dropLast()),\"\(Explanation.memberField)\":\(try json(member))}" }
+        if let member {
+            text = String(decoding: Explanation.naming(member, in: Array(text.utf8)), as: UTF8.self)
+        }
         return (record?.at, text)
     }
 

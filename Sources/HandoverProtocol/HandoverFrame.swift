@@ -79,10 +79,12 @@ package enum HandoverFrame: Sendable, Equatable {
         package var envelope: Envelope?
         /// The whole content. Empty if the receiver must fetch it in pieces (`envelope.chunkCount`).
         package var content: [[UInt8]]
+        /// Lines of the ledger, oldest first.
+        package var history: [[UInt8]]
 
         package init(
             session: HandoverSession, nonce: UInt64, count: UInt64, id: QueueID, epoch: UInt64,
-            envelope: Envelope? = nil, content: [[UInt8]] = []
+            envelope: Envelope? = nil, content: [[UInt8]] = [], history: [[UInt8]] = []
         ) {
             self.session = session
             self.nonce = nonce
@@ -91,6 +93,7 @@ package enum HandoverFrame: Sendable, Equatable {
             self.epoch = epoch
             self.envelope = envelope
             self.content = content
+            self.history = history
         }
     }
 

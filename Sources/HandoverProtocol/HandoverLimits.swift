@@ -24,6 +24,9 @@ package struct HandoverLimits: Sendable, Equatable {
     package var packOctets = 512 << 10
     /// Size of one handover frame: a small message with its envelope, or one piece of a large message.
     package var frameOctets = 8 << 20
+    /// Ledger lines that are sent with one message, and their total size.
+    package var historyLines = 16
+    package var historyOctets = 32 << 10
 
     /// Time after which an unanswered request is repeated.
     package var retryInterval: Duration = .seconds(3)
@@ -36,4 +39,12 @@ package struct HandoverLimits: Sendable, Equatable {
     package var delayWhenBusy: Duration = .milliseconds(500)
 
     package init() {}
+
+    /// Keeps the first line, which has the filter's findings, and the newest ones.
+    func shortened<Line: Collection>(history: [Line]) -> [Line] {
+        var kept = (history.prefix(1) + history.dropFirst().suffix(historyLines - 1))
+            .filter { $0.count <= historyOctets }
+        while kept.reduce(0, { $0 + $1.count }) > historyOctets { kept.remove(at: 1) }
+        return Array(kept)
+    }
 }

@@ -61,6 +61,7 @@ package struct HandoverReceiver: Sendable {
         package var envelope: Envelope
         /// Empty if the chunks are already stored.
         package var content: [[UInt8]]
+        package var history: [[UInt8]] = []
     }
 
     /// Handles one event and appends the resulting actions.
@@ -206,7 +207,9 @@ package struct HandoverReceiver: Sendable {
         guard former.map({ $0 < offer.epoch }) ?? true else { return .busy }
         guard let envelope = offer.envelope, envelope.id == offer.id else { return .damaged }
         guard envelope.chunkCount > 0 else {
-            adopt(leavingNode, offer.session, offer.count, receipt, envelope, offer.content, &actions)
+            adopt(
+                leavingNode, offer.session, offer.count, receipt, envelope, offer.content,
+                history: offer.history, &actions)
             return nil
         }
         if partials[offer.id] == nil {
@@ -218,13 +221,14 @@ package struct HandoverReceiver: Sendable {
         else { return .busy }
         partials[offer.id]?.resume(
             envelope, for: PartialMessage.Offer(leavingNode, offer.session, offer.count, receipt))
+        partials[offer.id]?.history = offer.history
         fetchWaiting(from: leavingNode, now: now, &actions)
         return nil
     }
 
     package mutating func adopt(
         _ leavingNode: NodeID, _ session: HandoverSession, _ count: UInt64, _ receipt: Receipt,
-        _ envelope: Envelope, _ content: [[UInt8]], _ actions: inout [Action]
+        _ envelope: Envelope, _ content: [[UInt8]], history: [[UInt8]], _ actions: inout [Action]
     ) {
         var envelope = envelope
         envelope.offered = nil
@@ -235,7 +239,7 @@ package struct HandoverReceiver: Sendable {
                 Adoption(
                     leavingNode: leavingNode, session: session, count: count, receipt: receipt,
                     envelope: envelope,
-                    content: content)))
+                    content: content, history: history)))
     }
 
     private mutating func adopted(

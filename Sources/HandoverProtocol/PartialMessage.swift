@@ -21,6 +21,7 @@ struct PartialMessage: Sendable {
     }
 
     private(set) var envelope: Envelope
+    var history: [[UInt8]] = []
     /// † Nil after a refusal or the end of the session. The message must not be adopted then.
     private(set) var offer: Offer?
     /// The fetch waits for other fetches to finish.
@@ -86,7 +87,8 @@ extension HandoverReceiver {
             // The entry stays until the adoption has succeeded.
             partials[id]?.isWriting = true
             adopt(
-                offer.leavingNode, offer.session, offer.count, offer.receipt, partial.envelope, [], &actions)
+                offer.leavingNode, offer.session, offer.count, offer.receipt, partial.envelope, [],
+                history: partial.history, &actions)
             return
         }
         partials[id]?.asked = now

@@ -48,8 +48,9 @@ extension LeavingShell {
             let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: me)
             changes.append(.accept(NewMessage(envelope: adoption.envelope, content: adoption.content)))
             changes.append(LeavingNotes.receipt(adoption.receipt, subject))
-            changes.append(
-                .ledger(LedgerLine(id: adoption.receipt.id, at: now, line: line(adoption, now: now))))
+            for line in adoption.history + [line(adoption, now: now)] {
+                changes.append(.ledger(LedgerLine(id: adoption.receipt.id, at: now, line: line)))
+            }
         }
         commit(changes, .adoptions(adoptions))
         adoptions.removeAll()

@@ -191,6 +191,8 @@ extension LeavingShell {
             offer.content = [octets]
         }
         offer.envelope = envelope
+        // An unreadable history must not hold the message back.
+        offer.history = (try? store.ledger(offer.id))?.map { seams.addOwnName($0.line) } ?? []
     }
 }
 

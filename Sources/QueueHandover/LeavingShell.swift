@@ -24,6 +24,8 @@ package actor LeavingShell {
         package var hasLeft: @Sendable () -> Void
         /// Called when messages were taken back from an evicted receiver, which may have delivered them.
         package var warnOfDuplicates: @Sendable (_ count: Int, _ receiver: NodeID) -> Void
+        /// Names this node in a ledger line that is sent to a receiver.
+        package var addOwnName: @Sendable ([UInt8]) -> [UInt8] = { $0 }
 
         package init(
             wallTime: @escaping @Sendable () -> Timestamp, diskExecutor: (any TaskExecutor)? = nil,

@@ -191,7 +191,7 @@ nonisolated struct Chappe_Leaving_LeavingBody: Sendable {
 }
 
 /// Public keys, 32 octets each.
-package nonisolated struct Chappe_Leaving_Subject: Sendable {
+nonisolated struct Chappe_Leaving_Subject: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -205,7 +205,7 @@ package nonisolated struct Chappe_Leaving_Subject: Sendable {
   init() {}
 }
 
-package nonisolated struct Chappe_Leaving_Session: Sendable {
+nonisolated struct Chappe_Leaving_Session: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -222,7 +222,7 @@ package nonisolated struct Chappe_Leaving_Session: Sendable {
   init() {}
 }
 
-package nonisolated struct Chappe_Leaving_Receipt: Sendable {
+nonisolated struct Chappe_Leaving_Receipt: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -237,7 +237,7 @@ package nonisolated struct Chappe_Leaving_Receipt: Sendable {
   init() {}
 }
 
-package nonisolated struct Chappe_Leaving_Range: Sendable {
+nonisolated struct Chappe_Leaving_Range: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -257,7 +257,7 @@ package nonisolated struct Chappe_Leaving_Range: Sendable {
   init() {}
 }
 
-package nonisolated struct Chappe_Leaving_RangeAnswer: Sendable {
+nonisolated struct Chappe_Leaving_RangeAnswer: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -364,6 +364,9 @@ nonisolated struct Chappe_Leaving_Offer: Sendable {
   var envelope: Data = Data()
 
   var content: [Data] = []
+
+  /// Lines of the ledger, oldest first.
+  var history: [Data] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -523,7 +526,7 @@ nonisolated struct Chappe_Leaving_Answers: Sendable {
   fileprivate var _session: Chappe_Leaving_Session? = nil
 }
 
-package nonisolated struct Chappe_Leaving_Answer: Sendable {
+nonisolated struct Chappe_Leaving_Answer: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -944,7 +947,7 @@ nonisolated extension Chappe_Leaving_Subject: SwiftProtobuf.Message, SwiftProtob
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_Subject, rhs: Chappe_Leaving_Subject) -> Bool {
+  static func ==(lhs: Chappe_Leaving_Subject, rhs: Chappe_Leaving_Subject) -> Bool {
     if lhs.leaver != rhs.leaver {return false}
     if lhs.heir != rhs.heir {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -983,7 +986,7 @@ nonisolated extension Chappe_Leaving_Session: SwiftProtobuf.Message, SwiftProtob
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_Session, rhs: Chappe_Leaving_Session) -> Bool {
+  static func ==(lhs: Chappe_Leaving_Session, rhs: Chappe_Leaving_Session) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs.round != rhs.round {return false}
     if lhs.nonce != rhs.nonce {return false}
@@ -1019,7 +1022,7 @@ nonisolated extension Chappe_Leaving_Receipt: SwiftProtobuf.Message, SwiftProtob
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_Receipt, rhs: Chappe_Leaving_Receipt) -> Bool {
+  static func ==(lhs: Chappe_Leaving_Receipt, rhs: Chappe_Leaving_Receipt) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1066,7 +1069,7 @@ nonisolated extension Chappe_Leaving_Range: SwiftProtobuf.Message, SwiftProtobuf
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_Range, rhs: Chappe_Leaving_Range) -> Bool {
+  static func ==(lhs: Chappe_Leaving_Range, rhs: Chappe_Leaving_Range) -> Bool {
     if lhs.first != rhs.first {return false}
     if lhs.last != rhs.last {return false}
     if lhs.count != rhs.count {return false}
@@ -1104,7 +1107,7 @@ nonisolated extension Chappe_Leaving_RangeAnswer: SwiftProtobuf.Message, SwiftPr
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_RangeAnswer, rhs: Chappe_Leaving_RangeAnswer) -> Bool {
+  static func ==(lhs: Chappe_Leaving_RangeAnswer, rhs: Chappe_Leaving_RangeAnswer) -> Bool {
     if lhs.kind != rhs.kind {return false}
     if lhs.receipts != rhs.receipts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -1207,7 +1210,7 @@ nonisolated extension Chappe_Leaving_Probe: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Chappe_Leaving_Offer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Offer"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}count\0\u{1}id\0\u{1}epoch\0\u{1}envelope\0\u{1}content\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}count\0\u{1}id\0\u{1}epoch\0\u{1}envelope\0\u{1}content\0\u{1}history\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1221,6 +1224,7 @@ nonisolated extension Chappe_Leaving_Offer: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.envelope) }()
       case 6: try { try decoder.decodeRepeatedBytesField(value: &self.content) }()
+      case 7: try { try decoder.decodeRepeatedBytesField(value: &self.history) }()
       default: break
       }
     }
@@ -1249,6 +1253,9 @@ nonisolated extension Chappe_Leaving_Offer: SwiftProtobuf.Message, SwiftProtobuf
     if !self.content.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.content, fieldNumber: 6)
     }
+    if !self.history.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.history, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1259,6 +1266,7 @@ nonisolated extension Chappe_Leaving_Offer: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.epoch != rhs.epoch {return false}
     if lhs.envelope != rhs.envelope {return false}
     if lhs.content != rhs.content {return false}
+    if lhs.history != rhs.history {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1536,7 +1544,7 @@ nonisolated extension Chappe_Leaving_Answer: SwiftProtobuf.Message, SwiftProtobu
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Chappe_Leaving_Answer, rhs: Chappe_Leaving_Answer) -> Bool {
+  static func ==(lhs: Chappe_Leaving_Answer, rhs: Chappe_Leaving_Answer) -> Bool {
     if lhs.count != rhs.count {return false}
     if lhs.outcome != rhs.outcome {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 extension Array {
     /// Converts all elements. Returns nil if one conversion fails.
-    package func all<Value>(_ read: (Element) -> Value?) -> [Value]? {
+    func all<Value>(_ read: (Element) -> Value?) -> [Value]? {
         var values: [Value] = []
         values.reserveCapacity(count)
         for element in self {
@@ -15,14 +15,14 @@ extension Array {
 }
 
 extension HandoverFrame.Subject {
-    package init?(_ wire: Chappe_Leaving_Subject) {
+    init?(_ wire: Chappe_Leaving_Subject) {
         guard let leavingNode = NodeID(octets: wire.leaver), let receiver = NodeID(octets: wire.heir) else {
             return nil
         }
         self.init(leavingNode: leavingNode, receiver: receiver)
     }
 
-    package var wire: Chappe_Leaving_Subject {
+    var wire: Chappe_Leaving_Subject {
         .with {
             $0.leaver = data(leavingNode.octets)
             $0.heir = data(receiver.octets)
@@ -31,9 +31,9 @@ extension HandoverFrame.Subject {
 }
 
 extension HandoverSession {
-    package init(_ wire: Chappe_Leaving_Session) { self.init(epoch: wire.epoch, round: wire.round) }
+    init(_ wire: Chappe_Leaving_Session) { self.init(epoch: wire.epoch, round: wire.round) }
 
-    package func wire(nonce: UInt64) -> Chappe_Leaving_Session {
+    func wire(nonce: UInt64) -> Chappe_Leaving_Session {
         .with {
             $0.epoch = epoch
             $0.round = round
@@ -43,12 +43,12 @@ extension HandoverSession {
 }
 
 extension Receipt {
-    package init?(_ wire: Chappe_Leaving_Receipt) {
+    init?(_ wire: Chappe_Leaving_Receipt) {
         guard let id = QueueID(octets: wire.id) else { return nil }
         self.init(id, epoch: wire.epoch)
     }
 
-    package var wire: Chappe_Leaving_Receipt {
+    var wire: Chappe_Leaving_Receipt {
         .with {
             $0.id = data(id.octets)
             $0.epoch = epoch
@@ -57,13 +57,13 @@ extension Receipt {
 }
 
 extension IDRange {
-    package init?(_ wire: Chappe_Leaving_Range) {
+    init?(_ wire: Chappe_Leaving_Range) {
         guard let first = QueueID(octets: wire.first), let last = QueueID(octets: wire.last), first <= last
         else { return nil }
         self.init(first, last, RangeSummary(count: wire.count, high: wire.sumHigh, low: wire.sumLow))
     }
 
-    package var wire: Chappe_Leaving_Range {
+    var wire: Chappe_Leaving_Range {
         .with {
             $0.first = data(first.octets)
             $0.last = data(last.octets)
@@ -75,7 +75,7 @@ extension IDRange {
 }
 
 extension RangeAnswer {
-    package init?(_ wire: Chappe_Leaving_RangeAnswer) {
+    init?(_ wire: Chappe_Leaving_RangeAnswer) {
         switch wire.kind {
         case 0: self = .same
         case 1: self = .differs
@@ -86,7 +86,7 @@ extension RangeAnswer {
         }
     }
 
-    package var wire: Chappe_Leaving_RangeAnswer {
+    var wire: Chappe_Leaving_RangeAnswer {
         .with {
             switch self {
             case .same: $0.kind = 0
@@ -100,12 +100,12 @@ extension RangeAnswer {
 }
 
 extension OfferAnswer {
-    package init?(_ wire: Chappe_Leaving_Answer) {
+    init?(_ wire: Chappe_Leaving_Answer) {
         guard let raw = UInt8(exactly: wire.outcome), let outcome = Outcome(rawValue: raw) else { return nil }
         self.init(wire.count, outcome)
     }
 
-    package var wire: Chappe_Leaving_Answer {
+    var wire: Chappe_Leaving_Answer {
         .with {
             $0.count = count
             $0.outcome = UInt32(outcome.rawValue)

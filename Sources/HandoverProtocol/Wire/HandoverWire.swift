@@ -122,7 +122,8 @@ package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
             HandoverFrame.Offer(
                 session: HandoverSession(wire.session), nonce: wire.session.nonce, count: wire.count, id: id,
                 epoch: wire.epoch, envelope: envelopes.envelope([UInt8](wire.envelope), id: id),
-                content: wire.content.map { [UInt8]($0) }))
+                content: wire.content.map { [UInt8]($0) },
+                history: limits.shortened(history: wire.history).map { [UInt8]($0) }))
     }
 
     // MARK: Writing
@@ -153,6 +154,7 @@ package struct HandoverWire<Envelopes: EnvelopeCoding>: Sendable {
                     $0.epoch = offer.epoch
                     if let envelope = offer.envelope { $0.envelope = data(envelopes.octets(of: envelope)) }
                     $0.content = offer.content.map(data)
+                    $0.history = limits.shortened(history: offer.history).map(data)
                 })
         case .piece(let piece):
             return .piece(

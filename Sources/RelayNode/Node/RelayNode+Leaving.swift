@@ -2,6 +2,7 @@ package import AdminProtocol
 import ClusterNode
 import ClusterSharing
 import Delivery
+import FilterValues
 package import GossipTransport
 import HandoverProtocol
 import HostSystem
@@ -20,7 +21,7 @@ extension RelayNode {
         cluster.sharing.offerRecords(of: self)
         // Two shells on one store would not see each other's writes.
         await endLeaving()
-        let seams = LeavingShell.Seams(
+        var seams = LeavingShell.Seams(
             wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
             send: { transport.send($0, to: $1, on: .bulk) },
             stopIntake: { [weak self] in await self?.endIntake() },
@@ -31,7 +32,8 @@ extension RelayNode {
             warnOfDuplicates: { count, receiver in
                 NodeLog.say("warning: node \(receiver.hex.prefix(12)): \(Self.duplicatesWarning(count))")
             })
-        let opened = await withTaskExecutorPreference(DiskExecutor.shared) { () async in
+        seams.addOwnName = { [cluster] in Explanation.naming(cluster.sharing.ownMember.name, in: $0) }
+        let opened = await withTaskExecutorPreference(DiskExecutor.shared) { [seams] () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: store, dispatcher: dispatcher, seams: seams)
             }
