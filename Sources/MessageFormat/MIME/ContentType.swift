@@ -10,17 +10,20 @@ package struct ContentType: Sendable, Equatable {
 
     package init?(_ value: ArraySlice<UInt8>) {
         var lexer = FieldLexer(value)
-        guard lexer.skipCFWS() else { return nil }
-        let type = lexer.run { $0.isTokenText }
-        guard !type.isEmpty, lexer.skipCFWS(), lexer.take(0x2F), lexer.skipCFWS() else { return nil }
-        let subtype = lexer.run { $0.isTokenText }
-        guard !subtype.isEmpty else { return nil }
-        name = String(
-            decoding: type.map(\.loweredASCII) + [0x2F] + subtype.map(\.loweredASCII), as: UTF8.self)
+        guard let name = Self.name(&lexer) else { return nil }
+        self.name = name
         while lexer.skipCFWS(), lexer.take(0x3B), parameters.count < Self.parameterCount {
             guard let (name, value) = Self.parameter(&lexer) else { return }
             if parameters[name] == nil { parameters[name] = value }
         }
+    }
+
+    static func name(_ lexer: inout FieldLexer) -> String? {
+        guard lexer.skipCFWS() else { return nil }
+        let type = lexer.run { $0.isTokenText }
+        guard !type.isEmpty, lexer.skipCFWS(), lexer.take(0x2F), lexer.skipCFWS() else { return nil }
+        let subtype = lexer.run { $0.isTokenText }
+        return subtype.isEmpty ? nil : String(lowering: type) + "/" + String(lowering: subtype)
     }
 
     private static func parameter(_ lexer: inout FieldLexer) -> (String, String)? {

@@ -1,40 +1,55 @@
-/// Decodes `=?charset?B?…?=` and `=?charset?Q?…?=` (RFC 2047 §4) to octets. It does not convert the charset.
-enum EncodedWords {
-    static func decoded(_ text: [UInt8]) -> [UInt8] {
+/// Decodes `=?charset?B?…?=` and `=?charset?Q?…?=` (RFC 2047 §4).
+package enum EncodedWords {
+    /// Converts octets from a charset, which is in lower case.
+    package typealias Conversion = (_ octets: [UInt8], _ charset: String) -> [UInt8]
+    private typealias Word = (octets: [UInt8], charset: ArraySlice<UInt8>, rest: ArraySlice<UInt8>)
+
+    package static func decoded(_ text: [UInt8], convert: Conversion = { octets, _ in octets }) -> [UInt8] {
         var octets: [UInt8] = []
         var rest = text[...]
-        while !rest.isEmpty {
-            guard let word = firstWord(of: rest) else {
-                octets.append(rest.removeFirst())
+        while let equals = rest.firstIndex(of: 0x3D) {
+            guard var word = firstWord(of: rest[equals...]) else {
+                octets += rest[...equals]
+                rest = rest[(equals + 1)...]
                 continue
             }
-            octets += word.octets
+            octets += rest[..<equals]
+            rest = word.rest
             // RFC 2047 §6.2: white space between two encoded words is not shown.
-            let next = word.rest.drop(while: \.isBlank)
-            rest = firstWord(of: next) == nil ? word.rest : next
+            while let next = firstWord(of: rest.drop(while: \.isBlank)) {
+                rest = rest.drop(while: \.isBlank)
+                // Some programs split a character between two words.
+                guard next.charset == word.charset else { break }
+                word.octets += next.octets
+                rest = next.rest
+            }
+            // RFC 2231 §5: a language may follow the charset.
+            octets += convert(word.octets, String(lowering: word.charset.prefix { $0 != 0x2A }))
         }
-        return octets
+        return octets + rest
     }
 
     /// Replaces each `escape` and two hexadecimal digits with the octet that they stand for.
-    static func unescaped(_ text: ArraySlice<UInt8>, escape: UInt8) -> [UInt8] {
+    package static func unescaped(_ text: ArraySlice<UInt8>, escape: UInt8) -> [UInt8] {
         var octets: [UInt8] = []
-        var rest = text
-        while let octet = rest.popFirst() {
-            let digits =
-                octet == escape
-                ? rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue } : []
-            if digits.count == 2 {
-                octets.append(UInt8(digits[0] * 16 + digits[1]))
-                rest.removeFirst(2)
+        octets.reserveCapacity(text.count)
+        var index = text.startIndex
+        while index < text.endIndex {
+            if text[index] == escape, index + 2 < text.endIndex,
+                let high = TransferDecoder.digit(text[index + 1]),
+                let low = TransferDecoder.digit(text[index + 2])
+            {
+                octets.append(high << 4 | low)
+                index += 3
             } else {
-                octets.append(octet)
+                octets.append(text[index])
+                index += 1
             }
         }
         return octets
     }
 
-    private static func firstWord(of text: ArraySlice<UInt8>) -> (octets: [UInt8], rest: ArraySlice<UInt8>)? {
+    private static func firstWord(of text: ArraySlice<UInt8>) -> Word? {
         guard text.starts(with: "=?".utf8) else { return nil }
         let parts = text.dropFirst(2).split(separator: 0x3F, maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count == 4, parts[3].first == 0x3D else { return nil }
@@ -49,6 +64,6 @@ enum EncodedWords {
         } else {
             return nil
         }
-        return (octets, parts[3].dropFirst())
+        return (octets, parts[0], parts[3].dropFirst())
     }
 }

@@ -5,26 +5,30 @@
 struct MIMEParameters {
     /// By name in lower case; the first of a name counts.
     private var values: [String: [UInt8]] = [:]
+    private var hasExtended = false
 
     init(_ field: ArraySlice<UInt8>) {
         var lexer = FieldLexer(field)
         _ = lexer.run { $0 != 0x3B }
         while lexer.take(0x3B), lexer.skipCFWS() {
-            let name = String(decoding: lexer.run { $0.isTokenText }.map(\.loweredASCII), as: UTF8.self)
+            let name = String(lowering: lexer.run { $0.isTokenText })
             if lexer.skipCFWS(), lexer.take(0x3D), lexer.skipCFWS() {
                 let value = Self.value(&lexer)
                 if values[name] == nil { values[name] = value }
+                if name.utf8.contains(0x2A) { hasExtended = true }
             }
             _ = lexer.run { $0 != 0x3B }
         }
     }
 
-    /// Nil if the parameter is missing or empty. Octets are read as UTF-8 or, if that fails, as ISO 8859-1, whichever
-    /// charset is declared.
-    subscript(name: String) -> String? {
+    /// Nil if the parameter is missing or empty. What `convert` returns is read as UTF-8, or else as ISO 8859-1.
+    func text(_ name: String, convert: EncodedWords.Conversion = { octets, _ in octets }) -> String? {
         var octets = extended(name)
+        if !octets.isEmpty, let first = values["\(name)*"] ?? values["\(name)*0*"] {
+            octets = convert(octets, String(lowering: first.prefix { $0 != 0x27 }))
+        }
         // RFC 2047 §5 forbids encoded words here, but many mail programs write them.
-        if octets.isEmpty { octets = EncodedWords.decoded(values[name] ?? []) }
+        octets = EncodedWords.decoded(octets.isEmpty ? values[name] ?? [] : octets, convert: convert)
         octets.removeAll { $0 == 0 }  // so that a name in UTF-16 does not hide its extension
         guard !octets.isEmpty else { return nil }
         return String(validating: octets, as: UTF8.self)
@@ -50,6 +54,7 @@ struct MIMEParameters {
 
     /// RFC 2231 §3, §4: `name*`, or the sections `name*0`, `name*1*`, …
     private func extended(_ name: String) -> [UInt8] {
+        guard hasExtended else { return [] }
         if let value = values["\(name)*"] { return Self.percentDecoded(value, hasCharset: true) }
         var octets: [UInt8] = []
         for number in 0..<values.count {

@@ -4,10 +4,16 @@ package protocol LeafTaker {
     mutating func began(_ part: MIMEPart)
     mutating func take(_ octets: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind)
     mutating func ended(_ kind: MIMEWalk.LeafKind)
+    /// The header section of the message or of an enclosed one, in pieces, before its part begins.
+    mutating func takeHeader(_ octets: UnsafeRawBufferPointer)
+    /// Octets outside all leaves, such as a preamble.
+    mutating func takeSkipped(_ octets: UnsafeRawBufferPointer)
 }
 
 extension LeafTaker {
     package mutating func began(_ part: MIMEPart) {}
+    package mutating func takeHeader(_ octets: UnsafeRawBufferPointer) {}
+    package mutating func takeSkipped(_ octets: UnsafeRawBufferPointer) {}
 }
 
 /// Walks through a message while it comes, piece by piece, and shows its leaves.
@@ -59,6 +65,10 @@ package struct MIMEWalk: Sendable {
     private var boundaries: [Boundary] = []
     private var decoder = TransferDecoder(.identity)
     private var partCount = 0
+    private var isTopOfMessage = true
+    /// Some parts were skipped because of a limit.
+    package private(set) var exceedsLimits = false
+    package private(set) var hasUnclosedMultipart = false
 
     private struct Boundary: Sendable {
         /// With `--` before it.
@@ -95,6 +105,7 @@ package struct MIMEWalk: Sendable {
         }
         payOwed(&taker)
         endLeaf(&taker)
+        if !boundaries.isEmpty { hasUnclosedMultipart = true }
         place = .passed
         boundaries = []
     }
@@ -162,6 +173,8 @@ package struct MIMEWalk: Sendable {
         owed = .none  // the line end before a delimiter is part of it
         endLeaf(&taker)
         isWithinLine = false
+        isTopOfMessage = false
+        if found.depth < boundaries.count - 1 { hasUnclosedMultipart = true }
         boundaries.removeLast(boundaries.count - found.depth - (found.closes ? 0 : 1))
         if found.closes { place = .passed } else { beginHeader(ofDigest: boundaries.last?.isDigest ?? false) }
     }
@@ -183,6 +196,7 @@ package struct MIMEWalk: Sendable {
             if isWhole, line.count == 1 || line.count == 2 && line[0] == 0x0D { return endHeader(&taker) }
             if !line[0].isBlank { keepsField = Self.isContentField(line) }
         }
+        if isTopOfMessage { taker.takeHeader(line) }
         guard keepsField else { return }
         guard fields.count + line.count <= limits.fieldOctets else {
             isHeaderCut = true
@@ -192,14 +206,12 @@ package struct MIMEWalk: Sendable {
         fields.append(contentsOf: line)
     }
 
-    private static let prefix: StaticString = "content-"
-
-    /// Content-Type, Content-Transfer-Encoding, Content-Disposition.
     private static func isContentField(_ line: UnsafeRawBufferPointer) -> Bool {
-        guard line.count > 8, [0x74, 0x64].contains(line[8] | 0x20) else { return false }
-        return prefix.withUTF8Buffer { prefix in
-            for index in 0..<8 where line[index].loweredASCII != prefix[index] { return false }
-            return true
+        guard line.count > 8, line[7] == 0x2D else { return false }
+        let length = line.firstIndex { $0 == 0x3A || $0.isBlank } ?? 0
+        return line.part(0..<length).withMemoryRebound(to: UInt8.self) {
+            $0.equalsIgnoringCase("content-type") || $0.equalsIgnoringCase("content-transfer-encoding")
+                || $0.equalsIgnoringCase("content-disposition")
         }
     }
 
@@ -207,19 +219,26 @@ package struct MIMEWalk: Sendable {
         let part = PartHeader(fields, isInDigest: isOfDigest)
         partCount += 1
         guard partCount <= limits.partsMost else {
+            exceedsLimits = true
             place = .passed
             boundaries = []
             return
         }
-        taker.began(MIMEPart(header: part, depth: boundaries.count, isHeaderCut: isHeaderCut))
+        taker.began(
+            MIMEPart(
+                header: part, depth: boundaries.count, isHeaderCut: isHeaderCut,
+                isTopOfMessage: isTopOfMessage))
         switch part.content {
         case .multipart(let boundary, let isDigest):
             place = .passed
             guard boundary.count <= limits.boundaryOctets, boundaries.count < limits.nestingDeepest else {
+                exceedsLimits = true
                 return
             }
             boundaries.append(Boundary(delimiter: [0x2D, 0x2D] + boundary, isDigest: isDigest))
-        case .message: beginHeader(ofDigest: false)
+        case .message:
+            isTopOfMessage = true
+            beginHeader(ofDigest: false)
         case .leaf(let kind):
             place = .leaf(kind)
             decoder = TransferDecoder(part.encoding)
@@ -230,6 +249,7 @@ package struct MIMEWalk: Sendable {
 
     /// Content, its last line end held back.
     private mutating func show(_ octets: UnsafeRawBufferPointer, _ taker: inout some LeafTaker) {
+        if place == .passed { taker.takeSkipped(octets) }
         guard case .leaf = place, !octets.isEmpty else { return }
         var octets = octets
         if owed == .cr, octets[0] == 0x0A {

@@ -1,11 +1,11 @@
 /// Looks for one octet eight at a step.
-enum OctetSearch {
+package enum OctetSearch {
     private static let ones: UInt64 = 0x0101_0101_0101_0101
     private static let highs: UInt64 = 0x8080_8080_8080_8080
 
     /// The first such octet at or after `start`, or the end.
     @inline(__always)
-    static func next(_ octet: UInt8, in octets: UnsafeRawBufferPointer, from start: Int) -> Int {
+    package static func next(_ octet: UInt8, in octets: UnsafeRawBufferPointer, from start: Int) -> Int {
         let wanted = ones &* UInt64(octet)
         var index = start
         let end = octets.count
@@ -24,4 +24,14 @@ enum OctetSearch {
 
 extension UnsafeRawBufferPointer {
     func part(_ range: Range<Int>) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: self[range]) }
+}
+
+extension String {
+    /// UTF-8 text with its ASCII letters in lower case.
+    package init(lowering octets: ArraySlice<UInt8>) {
+        self.init(unsafeUninitializedCapacity: octets.count) { buffer in
+            for (index, octet) in octets.enumerated() { buffer[index] = octet.loweredASCII }
+            return octets.count
+        }
+    }
 }

@@ -13,36 +13,55 @@ struct PartHeader {
     let isMessage: Bool
     /// The media type in lower case.
     let typeName: String
-    /// The values of Content-Type and Content-Disposition, not parsed.
+    let encodingName: String?
+    /// The value of Content-Type, not parsed.
     let typeValue: ArraySlice<UInt8>?
-    let dispositionValue: ArraySlice<UInt8>?
+    /// The values of all Content-Disposition fields, and of repeated Content-Type fields.
+    let otherValues: [ArraySlice<UInt8>]
+    let isTypeBroken: Bool
+    let isAmbiguous: Bool
 
     /// - Parameters:
     ///   - fields: whole lines, folded as they came.
     ///   - isInDigest: in multipart/digest a part is a message unless it says otherwise (RFC 2046 §5.1.5).
     init(_ fields: [UInt8], isInDigest: Bool) {
-        var type: ContentType?
-        var encoding = TransferDecoder.Encoding.identity
-        var isAttached = false
+        var type: String?
+        var encodingName: String?
+        var (isAttached, isAmbiguous) = (false, false)
         var typeValue: ArraySlice<UInt8>?
-        var dispositionValue: ArraySlice<UInt8>?
+        var otherValues: [ArraySlice<UInt8>] = []
         Self.each(fields) { name, value in
+            var lexer = FieldLexer(value)
             if name.equalsIgnoringCase("content-type".utf8) {
-                if type == nil { (type, typeValue) = (ContentType(value), value) }
+                let declared = ContentType.name(&lexer)
+                if let first = typeValue {
+                    otherValues.append(type == nil ? first : value)
+                    if declared != type || type?.hasPrefix("multipart/") == true && first != value {
+                        isAmbiguous = true
+                    }
+                }
+                if type == nil { (type, typeValue) = (declared, value) }
             } else if name.equalsIgnoringCase("content-transfer-encoding".utf8) {
-                encoding = Self.encoding(value)
+                if lexer.skipCFWS() { _ = lexer.take(0x22) }
+                let declared = String(lowering: lexer.run { $0.isTokenText })
+                if let encodingName, encodingName != declared { isAmbiguous = true }
+                if Self.encoding(encodingName) == .identity { encodingName = declared }
             } else if name.equalsIgnoringCase("content-disposition".utf8) {
                 isAttached = Self.isAttached(value)
-                if dispositionValue == nil { dispositionValue = value }
+                otherValues.append(value)
             }
         }
-        self.encoding = encoding
-        let name = type?.name ?? (isInDigest ? "message/rfc822" : "text/plain")
+        encoding = Self.encoding(encodingName)
+        let name = type ?? (isInDigest ? "message/rfc822" : "text/plain")
         typeName = name
+        isTypeBroken = type == nil && typeValue != nil
+        self.encodingName = encodingName
         self.typeValue = typeValue
-        self.dispositionValue = dispositionValue
+        self.otherValues = otherValues
+        self.isAmbiguous = isAmbiguous
         isMessage = ["message/rfc822", "message/global"].contains(name)
-        if name.hasPrefix("multipart/"), encoding == .identity,
+        // RFC 2045 §6.4 forbids encoding a multipart. Mail programs ignore the field and show the parts.
+        if name.hasPrefix("multipart/"),
             let boundary = typeValue.map({ MIMEParameters($0).boundary }),
             !boundary.isEmpty
         {
@@ -71,12 +90,8 @@ struct PartHeader {
         }
     }
 
-    private static func encoding(_ value: ArraySlice<UInt8>) -> TransferDecoder.Encoding {
-        var lexer = FieldLexer(value)
-        guard lexer.skipCFWS() else { return .identity }
-        let word = lexer.run { $0.isTokenText }
-        if word.equalsIgnoringCase("base64".utf8) { return .base64 }
-        return word.equalsIgnoringCase("quoted-printable".utf8) ? .quotedPrintable : .identity
+    private static func encoding(_ name: String?) -> TransferDecoder.Encoding {
+        name == "base64" ? .base64 : name == "quoted-printable" ? .quotedPrintable : .identity
     }
 
     /// What has a file's name is a file, however it asks to be shown.

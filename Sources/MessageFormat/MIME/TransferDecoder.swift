@@ -49,7 +49,7 @@ struct TransferDecoder: Sendable {
         decode(UnsafeRawBufferPointer(start: nil, count: 0)) { _ in }
         switch escape {
         case .none, .lineEnd: break
-        case .begun: [0x3D].withUnsafeBytes(take)
+        case .begun: [UInt8(0x3D)].withUnsafeBytes(take)
         case .half(let digit): [0x3D, digit].withUnsafeBytes(take)
         }
         escape = .none
@@ -188,7 +188,7 @@ struct TransferDecoder: Sendable {
         }
     }
 
-    private static func digit(_ octet: UInt8) -> UInt8? {
+    static func digit(_ octet: UInt8) -> UInt8? {
         switch octet {
         case 0x30...0x39: octet - 0x30
         case 0x41...0x46: octet - 0x37

@@ -26,7 +26,9 @@ private struct Leaves: LeafTaker, Equatable {
         walk.finish(&self)
     }
 
-    mutating func began(_ part: MIMEPart) { facts += [part.type, part.charset, part.fileName] }
+    mutating func began(_ part: MIMEPart) {
+        facts += [part.type, part.parameters().charset, part.parameters().fileNames.first]
+    }
 
     mutating func take(_ piece: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind) {
         precondition(self.kind == nil || self.kind == kind, "one leaf at a time")

@@ -86,9 +86,14 @@ struct MIMEPartTests {
 
     @Test("a part reports that its fields exceed the size limit")
     func cutHeader() {
-        let padding = "Content-Description: " + String(repeating: "x", count: MIMEWalk.Limits().fieldOctets)
+        let padding = "Content-Disposition: " + String(repeating: "x", count: MIMEWalk.Limits().fieldOctets)
         let text =
             "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\n\(padding)\r\n\r\n--b\r\n\r\n--b--\r\n"
         #expect(Collector([Array(text.utf8)]).parts.map(\.isHeaderCut) == [false, true, false])
     }
+}
+
+extension MIMEPart {
+    fileprivate var charset: String? { parameters().charset }
+    fileprivate var fileName: String? { parameters().fileNames.first }
 }
