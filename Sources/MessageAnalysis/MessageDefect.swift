@@ -17,4 +17,6 @@ package enum MessageDefect: String, Sendable, CaseIterable {
     case undeclaredEightBit = "undeclared-8bit"
     /// The MIME structure exceeds a limit, so some parts are missing from the view.
     case partsNotExamined = "parts-not-examined"
+    /// The header or the body text exceeds a limit, so its end is missing from the view.
+    case textNotExamined = "text-not-examined"
 }

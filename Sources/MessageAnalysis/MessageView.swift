@@ -22,24 +22,39 @@ package struct MessageView: Sendable {
     /// The limits that the message exceeds, and what was not examined because of them.
     package internal(set) var skipped: [SkippedCheck] = []
     package internal(set) var sizeOctets = 0
+    private(set) var octets: MessageOctets
 
-    package init(_ octets: MessageOctets) {}
+    package init(_ octets: MessageOctets) {
+        self.octets = octets
+        self = ViewBuilder(self).build()
+    }
 
     /// The first field of this name, which must be in lower case.
-    package func field(_ name: String) -> MessageField? { fields.first { $0.name == name } }
+    package func field(_ name: String) -> MessageField? {
+        fields.indices.first { fields[$0].name == name }.map { fields[$0] }
+    }
 
     // These parse their fields on each access.
     package var replyTo: [NamedAddress] { addresses(in: "reply-to") }
     package var to: [NamedAddress] { addresses(in: "to") }
-    package func addresses(in name: String) -> [NamedAddress] { [] }
+
+    package func addresses(in name: String) -> [NamedAddress] {
+        var found: [NamedAddress] = []
+        for index in fields.indices where fields[index].name == name {
+            found += NamedAddress.list(
+                fields[index].raw.prefix(ViewLimits.fieldOctetsLongest),
+                limit: ViewLimits.addressesMost - found.count)
+        }
+        return found
+    }
+
     /// Nil if the Date field is missing or malformed.
-    package var date: Timestamp? { nil }
+    package var date: Timestamp? { field("date").flatMap { MailDate.parse($0.raw) } }
+
     /// The Received fields, newest first.
-    package var hops: [ReceivedHop] { [] }
-
-    /// The decoded content of these parts, by index. It reads the message again, so ask for all parts in one call.
-    package func contents(ofParts indices: Set<Int>, octetsMost: Int) -> [Int: [UInt8]] { [:] }
-
-    /// The SHA-256 of the decoded content of each part that `isFile`, by index. It reads the message again.
-    package func fileDigests() -> [Int: [UInt8]] { [:] }
+    package var hops: [ReceivedHop] {
+        fields.indices.filter { fields[$0].name == "received" }.prefix(ViewLimits.hopsMost).map {
+            ReceivedHop(parsing: fields[$0].raw.prefix(ViewLimits.fieldOctetsLongest))
+        }
+    }
 }

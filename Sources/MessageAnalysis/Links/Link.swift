@@ -1,3 +1,6 @@
+import MailValues
+import MessageFormat
+
 /// A URL in a text, read as a browser reads it.
 package struct Link: Sendable, Equatable {
     package enum Source: String, Sendable, CaseIterable {
@@ -34,4 +37,75 @@ package struct Link: Sendable, Equatable {
 
     /// The scheme is `http`, `https` or `ftp`.
     package var isWeb: Bool { scheme == "https" || scheme == "http" || scheme == "ftp" }
+}
+
+extension Link {
+    /// Follows the WHATWG URL standard. Nil for a relative URL, and for a web URL without a host.
+    init?(_ text: ArraySlice<UInt8>, source: Source, hostName: (ArraySlice<UInt8>) -> HostName) {
+        var url = Array(text.trimmed)
+        if url.reduce(0xFF, min) < 0x20 { url.removeAll { $0 == "\t" || $0 == "\n" || $0 == "\r" } }
+        var start = 0
+        var scheme = "http"
+        if !url.begins("www."), !url.begins("//") {
+            let colon = url.skip(from: 0) { $0.isLetterOrDigit || $0 == "-" || $0 == "+" }
+            guard url.at(0).isLetter, url.at(colon) == ":", colon <= Self.schemeOctetsLongest else {
+                return nil
+            }
+            (scheme, start) = (String(lowering: url[..<colon]), colon + 1)
+        }
+        self.init(source: source, url: url, scheme: scheme)
+        var end = start
+        if isWeb {
+            start = url.skip(from: start) { $0 == "/" || $0 == "\\" }
+            end = url.skip(from: start) { $0 != "/" && $0 != "\\" && $0 != "?" && $0 != "#" }
+            read(authority: url[start..<end], hostName)
+            guard host != nil else { return nil }
+        } else if scheme == "mailto" {
+            end = url.skip(from: start) { $0 != "?" && $0 != "," }
+            let address = EncodedWords.unescaped(url[start..<end], escape: 0x25)
+            if address.contains(0x40) { read(authority: address.trimmed, hostName) }
+        }
+        // The host is read first, so that a long user name cannot hide it.
+        if url.count > ViewLimits.urlOctetsLongest {
+            self.url = Array(url[...].cut(to: ViewLimits.urlOctetsLongest))
+        }
+        path = self.url.dropFirst(end)
+    }
+
+    private static let schemeOctetsLongest = 32
+
+    private mutating func read(authority: ArraySlice<UInt8>, _ hostName: (ArraySlice<UInt8>) -> HostName) {
+        var written = authority
+        if let at = written.lastIndex(of: 0x40) {
+            user = String(decoding: written[..<at].cut(to: ViewLimits.shownOctetsLongest), as: UTF8.self)
+            written = written[(at + 1)...]
+        }
+        if written.last != 0x5D, let colon = written.lastIndex(of: 0x3A) {
+            port = written[(colon + 1)...].number()
+            written = written[..<colon]
+        }
+        let isEscaped = written.contains(0x25)
+        if isEscaped { written = EncodedWords.unescaped(written, escape: 0x25).trimmed }
+        if written.last == 0x2E { written.removeLast() }
+        guard written.first == 0x5B || written.allSatisfy({ $0 > 0x20 && $0 != "<" && $0 != ">" }) else {
+            return
+        }
+        let found = hostName(written)
+        guard !found.name.isEmpty else { return }
+        host = found
+        isHostDisguised = isEscaped
+        if found.address?.isV4 == true || !written.isASCII {
+            isHostDisguised =
+                isEscaped || found.decoded != String(decoding: written, as: UTF8.self).lowercased()
+        }
+    }
+}
+
+extension ArraySlice<UInt8> {
+    /// The longest start of UTF-8 text that has at most `length` octets and no partial character.
+    func cut(to length: Int) -> Self {
+        guard count > length else { return self }
+        return self[
+            ..<Swift.max(startIndex, skipBack(from: startIndex + length + 1) { $0 & 0xC0 == 0x80 } - 1)]
+    }
 }

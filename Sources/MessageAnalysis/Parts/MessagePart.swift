@@ -15,12 +15,15 @@ package struct MessagePart: Sendable {
     package var type: String
     /// The declared transfer encoding in lower case.
     package var encoding: String?
-    package var fileName: String?
+    /// As declared, in lower case.
+    package var charset: String?
+    /// A part can declare several names, and mail programs differ in which one they use.
+    package var fileNames: [String] = []
     /// The index of the multipart or enclosed message around this part.
     package var parent: Int?
     /// The part belongs to an enclosed message.
     package var isEnclosed = false
-    /// Decoded; 0 for a multipart.
+    /// Decoded; 0 for a multipart or an enclosed message.
     package var sizeOctets = 0
     /// What the first octets of a file show; nil if they match no known format.
     package var format: FileFormat?
@@ -28,6 +31,13 @@ package struct MessagePart: Sendable {
     package var fields: [MessageField] = []
 
     package var isFile: Bool { role == .file }
+    package var fileName: String? { fileNames.first }
     /// In lower case, without the dot.
-    package var fileExtension: String? { nil }
+    package var fileExtension: String? { fileName.flatMap { FileName($0).fileExtension } }
+
+    /// By its type or name, a browser would open this part.
+    package var isDeclaredAsPage: Bool {
+        type == "text/html" || type == "image/svg+xml" || type == "application/xhtml+xml"
+            || fileNames.contains { FileName($0).isOfPage }
+    }
 }
