@@ -1,0 +1,101 @@
+import AdminClient
+import AdminProtocol
+import ArgumentParser
+import FilterValues
+import SenderPolicy
+
+/// `chappe allow` and `chappe block`, which have the same subcommands.
+protocol SenderEntryCommand: ParsableCommand {
+    static var kind: SenderEntry.Kind { get }
+}
+
+extension SenderEntryCommand {
+    static var entryCommands: [any ParsableCommand.Type] {
+        [ListSenders<Self>.self, AddSenders<Self>.self, RemoveSenders<Self>.self]
+    }
+}
+
+private struct SenderOptions: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp("Addresses or domains. A domain includes its subdomains.", valueName: "sender"))
+    var senders: [String]
+    @Option(
+        help: ArgumentHelp(
+            "Only for this recipient address or domain. Repeatable. Default: all.", valueName: "recipient"))
+    var to: [String] = []
+
+    func entries(_ kind: SenderEntry.Kind) throws -> [String] {
+        let recipients: [AddressScope?] = to.isEmpty ? [nil] : try to.map(Self.scope)
+        return try senders.map(Self.scope).flatMap { sender in
+            recipients.map { SenderEntry(kind, sender: sender, recipient: $0).description }
+        }
+    }
+
+    private static func scope(_ text: String) throws -> AddressScope {
+        guard let scope = AddressScope(text) else {
+            throw Complaint(
+                "\"\(Table.harmless(text))\" is not a mail address or a domain. Write anna@example.org, or example.org "
+                    + "for a domain with its subdomains. For IP addresses, see `chappe host`", .usage)
+        }
+        return scope
+    }
+}
+
+private struct ListSenders<Parent: SenderEntryCommand>: NodeCommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(commandName: "ls", abstract: "List the entries, with their reasons and expiry.")
+    }
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let rows = try client.entries(in: .senderEntries).filter { SenderEntry($0.text)?.kind == Parent.kind }
+        try EntryPage.show(rows, form, on: screen)
+        return .ok
+    }
+}
+
+private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "add", abstract: "Add entries on all nodes.",
+            discussion: """
+                \(Parent.configuration.discussion) If several entries match, the narrowest recipient wins, then the \
+                narrowest sender, then a block. In a cluster this needs the operator's key.
+                """)
+    }
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var who: SenderOptions
+    @OptionGroup var order: AddEntryOptions
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let known = Set(try client.entries(in: .senderEntries).map(\.text))
+        for block in try who.entries(.block) where Parent.kind == .allow && known.contains(block) {
+            screen.warn(
+                "chappe: warning: `\(Table.harmless(block))` wins until you remove it with `chappe block rm`")
+        }
+        return try order.add(who.entries(Parent.kind), to: .senderEntries, form, with: client, on: screen) {
+            "added `\($0)`"
+        }
+    }
+}
+
+private struct RemoveSenders<Parent: SenderEntryCommand>: NodeCommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(commandName: "rm", abstract: "Remove entries on all nodes.", aliases: ["remove"])
+    }
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var who: SenderOptions
+    @OptionGroup var order: LiftEntryOptions
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        try order.lift(who.entries(Parent.kind), from: .senderEntries, form, with: client, on: screen) {
+            "removed `\($0)`"
+        }
+    }
+}
