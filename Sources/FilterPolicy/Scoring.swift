@@ -7,6 +7,16 @@ package struct Scoring: Sendable, Equatable {
         case mode(CheckMode)
         /// A finding of varying weight is scaled by `weight / standard`.
         case weight(Double, standard: Double)
+
+        /// Reads a mode, or a weight from -1000 to 1000.
+        package init?(_ text: String, standard: Double) {
+            if let mode = CheckMode(rawValue: text.lowercased()) {
+                self = .mode(mode)
+            } else {
+                guard let weight = Double(text), weight.magnitude <= 1000 else { return nil }
+                self = .weight(weight, standard: standard)
+            }
+        }
     }
 
     /// By the name of the finding.

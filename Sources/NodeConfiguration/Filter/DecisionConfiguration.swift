@@ -24,7 +24,7 @@ package struct DecisionConfiguration: Sendable, Equatable {
                 Changes to findings, by the names that `chappe rules ls` prints: a weight, on, watch or off. \
                 `spf.*` stands for all names that begin with `spf.`.
                 """, .example(),
-                showing: [ExampleEntry("spf.softfail", value: "1.5"), ExampleEntry("dkim.*", value: "watch")]
+                showing: [.yaml("spf.softfail: 1.5"), .yaml("dkim.*: watch")]
             ) { section, name, filter in
                 guard section.has(name) else { return }  // listing the kinds reads the rule files
                 filter.decision.policy.scoring.changes = changes(
@@ -95,36 +95,32 @@ package struct DecisionConfiguration: Sendable, Equatable {
 
     private static func changes(_ section: Section, kinds: [FindingKind]) -> [String: Scoring.Change] {
         let kind = SettingKind<String>.text.limited("a weight from -1000 to 1000, `on`, `watch` or `off`") {
-            CheckMode(rawValue: $0.lowercased()) != nil || abs(Double($0) ?? .infinity) <= 1000
+            Scoring.Change($0, standard: 1) != nil
         }
+        func specificity(_ name: String) -> Int { name.hasSuffix("*") ? name.count : Int.max }
+        let names: [String] = section.keys(.text).map(\.name)
         var changes: [String: Scoring.Change] = [:]
-        // The more specific name comes later and wins.
-        let names = section.keys(.text).map(\.name).sorted {
-            ($0.last == "*" ? $0.count : .max) < ($1.last == "*" ? $1.count : .max)
-        }
-        for name in names {
+        for name in names.sorted(by: { specificity($0) < specificity($1) }) {
             let matching = kinds.filter {
-                name.last == "*" ? $0.name.hasPrefix(name.dropLast()) : $0.name == name
+                name.hasSuffix("*") ? $0.name.hasPrefix(name.dropLast()) : $0.name == name
             }
-            if matching.isEmpty {
-                // A name without a near match may belong to a part that is off, or to a rule that an upgrade removed.
-                if let meant = NearestName.of(name.lowercased(), in: kinds.map(\.name)),
-                    NearestName.distance(Array(meant), Array(name.lowercased())) <= 2
-                {
-                    section.error(name, "is not a finding; did you mean `\(meant)`?")
-                } else {
-                    section.warning(
-                        name, "has no effect: no active check has this finding; see `chappe rules ls`")
-                }
-            }
+            if matching.isEmpty { reportUnknown(name, in: section, known: kinds.map(\.name)) }
             guard let text = section.value(name, kind) else { continue }
-            for each in matching {
-                changes[each.name] =
-                    CheckMode(rawValue: text.lowercased()).map { .mode($0) }
-                    ?? Double(text).map { .weight($0, standard: each.weight) }
-            }
+            for each in matching { changes[each.name] = Scoring.Change(text, standard: each.weight) }
         }
         return changes
+    }
+
+    /// Only a likely typo is an error: the name may belong to a part that is off, or to a rule that an upgrade removed.
+    private static func reportUnknown(_ name: String, in section: Section, known: [String]) {
+        let lowered = name.lowercased()
+        if let meant = NearestName.of(lowered, in: known),
+            NearestName.distance(Array(meant), Array(lowered)) < 3
+        {
+            section.error(name, "is not a finding; did you mean `\(meant)`?")
+        } else {
+            section.warning(name, "has no effect: no active check has this finding; see `chappe rules ls`")
+        }
     }
 }
 
@@ -144,14 +140,14 @@ extension ThresholdTable {
                 "Changes to `incoming` for a domain, its subdomains (.example.org) or an address.",
                 .example(),
                 showing: [
-                    ExampleEntry("example.org", value: "{reject-means: quarantine}"),
-                    ExampleEntry("sales@example.org", value: "{tag: 8, quarantine: 12}"),
+                    .yaml("example.org: {reject-means: quarantine}"),
+                    .yaml("sales@example.org: {tag: 8, quarantine: 12}"),
                 ]
             ) { $2.recipients = table($0.section($1)) }
             Setting<Self>(
                 custom: "senders",
                 "Changes to `submission` and `outgoing` by envelope sender, in the same form.", .example(),
-                showing: [ExampleEntry("news@example.org", value: "{hold: off}")]
+                showing: [.yaml("news@example.org: {hold: off}")]
             ) { $2.senders = table($0.section($1)) }
         }
     }
