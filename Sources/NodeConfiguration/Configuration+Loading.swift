@@ -86,7 +86,7 @@ extension Configuration {
 
 extension YamlError {
     /// The error of libyaml, with its position and a readable message.
-    fileprivate func problem(in yaml: String) -> ConfigurationProblem {
+    func problem(in yaml: String) -> ConfigurationProblem {
         func problem(_ mark: Mark?, _ message: String) -> ConfigurationProblem {
             ConfigurationProblem(.error, line: mark?.line ?? 0, column: mark?.column ?? 0, message)
         }

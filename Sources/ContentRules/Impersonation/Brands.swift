@@ -1,0 +1,66 @@
+import MessageAnalysis
+
+/// The well-known names that phishing uses, and the domains that may use them.
+package struct Brands: Sendable {
+    static let nameWordsMost = 3
+
+    private var bySkeleton: [String: (name: String, domains: Set<String>)] = [:]
+    private var domains: Set<String> = []
+    private var lookalikes = LookalikeIndex(typoLengthLeast: 9)
+
+    package init() {}
+
+    /// Adds the entry `brands` of a rule file. `example.*` stands for `example.com` and all country domains.
+    package mutating func add(_ entry: RuleEntry) throws(RuleProblem) {
+        for field in entry.fields {
+            let words = Skeleton.words(of: field.key.text)
+            guard (1...Self.nameWordsMost).contains(words.count), !field.values.isEmpty else {
+                throw entry.problem(
+                    at: field.key,
+                    "write a name of up to three words and its domains: `Example Bank: [example.com]`")
+            }
+            for value in field.values {
+                let isWorldwide = value.text.hasSuffix(".*")
+                let name = isWorldwide ? value.text.dropLast() + "com" : value.text
+                guard name.utf8.contains(0x2E), Search.Kind.domains.patterns(for: name) != nil else {
+                    throw entry.problem(
+                        at: value, "\(value.quoted) is not a domain; write example.com or example.*")
+                }
+                let host = HostName(name)
+                let domain = isWorldwide ? host.mainLabel : host.registrableDomain
+                bySkeleton[words.joined(), default: (field.key.text, [])].domains.insert(domain)
+                domains.insert(domain)
+                if value == field.values.first { lookalikes.insert(host) }
+            }
+        }
+    }
+
+    func owns(_ host: HostName) -> Bool { Self.contains(host, in: domains) }
+
+    func imitation(_ host: HostName) -> String? {
+        lookalikes.imitation(host).flatMap { owns(host) ? nil : $0 }
+    }
+
+    /// A brand that the words name, unless `host` belongs to any brand that they name.
+    func foreignBrand(in words: [String], host: HostName?) -> String? {
+        var foreign: String?
+        for start in words.indices {
+            var joined = ""
+            for word in words[start...].prefix(Self.nameWordsMost) {
+                joined += word
+                guard let brand = bySkeleton[joined] else { continue }
+                if let host, Self.contains(host, in: brand.domains) { return nil }
+                foreign = brand.name
+            }
+        }
+        return foreign
+    }
+
+    private static func contains(_ host: HostName, in domains: Set<String>) -> Bool {
+        if domains.contains(host.registrableDomain) { return true }
+        guard domains.contains(host.mainLabel), host.registryDomain == host.registrableDomain else {
+            return false
+        }
+        return host.topLevelDomain == "com" || host.topLevelDomain.utf8.count == 2
+    }
+}

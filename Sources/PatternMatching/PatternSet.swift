@@ -1,0 +1,116 @@
+internal import CHyperscan
+import Synchronization
+
+/// Patterns that Hyperscan searches in one pass. It never backtracks, so the time is linear in the input.
+///
+/// A compiled database is immutable, and threads may share it if each scan has its own scratch space.
+package final class PatternSet: @unchecked Sendable {
+    package typealias Handler = (_ pattern: Int, _ end: Int) -> Void
+
+    private struct Scratch: @unchecked Sendable { let raw: OpaquePointer }
+
+    package let patterns: [Pattern]
+    private let database: OpaquePointer
+    private let idleScratch = Mutex<[Scratch]>([])
+
+    package init(_ patterns: [Pattern]) throws(PatternError) {
+        var sources: [UInt8] = []
+        var starts: [Int] = []
+        for (index, pattern) in patterns.enumerated() {
+            if let problem = pattern.problem { throw PatternError(index: index, description: problem) }
+            starts.append(sources.count)
+            pattern.appendSource(to: &sources)
+        }
+        var database: OpaquePointer?
+        var failure: UnsafeMutablePointer<hs_compile_error_t>?
+        defer { hs_free_compile_error(failure) }
+        let status = sources.withUnsafeBytes { octets in
+            let texts = starts.map {
+                octets.baseAddress?.advanced(by: $0).assumingMemoryBound(to: CChar.self)
+            }
+            return hs_compile_multi(
+                texts, patterns.map(\.flags), patterns.indices.map { UInt32($0) }, UInt32(patterns.count),
+                UInt32(HS_MODE_BLOCK), nil, &database, &failure)
+        }
+        guard status == HS_SUCCESS, let database else {
+            let index = Int(failure?.pointee.expression ?? -1)
+            let message = failure.map { String(cString: $0.pointee.message) } ?? "Hyperscan error \(status)"
+            throw PatternError(index: index < 0 ? nil : index, description: Self.explained(message))
+        }
+        self.patterns = patterns
+        self.database = database
+    }
+
+    deinit {
+        idleScratch.withLock { for scratch in $0 { hs_free_scratch(scratch.raw) } }
+        hs_free_database(database)
+    }
+
+    /// Reports the matches in `text`, which must be valid UTF-8. Returns false if there is no memory for the scan.
+    package func scan(_ text: ArraySlice<UInt8>, found: Handler) -> Bool {
+        guard !text.isEmpty else { return true }
+        guard let scratch = idleScratch.withLock({ $0.popLast() }) ?? newScratch() else { return false }
+        defer { idleScratch.withLock { $0.append(scratch) } }
+        return withoutActuallyEscaping(found) { found in
+            var handler = found
+            return withUnsafeMutablePointer(to: &handler) { handler in
+                text.withUnsafeBytes { octets in
+                    hs_scan(
+                        database, octets.baseAddress?.assumingMemoryBound(to: CChar.self),
+                        UInt32(clamping: octets.count), 0, scratch.raw,
+                        { pattern, _, end, _, handler in
+                            handler?.assumingMemoryBound(to: Handler.self).pointee(Int(pattern), Int(end))
+                            return 0
+                        }, handler) == HS_SUCCESS
+                }
+            }
+        }
+    }
+
+    private func newScratch() -> Scratch? {
+        var raw: OpaquePointer?
+        return hs_alloc_scratch(database, &raw) == HS_SUCCESS ? raw.map(Scratch.init) : nil
+    }
+
+    private static func explained(_ message: String) -> String {
+        if message.hasPrefix("Pattern matches empty") {
+            return "it matches every text, even an empty one; require at least one character"
+        }
+        if message.hasPrefix("Zero-width") {
+            return "look-ahead and look-behind are not supported; combine two rules instead"
+        }
+        return message
+    }
+}
+
+extension Pattern {
+    fileprivate var flags: UInt32 {
+        guard case .expression(let text) = self else { return UInt32(HS_FLAG_CASELESS) }
+        // UTF-8 mode compiles up to 20 times more slowly, so only patterns that need it get it.
+        let octets = Array(text.utf8)
+        let needsUnicode = octets.indices.contains {
+            octets[$0] >= 0x80
+                || $0 >= 2 && octets[$0] == 0x7B && octets[$0 - 2] == 0x5C
+                    && "xpP".utf8.contains(octets[$0 - 1])
+        }
+        return UInt32(
+            HS_FLAG_CASELESS | HS_FLAG_MULTILINE | HS_FLAG_SINGLEMATCH | (needsUnicode ? HS_FLAG_UTF8 : 0))
+    }
+
+    /// Appends the expression as a C string.
+    fileprivate func appendSource(to source: inout [UInt8]) {
+        func digit(_ value: UInt8) -> UInt8 { value + (value < 10 ? 0x30 : 0x57) }
+        switch self {
+        case .expression(let text): source += text.utf8
+        case .literal(let octets):
+            for octet in octets {
+                if octet >= 0x61 && octet <= 0x7A {
+                    source.append(octet)
+                } else {
+                    source += [0x5C, 0x78, digit(octet >> 4), digit(octet & 15)]
+                }
+            }
+        }
+        source.append(0)
+    }
+}

@@ -1,0 +1,158 @@
+# The author's name and address, and Reply-To.
+
+_from.free:
+  in: from
+  domains: &free [gmail.com, googlemail.com, yahoo.com, yahoo.co.uk, yahoo.fr, yahoo.de, yahoo.es, yahoo.it,
+    yahoo.ca, yahoo.co.jp, yahoo.co.in, yahoo.com.hk, yahoo.com.cn, yahoo.com.br, ymail.com, hotmail.com,
+    hotmail.fr, hotmail.co.uk, outlook.com, outlook.fr, live.com, msn.com, aol.com, aim.com, icloud.com,
+    mail.com, email.com, usa.com, consultant.com, accountant.com, financier.com, gmx.com, gmx.de, gmx.net,
+    web.de, mail.ru, bk.ru, inbox.ru, list.ru, yandex.com, yandex.ru, rambler.ru, 163.com, 126.com, qq.com,
+    sina.com, aliyun.com, naver.com, daum.net, proton.me, protonmail.com, zoho.com, zohomail.com,
+    rediffmail.com, netscape.net, excite.com, lycos.com, libero.it, virgilio.it, seznam.cz]
+
+_reply-to.free:
+  in: reply-to
+  domains: *free
+
+reply-to.other-free-mailbox:
+  summary: Replies go to a different mailbox at a free provider
+  weight: 2.5
+  cause: reply-to
+  silenced-by: [own-client, mailing-list]
+  when: _reply-to.free and _reply-to.other-address and not (_from.via or _thread.reference)
+
+_from.via:
+  in: from-name
+  words: via
+
+_from.role:
+  in: from-name
+  words: [support, service|services, security, team, account|accounts, billing, customer, alert|alerts,
+    notification|notifications, notice, department|dept, admin|administrator, helpdesk, help desk,
+    center|centre, online, official, rewards, delivery, express, wallet, inc, com, member, prime, bank, id,
+    noreply|no-reply, kundenservice, info, update]
+
+from.name-is-link:
+  summary: The display name contains a link
+  weight: 1.5
+  cause: sender-name
+  silenced-by: [own-client]
+  in: from-name
+  words: ['http://', 'https://']
+
+from.official-at-free-provider:
+  summary: An institution writes from a free mailbox
+  weight: 2
+  cause: sender-name
+  silenced-by: [own-client]
+  in: from-name
+  words: [bank, united nations, western union, fbi, imf, lottery, federal, ministry, loan|loans, department,
+    helpdesk, administrator]
+  when: _from.free
+
+from.title:
+  summary: The display name begins with a form of address
+  weight: 1.5
+  cause: sender-name
+  silenced-by: [own-client]
+  in: from-name
+  pattern: '^(mrs?|miss|barr|barrister|sgt|capt|engr|madam)[. ]'
+
+from.advertises:
+  summary: The display name is an advertisement
+  weight: 2.5
+  cause: sender-name
+  silenced-by: [own-client]
+  in: from-name
+  words: [viagra, cialis, levitra, replica|replicas, casino, penis, enlargement, canadian|online pharmacy,
+    congratulations, keto, cbd gummies]
+
+from.random-name:
+  summary: A suspect host sends a name that does not fit the address
+  weight: 1.2
+  cause: sender-name
+  silenced-by: [own-client]
+  when: (_host.suspect or host.desktop-direct) and _from.name-unrelated
+
+from.random-address:
+  summary: The address is random letters
+  weight: 1
+  cause: sender-form
+  silenced-by: [own-client]
+  in: from
+  pattern: '[bcdfgj-np-tv-xz]{7}'
+
+from.decorated:
+  summary: The display name begins with a symbol
+  weight: 1.2
+  cause: sender-form
+  silenced-by: [own-client]
+  in: from-name
+  pattern: '^([*_~!#$]|\xF0\x9F|\xE2[\x98-\x9E\xAD])'
+
+from.abused-domain:
+  summary: The sender's domain is of a kind that mostly sends spam
+  weight: 1.3
+  cause: abused-domain
+  silenced-by: [own-client]
+  in: from
+  domains: &abused [top, xyz, icu, click, buzz, cfd, sbs, cyou, monster, quest, rest, bond, loan, win, bid,
+    date, stream, faith, review, trade, gdn, tk, ml, ga, cf, gq, pw, shop, site, online, fun, lol, beauty,
+    my.id, biz.id, za.com, sa.com, ru.com]
+
+link.abused-domain:
+  summary: A link leads to a kind of domain that mostly hosts spam
+  weight: 1.2
+  cause: abused-domain
+  in: link-host
+  domains: *abused
+
+from.trial-domain:
+  summary: The sender uses the default domain of a cloud account
+  weight: 1.5
+  cause: abused-domain
+  silenced-by: [own-client]
+  in: from
+  domains: [onmicrosoft.com, firebaseapp.com]
+
+from.free-provider-forged:
+  summary: An address at a free provider comes from a suspect host
+  weight: 1.5
+  cause: sender-form
+  silenced-by: [own-client, forwarded, mailing-list, authenticated]
+  when: _from.free and _host.suspect
+
+impersonation.brand-name:
+  summary: The display name is that of a brand, but the address is not
+  weight: 3.5
+  cause: sender-name
+  silenced-by: [own-client, mailing-list]
+  when: _brand.in-name and (_brand.is-name or _from.role) and not _from.via
+
+impersonation.brand-mention:
+  summary: The display name mentions a brand, but the address is not the brand's
+  weight: 1.2
+  cause: sender-name
+  silenced-by: [own-client, mailing-list]
+  when: _brand.in-name and tags > 0 and not (impersonation.brand-name or _from.via or _thread.reference)
+
+impersonation.brand-subject:
+  summary: Another sender writes about an account or a prize at a brand
+  weight: 2
+  cause: sender-name
+  silenced-by: [own-client, mailing-list]
+  when: _text.bait and not _thread.reference and _brand.in-subject
+
+impersonation.brand-host:
+  summary: A brand's address comes from a host that is not the brand's
+  weight: 3
+  cause: sender-name
+  silenced-by: [own-client, forwarded, mailing-list, authenticated]
+  when: (_host.suspect or _text.bait and _link.suspect) and _brand.is-author and not _host.of-author
+
+impersonation.administrator:
+  summary: An outside sender has the recipient's domain in its name
+  weight: 2.5
+  cause: sender-name
+  silenced-by: [own-client, mailing-list]
+  when: not _from.via and links + files > 0 and _from.name-has-recipient-domain

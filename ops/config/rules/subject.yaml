@@ -1,0 +1,79 @@
+# The form of the subject.
+
+_subject.ascii:
+  header: Subject
+  pattern: '^[ -~]+$'
+
+_subject.reply:
+  header: Subject
+  pattern: '^(\[[^]]+\] )?(re|aw|sv|fwd?)(\[\d+\])? ?:'
+
+subject.missing:
+  summary: The subject is missing or empty
+  weight: 0.7
+  cause: subject-style
+  silenced-by: [own-client, bounce]
+  when: not _has.subject
+
+subject.false-reply:
+  summary: The subject claims a reply, but nothing is referred to or quoted
+  weight: 1
+  cause: subject-style
+  silenced-by: [own-client, mailing-list]
+  when: _subject.reply and not (_thread.reference or _text.quote) and _received.few
+
+subject.padded:
+  summary: The subject ends with a code after a long gap
+  weight: 2.5
+  cause: subject-style
+  header: Subject
+  pattern: ' {10}\S+$'
+  when: not _subject.reply
+
+subject.spaced:
+  summary: The subject has a word with gaps between its letters
+  weight: 1.5
+  cause: subject-style
+  header: Subject
+  pattern: '[ ._*-]([a-z][ ._*-]){5}'
+
+subject.exclamations:
+  summary: The subject has a row of exclamation marks or dollar signs
+  weight: 0.8
+  cause: subject-style
+  header: Subject
+  words: ['!!!', '$$']
+  when: not _subject.reply
+
+subject.advertisement:
+  summary: The subject has a legal label for unsolicited advertising
+  weight: 2.5
+  cause: subject-style
+  header: Subject
+  words: ['adv:', 'sexually-explicit', 未承諾広告, (광고)]
+
+subject.link:
+  summary: The subject contains a link
+  weight: 1
+  cause: subject-style
+  silenced-by: [own-client, bounce]
+  header: Subject
+  words: ['http://', 'https://']
+  when: not _subject.reply
+
+subject.recipient:
+  summary: The subject contains the recipient's address
+  weight: 1.5
+  cause: personalised
+  silenced-by: [own-client, bounce]
+  header: Subject
+  words: '@'
+  when: _subject.recipient
+
+subject.only-greeting:
+  summary: The subject is only a greeting or a call for attention
+  weight: 1.2
+  cause: subject-style
+  silenced-by: [own-client]
+  header: Subject
+  pattern: '^(hello dear|greetings?|good day|dear friend|my dear|attention|attn|urgent|good news|congratulations?)\W*$'
