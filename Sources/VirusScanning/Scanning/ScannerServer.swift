@@ -1,0 +1,124 @@
+import FilterValues
+import MailValues
+import Synchronization
+import VirusProtocols
+
+/// One server of an engine, with its connection pool and its health.
+final class ScannerServer: Sendable {
+    struct Health {
+        var info: ScannerInfo?
+        var history = VersionHistory()
+        /// The result of the last health check.
+        var failure: ScannerFailure?
+        /// Why the last scan failed, and when.
+        var scanFailure: (failure: ScannerFailure, at: Timestamp)?
+        var activeScans = 0
+        var scans = 0
+        var failedScans = 0
+
+        var databaseDate: Timestamp? { info?.databaseDate ?? history.database?.since }
+    }
+
+    /// After a failed scan, other servers are preferred for this long.
+    static let failureMemory = Duration.seconds(60)
+
+    let address: ScannerAddress
+    let settings: VirusSettings.Engine
+    let environment: ScanEnvironment
+    private let slots: Slots
+    private let idle = Mutex<[ScannerSession]>([])
+    private let state = Mutex(Health())
+
+    init(_ address: ScannerAddress, settings: VirusSettings.Engine, environment: ScanEnvironment) {
+        self.address = address
+        self.settings = settings
+        self.environment = environment
+        slots = Slots(settings.connections)
+    }
+
+    var health: Health { state.withLock { $0 } }
+
+    var isStale: Bool { isOlder(health.databaseDate, than: settings.staleAfter) }
+
+    var recentFailure: ScannerFailure? {
+        let health = health
+        return health.failure
+            ?? (isOlder(health.scanFailure?.at, than: Self.failureMemory) ? nil : health.scanFailure?.failure)
+    }
+
+    func isOlder(_ date: Timestamp?, than limit: Duration?) -> Bool {
+        guard let date, let limit else { return false }
+        return environment.clock() - date > limit
+    }
+
+    func scan(_ octets: MessageOctets) async throws -> [ScanReport] {
+        state.withLock {
+            $0.activeScans += 1
+            $0.scans += 1
+        }
+        defer { state.withLock { $0.activeScans -= 1 } }
+        do {
+            // Clients do not wait for a server that is known to hang.
+            if let failure = health.failure, failure.kind == .timedOut { throw failure }
+            let reports = try await withTimeout(settings.timeout) {
+                try await self.slots.with { try await blocking { try self.scan(octets, $0) } }
+            }
+            state.withLock { $0.scanFailure = nil }
+            return reports
+        } catch  where !Task.isCancelled {
+            let failure = (ScannerFailure(from: error), environment.clock())
+            state.withLock {
+                $0.scanFailure = failure
+                $0.failedScans += 1
+            }
+            throw error
+        }
+    }
+
+    /// Asks for the versions. It also closes idle connections, each of which may occupy a thread of the scanner.
+    func checkHealth() async {
+        idle.withLock { $0.removeAll() }
+        var failure: ScannerFailure?
+        do {
+            _ = try await withTimeout(settings.timeout) { try await blocking { try self.readInfo($0) } }
+        } catch {
+            failure = ScannerFailure(from: error)
+        }
+        guard !Task.isCancelled, failure != health.failure else { return }
+        state.withLock { ($0.failure, $0.scanFailure) = (failure, nil) }
+        environment.record(
+            failure == nil ? "scanner-up" : "scanner-down",
+            "\(address): \(failure?.description ?? "it answers again")")
+    }
+
+    func reloadDatabase() async throws {
+        try await withTimeout(settings.timeout) {
+            try await blocking { try ScannerSession(self.address, $0).send(.reload, $0).confirmReload() }
+        }
+    }
+
+    private func readInfo(_ cancellation: Cancellation) throws -> ScannerInfo {
+        let info = try ScannerSession(address, cancellation).info(cancellation)
+        let history = health.history.updated(with: info, of: address, environment)
+        state.withLock { ($0.info, $0.history) = (info, history) }
+        return info
+    }
+
+    private func scan(_ octets: MessageOctets, _ cancellation: Cancellation) throws -> [ScanReport] {
+        let info = try health.info ?? readInfo(cancellation)
+        func scan(in session: ScannerSession) throws -> [ScanReport] {
+            var session = session
+            let message = MessageStream(octets, limitOctets: settings.sizeOctetsLargest)
+            let reports = try session.scan(message, info: info, cancellation)
+            if session.isReusable { idle.withLock { $0.append(session) } }
+            return reports
+        }
+        if let session = idle.withLock({ $0.popLast() }), session.isReusable {
+            // The scanner may close an idle connection at any moment.
+            do { return try scan(in: session) } catch let failure as ScannerFailure
+                where failure.kind == .closed
+            {}
+        }
+        return try scan(in: ScannerSession(address, cancellation))
+    }
+}
