@@ -10,7 +10,7 @@ import Testing
 
 @testable import Intake
 
-private final class ScriptedJudge: MessageJudge {
+final class ScriptedJudge: MessageJudge {
     let name = "the test scanner"
     private let script: @Sendable (ReceivedMessage, inout Judgement) async throws -> Void
 

@@ -41,6 +41,7 @@ final class IntakeFixture: Sendable {
         var reputation = GateRule.off
         var verdicts = CampaignRule.off
         var judge: (any MessageJudge)?
+        var responder: (any MailResponder)?
         var holdsMessages = false
         var slowing = Slowing()
         /// The store that intake sees, made of the queue in memory.
@@ -65,7 +66,8 @@ final class IntakeFixture: Sendable {
                 accounts: wishes.accounts, serverSecret: [UInt8](repeating: 7, count: 32),
                 workers: ImpatientWorkers()),
             resolver: wishes.resolver, budget: budget, census: census, ids: QueueIDSource(using: &random),
-            gate: wishes.gate, slowing: wishes.slowing, clock: { [clock] in clock.now })
+            gate: wishes.gate, responder: wishes.responder, slowing: wishes.slowing,
+            clock: { [clock] in clock.now })
     }
 
     /// What a reload would bring.
