@@ -1,12 +1,84 @@
 package import FilterValues
+package import MailValues
 
 package struct QuarantineConfiguration: Sendable, Equatable {
+    package struct Digest: Sendable, Equatable {
+        package var recipients: [String] = []
+        package var except: [String] = []
+        package var from: Mailbox?
+        package var hour = 6
+        package var interval = Duration.seconds(86_400)
+    }
+
+    package var retention = Duration.seconds(14 * 86_400)
+    package var sizeOctets = 2 << 30
+    package var messageCount = 100_000
+    package var digest = Digest()
+
     package init() {}
 
     package var findingKinds: [FindingKind] { [] }
 
     /// The keys that this part adds to the section `filter`.
     static var settings: SettingTable<FilterConfiguration> {
-        SettingTable<FilterConfiguration> {}
+        SettingTable<FilterConfiguration> {
+            Setting(
+                "quarantine", section: \.quarantine, section,
+                """
+                Mail that the filter keeps back; see `chappe quarantine`. If a limit is reached, the node deletes \
+                the oldest messages. It does not notify their senders.
+                """)
+        }
+    }
+
+    private static var section: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting("retention", \.retention, .duration(from: "1m", to: "365d"), "how long a message is kept")
+            Setting("size", \.sizeOctets, .size(from: "1MiB", to: "1024GiB"), "limit for each node")
+            Setting("messages", \.messageCount, .count(1...1_000_000), "limit for each node")
+            Setting(
+                "digest", section: \.digest, digestSection,
+                "A mail that lists a recipient's new messages. The recipient replies to it to release them.")
+        }
+    }
+
+    private static var digestSection: SettingTable<Digest> {
+        SettingTable<Digest> {
+            Setting("recipients", list: \.recipients, recipient, "addresses and domains that get a digest")
+            Setting("except", list: \.except, recipient, "addresses and domains that get none")
+            Setting(
+                "from", optional: \.from, .mailbox,
+                """
+                Sender of the digest. Your mail server must send mail for this address to the nodes, which \
+                process it and do not pass it on. Use the address for nothing else.
+                """, .example("quarantine@mail.example.org"))
+            Setting("hour", \.hour, .count(0...23), "when the digest is sent, in UTC")
+            Setting("interval", \.interval, .duration(from: "10s", to: "7d"), "time between two digests")
+            Setting<Digest>(step: { section, digest in
+                if digest.from == nil, !digest.recipients.isEmpty {
+                    section.error(
+                        "recipients", "the digest has no sender; add `from: quarantine@mail.example.org`")
+                }
+                if let from = digest.from,
+                    !from.isASCII || ["postmaster", "abuse"].contains(from.localPart.lowercased())
+                {
+                    section.error(
+                        "from", "use an ASCII address that serves only the digest, such as quarantine@…")
+                }
+            })
+        }
+    }
+
+    /// An address, or a domain with `@` in front.
+    private static var recipient: SettingKind<String> {
+        SettingKind<String>.text.checked { text, context in
+            let domain = text.split(separator: "@", omittingEmptySubsequences: false).last ?? ""
+            guard !domain.isEmpty, !text.contains(where: { $0.isWhitespace || "*,<>".contains($0) }) else {
+                context.error(
+                    "write one address or domain per entry, such as anna@example.org or example.org")
+                return nil
+            }
+            return (text.contains("@") ? text : "@" + text).lowercased()
+        }
     }
 }

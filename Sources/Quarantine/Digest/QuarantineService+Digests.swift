@@ -1,0 +1,163 @@
+import AdminProtocol
+import Delivery
+import FilterValues
+import MailValues
+import NodeConfiguration
+import QueueEngine
+import SMTPProtocol
+import Synchronization
+
+/// One member sends the digests for the whole cluster, and publishes when it did. All members watch that time.
+extension QuarantineService {
+    struct DigestState {
+        /// Nil if nobody gets a digest.
+        var enabledAt: Timestamp?
+        /// Why the last run on this node failed.
+        var failure: String?
+        /// Members whose messages are missing from the last run.
+        var unanswered: Set<String> = []
+        /// Some digests of the last run, until it is clear whether the next hop accepts them.
+        var samples: [QueueID] = []
+        /// One of the samples, if all of them bounced.
+        var bounced: QueueID?
+    }
+
+    /// `chappe status` reports a digest that is later than this.
+    static let digestDelayLongest = Duration.seconds(900)
+    /// These bound the memory and the time of one run. The rest follows in the next.
+    private static let linesPerRun = 200_000
+    private static let pagesPerRun = 10_000
+    /// Their marks fit into one call.
+    private static let digestsPerCommit = 5
+    private static let samplesMost = 20
+    private static let task = "digest"
+
+    var digestProblems: [NodeStatus.Problem] {
+        let digest = state.withLock { $0.digest }
+        guard let due = digestDue else { return [] }
+        var problems: [NodeStatus.Problem] = []
+        if local.clock() - due > Self.digestDelayLongest {
+            let sender = cluster.member(responsibleFor: Self.task).name
+            problems.append(
+                .init(
+                    .degraded, "the quarantine digest has been due since \(Moment(due))",
+                    advice: digest.failure
+                        ?? "run `chappe status` on \(sender), which sends it, and check its `filter.quarantine`"
+                ))
+        }
+        if let id = digest.bounced {
+            problems.append(
+                .init(.degraded, "the last quarantine digests bounced", advice: "`chappe explain \(id)`"))
+        }
+        if !digest.unanswered.isEmpty {
+            let names = digest.unanswered.sorted().joined(separator: ", ")
+            problems.append(
+                .init(
+                    .ok, "\(names) did not answer for the last quarantine digest",
+                    advice: "the next digest lists what was left out"))
+        }
+        return problems
+    }
+
+    func sendDigestsIfDue() async {
+        let (settings, now) = (local.settings.digest, local.clock())
+        checkSamples()
+        guard let sender = settings.from, let due = digestDue, due <= now, local.dispatcher.isRebuilt else {
+            return
+        }
+        state.withLock { $0.digest = DigestState(enabledAt: $0.digest.enabledAt) }
+        guard cluster.member(responsibleFor: Self.task).id == cluster.ownMember.id else { return }
+        do {
+            if let obstacle = obstacle ?? local.store.intakeRefusal?.description {
+                throw CallFailure(obstacle)
+            }
+            for batch in try await collect(for: DigestAudience(settings)).batches(of: Self.digestsPerCommit) {
+                try Task.checkCancellation()
+                try await send(batch, from: sender)
+            }
+            cluster.publish(
+                Array(Moment(now).description.utf8), key: Array(Self.task.utf8), in: .digests,
+                lifetime: DigestMark.lifetime)
+        } catch {
+            state.withLock { $0.digest.failure = "\(error)" }
+        }
+    }
+
+    /// The first scheduled time after the last run of any member.
+    private var digestDue: Timestamp? {
+        guard let enabledAt = state.withLock({ $0.digest.enabledAt }) else { return nil }
+        let runs = cluster.values(key: Array(Self.task.utf8), in: .digests)
+            .compactMap { Moment(String(decoding: $0.octets, as: UTF8.self))?.timestamp }
+        // A member with a wrong clock must not stop the digests.
+        let latest = local.clock() + Self.digestDelayLongest
+        let last = state.withLock { state in
+            state.lastDigestRun = (runs + (state.lastDigestRun.map { [$0] } ?? [])).filter { $0 < latest }
+                .max()
+            return state.lastDigestRun
+        }
+        guard let last else {
+            return enabledAt
+        }
+        let settings = local.settings.digest
+        let (offset, interval) = (Int64(settings.hour) * 3_600_000, settings.interval.wholeMilliseconds)
+        return max(
+            enabledAt,
+            Timestamp(milliseconds: ((last.milliseconds - offset) / interval + 1) * interval + offset))
+    }
+
+    private func collect(for audience: DigestAudience) async throws -> [Digest] {
+        var digests: [String: Digest] = [:]
+        var cursor: String?
+        var lines = 0
+        for _ in 0..<Self.pagesPerRun {
+            let page = await page(QuarantineFilter(isNewForDigest: true), cursor: cursor)
+            try Task.checkCancellation()
+            note(page.unanswered)
+            for entry in page.entries {
+                for address in entry.recipients {
+                    guard let mailbox = audience.mailbox(address) else { continue }
+                    let key = address.lowercased()
+                    if digests[key]?.count != Digest.entriesMost { lines += 1 }
+                    digests[key, default: Digest(to: mailbox)].add(entry, address: address)
+                }
+            }
+            cursor = page.next
+            if cursor == nil || lines >= Self.linesPerRun { break }
+        }
+        return Array(digests.values)
+    }
+
+    /// Stores the digests before the marks. After a crash in between, messages are listed twice rather than never.
+    private func send(_ digests: [Digest], from sender: Mailbox) async throws(StoreError) {
+        let now = local.clock()
+        let ids = digests.map { _ in local.nextID(now) }
+        let changes = zip(ids, digests).flatMap { id, digest in
+            let octets = digest.octets(from: sender, now: now)
+            var envelope = Envelope(
+                id: id, acceptedAt: now, reversePath: .null,
+                recipients: [Recipient(mailbox: digest.recipient, notify: .never)], sizeOctets: octets.count,
+                origin: Envelope.Origin(listener: "quarantine"))
+            envelope.smtpUTF8 = !digest.recipient.isASCII
+            envelope.hasEightBit = envelope.smtpUTF8
+            return local.acceptance(of: envelope, octets)
+        }
+        try await local.store.commit(changes)
+        note(await callAll(.mark(lines: digests.flatMap { $0.lines(now: now) })) { (_: Bool, _) in })
+        local.announce(changes)
+        state.withLock { $0.digest.samples = ($0.digest.samples + ids).suffix(Self.samplesMost) }
+    }
+
+    private func note(_ failures: [MemberFailure]) {
+        state.withLock { $0.digest.unanswered.formUnion(failures.map(\.node)) }
+    }
+
+    /// A digest has no envelope sender, so nobody else would notice that the next hop refuses them all.
+    private func checkSamples() {
+        let samples = state.withLock { $0.digest.samples }
+        guard !samples.isEmpty, samples.allSatisfy({ (try? local.store.envelope($0)) == nil }) else { return }
+        let allBounced = samples.allSatisfy { id in
+            ((try? local.store.ledger(id)) ?? []).contains { $0.line.contains(#""kind":"bounce""#.utf8) }
+        }
+        state.withLock { ($0.digest.samples, $0.digest.bounced) = ([], allBounced ? samples[0] : nil) }
+    }
+}

@@ -1,0 +1,206 @@
+import AdminProtocol
+import Delivery
+import MailValues
+import NodeConfiguration
+import QueueEngine
+import Synchronization
+import Telemetry
+
+extension LocalQuarantine {
+    /// A change and its author, as every member gets it.
+    struct Order: Codable, Sendable {
+        static let textLongest = AdminAPI.reasonOctets
+
+        var action: QuarantineAction
+        var change: QuarantineChange
+        var by: String
+        /// The member on which it was requested.
+        var via: String?
+        var reply: DigestReply?
+    }
+
+    private static let recipientsInEvent = 20
+
+    /// Changes those of the messages that this node has, in one commit.
+    func perform(_ order: Order) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
+        let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
+        var results: [QuarantineChangeAnswer.Item] = []
+        var released: [QuarantineRecord] = []
+        let reserved = try await changing(ids) { envelope, changes throws(StoreError) in
+            guard let result = try plan(order, envelope, &changes) else { return }
+            results.append(result)
+            if result.queuedAs != nil, let record = envelope.quarantine { released.append(record) }
+        }
+        for record in released where !record.isAdministratorOnly { falsePositive(record.score) }
+        let present = dispatcher.quarantined
+        return results
+            + Set(ids).subtracting(reserved).filter { present[$0] != nil }.map {
+                .init(id: $0.description, problem: "another command is changing it; try again")
+            }
+    }
+
+    /// Stores which digests list the messages.
+    func mark(_ lines: [DigestLine]) async throws(StoreError) {
+        let byID = Dictionary(grouping: lines, by: \.id)
+        try await changing(byID.keys.compactMap { QueueID($0) }) { envelope, changes throws(StoreError) in
+            let marks = Dictionary(grouping: byID[envelope.id.description] ?? [], by: \.recipient)
+            for (index, recipient) in envelope.recipients.enumerated() {
+                guard let mark = marks[recipient.mailbox.description]?.first?.mark else { continue }
+                var progress = recipient.progress
+                progress.digestMark = mark
+                changes.append(.progress(envelope.id, [(index, progress)]))
+                tokens.withLock { $0[envelope.id]?.append(mark.token) }
+            }
+        }
+    }
+
+    /// Deletes what has expired, and then the oldest messages until the limits hold. Returns the number of the latter.
+    func sweep() async throws(StoreError) -> Int {
+        let (settings, sizes) = (settings, dispatcher.quarantined)
+        tokens.withLock { for id in $0.keys.filter({ sizes[$0] == nil }) { $0[id] = nil } }
+        let oldest = clock() - settings.retention
+        let expired = sizes.keys.filter { $0.time <= oldest }
+        var count = sizes.count - expired.count
+        var octets = sizes.reduce(0) { $0 + ($1.key.time > oldest ? $1.value : 0) }
+        var isFull: Bool { count > settings.messageCount || octets > settings.sizeOctets }
+        var surplus: [QueueID] = []
+        for id in isFull ? sizes.keys.sorted().dropFirst(expired.count) : [] where isFull {
+            surplus.append(id)
+            count -= 1
+            octets -= sizes[id] ?? 0
+        }
+        try await delete(expired, reason: "the retention time has ended")
+        try await delete(surplus, reason: "the quarantine is full")
+        return surplus.count
+    }
+
+    private func delete(_ ids: [QueueID], reason: String) async throws(StoreError) {
+        for batch in ids.batches(of: QuarantineAction.delete.idsMost) where !Task.isCancelled {
+            let change = QuarantineChange(ids: batch.map(\.description), reason: reason)
+            _ = try await perform(Order(action: .delete, change: change, by: "quarantine"))
+        }
+    }
+
+    /// Commits what `plan` adds for each message that could be reserved, and returns the ids of those.
+    ///
+    /// If `plan` adds a new message, that gets the chunks of the old one.
+    @discardableResult
+    private func changing(
+        _ ids: [QueueID], _ plan: (Envelope, inout [QueueChange]) throws(StoreError) -> Void
+    ) async throws(StoreError) -> [QueueID] {
+        let reserved = dispatcher.reserveQuarantined(ids)
+        var changes: [QueueChange] = []
+        var removed: [QueueID] = []
+        defer { dispatcher.endReservation(of: reserved, removed: removed) }
+        do {
+            for id in reserved {
+                guard let envelope = try envelope(id) else { continue }
+                let start = changes.count
+                try plan(envelope, &changes)
+                for case .accept(let copy) in changes[start...] {
+                    try await store.copyChunks(of: id, count: envelope.chunkCount, to: copy.envelope.id)
+                }
+            }
+            if !changes.isEmpty { try await store.commit(changes) }
+        } catch {
+            for case .accept(let copy) in changes where copy.envelope.chunkCount > 0 {
+                store.dropChunks(copy.envelope.id, count: copy.envelope.chunkCount)
+            }
+            throw error
+        }
+        for case .remove(let id, _, _) in changes { removed.append(id) }
+        announce(changes)
+        return reserved
+    }
+
+    /// Writes the events of committed changes, and schedules their new messages.
+    func announce(_ changes: [QueueChange]) {
+        for case .ledger(let line) in changes { events.write(line.line) }
+        for case .accept(let new) in changes { dispatcher.arrived(new.envelope, content: []) }
+    }
+
+    private func plan(
+        _ order: Order, _ envelope: Envelope, _ changes: inout [QueueChange]
+    ) throws(StoreError) -> QuarantineChangeAnswer.Item? {
+        guard let record = envelope.quarantine else { return nil }
+        let now = clock()
+        let chosen = QuarantineFilter(recipient: order.change.recipient, reply: order.reply)
+            .recipients(of: envelope, record, now: now)
+        guard !chosen.isEmpty else { return nil }
+        var result = QuarantineChangeAnswer.Item(id: envelope.id.description)
+        let remaining = envelope.recipients.count { $0.progress.state == .waiting } - chosen.count
+        var event = event(of: order, envelope, chosen, remaining: remaining)
+        if order.action == .release {
+            guard !record.isAdministratorOnly || order.change.allowDangerous == true else {
+                result.problem =
+                    "it may be dangerous (\(record.reason)); to release it, add --allow-dangerous"
+                return result
+            }
+            let copy = released(envelope, to: chosen, now: now)
+            changes += acceptance(
+                of: copy, try store.requiredPiece(envelope.id, number: 0), copyOf: envelope.id)
+            event.add("copies", .list([copy.id.description]))
+            (result.queuedAs, result.heldBy) = (copy.id.description, copy.hold?.by)
+        }
+        var done = Recipient.Progress()
+        done.state = .deleted
+        changes.append(
+            remaining > 0
+                ? .progress(envelope.id, chosen.map { ($0, done) })
+                : .remove(
+                    envelope.id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count))
+        changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: event.encoded())))
+        result.recipients = chosen.count
+        return result
+    }
+
+    /// A new message, so that its age, its delivery time and its delay notice start now.
+    private func released(_ envelope: Envelope, to recipients: [Int], now: Timestamp) -> Envelope {
+        var copy = envelope
+        copy.id = nextID(now)
+        copy.acceptedAt = now
+        copy.recipients = recipients.map { envelope.recipients[$0] }
+        for index in copy.recipients.indices { copy.recipients[index].progress = Recipient.Progress() }
+        copy.holds.removeAll { $0.isQuarantine }
+        (copy.deadline, copy.offered, copy.adopted) = (nil, nil, nil)
+        return copy
+    }
+
+    /// The changes that queue a message which this node created.
+    func acceptance(
+        of envelope: Envelope, _ firstPiece: [UInt8], copyOf original: QueueID? = nil
+    ) -> [QueueChange] {
+        let recipients = envelope.recipients.prefix(Self.recipientsInEvent).map(\.mailbox.description)
+        var event = Event(.reception, at: envelope.acceptedAt, message: envelope.id)
+        event.add("listener", "quarantine")
+        event.add("from", envelope.reversePath.description)
+        event.add("to", .list(recipients))
+        event.add("rcpt_to", .list(recipients))
+        event.add("recipients", .number(Int64(envelope.recipients.count)))
+        event.add("size", .number(Int64(envelope.sizeOctets)))
+        event.add("copy_of", original?.description)
+        return [
+            .accept(NewMessage(envelope: envelope, content: [firstPiece])),
+            .ledger(LedgerLine(id: envelope.id, at: event.at, line: event.encoded())),
+        ]
+    }
+
+    private func event(of order: Order, _ envelope: Envelope, _ chosen: [Int], remaining: Int) -> Event {
+        var event = Event(order.action == .release ? .release : .deletion, at: clock(), message: envelope.id)
+        event.add("by", order.by.printable(limit: Order.textLongest))
+        event.add("via", order.via)
+        event.add("reason", String(order.change.reason.unicodeScalars.prefix(Order.textLongest)))
+        event.add("operation", "quarantine-\(order.action.rawValue)")
+        event.add(
+            "to",
+            .list(chosen.prefix(Self.recipientsInEvent).map { envelope.recipients[$0].mailbox.description }))
+        event.add("remaining", .number(Int64(remaining)))
+        return event
+    }
+}
+
+extension Array {
+    package func batches(of size: Int) -> [[Element]] {
+        stride(from: 0, to: count, by: size).map { Array(self[$0..<Swift.min($0 + size, count)]) }
+    }
+}

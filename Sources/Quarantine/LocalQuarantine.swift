@@ -1,0 +1,119 @@
+import AdminProtocol
+package import Delivery
+import FoundationEssentials
+package import MailValues
+import NodeConfiguration
+package import QueueEngine
+import Synchronization
+package import Telemetry
+
+/// The quarantined messages in this node's store. Its methods read the disk on the caller's thread.
+package final class LocalQuarantine: Sendable {
+    /// A page ends after this many octets of JSON, and an entry lists at most as many octets of recipients. Both
+    /// together fit into one call.
+    static let pageOctets = 128 * 1024
+    /// Envelopes read for one page, so that a search for something rare does not time out.
+    static let readsPerPage = 10_000
+
+    let store: any QueueStore
+    let dispatcher: Dispatcher
+    let events: any EventSink
+    let clock: @Sendable () -> Timestamp
+    let nextID: @Sendable (Timestamp) -> QueueID
+    /// Is called after the release of a message that the filter took for spam.
+    let falsePositive: @Sendable (_ score: Double) -> Void
+    /// The digest tokens of the messages read so far. With them, a reply with a made-up token reads nothing.
+    let tokens = Mutex<[QueueID: [String]]>([:])
+    private let current = Mutex(QuarantineConfiguration())
+
+    package init(
+        store: any QueueStore, dispatcher: Dispatcher, events: any EventSink,
+        clock: @escaping @Sendable () -> Timestamp, nextID: @escaping @Sendable (Timestamp) -> QueueID,
+        falsePositive: @escaping @Sendable (_ score: Double) -> Void = { _ in }
+    ) {
+        self.store = store
+        self.dispatcher = dispatcher
+        self.events = events
+        self.clock = clock
+        self.nextID = nextID
+        self.falsePositive = falsePositive
+    }
+
+    var settings: QuarantineConfiguration {
+        get { current.withLock { $0 } }
+        set { current.withLock { $0 = newValue } }
+    }
+
+    func page(_ filter: QuarantineFilter, below cursor: QueueID?, limit: Int) throws -> QuarantinePage {
+        var ids = dispatcher.quarantined.keys.filter { id in
+            (cursor.map { id < $0 } ?? true) && filter.matches(id)
+        }
+        if let token = filter.reply?.token {
+            let known = tokens.withLock { $0 }
+            ids.removeAll { known[$0]?.contains(token) == false }
+        }
+        var page = QuarantinePage()
+        var octets = 0
+        for (count, id) in zip(1..., ids.sorted(by: >)) {
+            if let envelope = try envelope(id), let entry = entry(of: envelope, filter) {
+                page.entries.append(entry)
+                octets += try JSONEncoder().encode(entry).count
+            }
+            if page.entries.count >= limit || octets >= Self.pageOctets || count >= Self.readsPerPage {
+                page.next = count < ids.count ? id.description : nil
+                break
+            }
+        }
+        return page
+    }
+
+    /// Empty after the last piece. Reading the start of a message is recorded.
+    func piece(of id: QueueID, number: UInt32, recordingReader reader: String?) throws -> [UInt8] {
+        guard let envelope = try envelope(id) else {
+            throw AdminProblem(.notFound, "\(id) is not in quarantine")
+        }
+        if let reader {
+            var event = Event(.admin, at: clock(), message: id)
+            event.add("action", "raw")
+            event.add("by", reader.printable(limit: Order.textLongest))
+            events.write(event.encoded())
+        }
+        return number < max(1, envelope.chunkCount) ? try store.requiredPiece(id, number: number) : []
+    }
+
+    /// Nil unless the message is in quarantine. A damaged one is left out; the store reports it in `chappe status`.
+    func envelope(_ id: QueueID) throws(StoreError) -> Envelope? {
+        do {
+            guard let envelope = try store.envelope(id), envelope.isQuarantined else { return nil }
+            tokens.withLock {
+                $0[id] = $0[id] ?? envelope.recipients.compactMap { $0.progress.digestMark?.token }
+            }
+            return envelope
+        } catch {
+            guard error.isDamage else { throw error }
+            return nil
+        }
+    }
+
+    private func entry(
+        of envelope: Envelope, _ filter: QuarantineFilter
+    ) -> QuarantineEntry? {
+        guard let record = envelope.quarantine else { return nil }
+        var recipients: [String] = []
+        var octets = 0
+        for index in filter.recipients(of: envelope, record, now: clock()) where octets < Self.pageOctets {
+            let mailbox = envelope.recipients[index].mailbox
+            recipients.append(mailbox.description)
+            octets += mailbox.description.utf8.count
+        }
+        guard !recipients.isEmpty else { return nil }
+        return QuarantineEntry(
+            id: envelope.id.description, receivedAt: Moment(envelope.acceptedAt),
+            expires: Moment(envelope.id.time + settings.retention),
+            client: envelope.origin.client?.description,
+            sender: envelope.reversePath.description, recipients: recipients, author: record.author,
+            subject: record.subject, sizeOctets: envelope.sizeOctets, score: record.score,
+            reason: record.reason,
+            findings: record.findings, isAdministratorOnly: record.isAdministratorOnly)
+    }
+}

@@ -1,0 +1,53 @@
+import AdminProtocol
+import MailValues
+import QueueEngine
+
+/// Selects messages and recipients that match all given conditions.
+struct QuarantineFilter: Codable, Sendable {
+    /// The id, or its beginning.
+    var id: String?
+    var sender: String?
+    var recipient: String?
+    /// Text in the reason or in the name of a finding.
+    var finding: String?
+    /// The virus signature that is the only hard reason against the message.
+    var signature: String?
+    var before: Moment?
+    var after: Moment?
+    /// Only recipients that have had no digest that lists the message.
+    var isNewForDigest = false
+    /// Only what this reply to a digest asks for.
+    var reply: DigestReply?
+
+    /// The conditions that need no envelope.
+    func matches(_ candidate: QueueID) -> Bool {
+        if let before, candidate.time >= before.timestamp { return false }
+        if let after, candidate.time <= after.timestamp { return false }
+        return id.map { candidate.text.starts(with: $0.utf8) } ?? true
+    }
+
+    /// The indices of the selected recipients.
+    func recipients(of envelope: Envelope, _ record: QuarantineRecord, now: Timestamp) -> [Int] {
+        if record.isAdministratorOnly, isNewForDigest || reply != nil { return [] }
+        if let sender, !AddressPattern(sender).matches(envelope.reversePath.description) { return [] }
+        if let finding,
+            !([record.reason] + record.findings).contains(where: AddressPattern("*\(finding)*").matches)
+        {
+            return []
+        }
+        if let signature {
+            let hardReasons = record.findings.filter { $0.utf8.contains(0x20) }
+            guard !hardReasons.isEmpty, hardReasons.allSatisfy({ $0.hasSuffix(" found \(signature)") }) else {
+                return []
+            }
+        }
+        let pattern = recipient.map { AddressPattern($0) }
+        return envelope.recipients.indices.filter {
+            let candidate = envelope.recipients[$0]
+            let mark = candidate.progress.digestMark
+            guard candidate.progress.state == .waiting, !isNewForDigest || mark == nil else { return false }
+            if let reply, mark?.isRequested(by: reply, now: now) != true { return false }
+            return pattern?.matches(candidate.mailbox.description) ?? true
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package import AdminProtocol
+import Delivery
+package import FilterValues
+import HostSystem
+package import Intake
+import MailValues
+package import NodeConfiguration
+import Synchronization
+package import Telemetry
+
+/// The quarantine of the whole cluster, as one node offers it. It also runs while the filter is off.
+package final class QuarantineService: Sendable {
+    struct State {
+        var digest = DigestState()
+        /// When messages were last deleted before their time.
+        var lastFull: Timestamp?
+        var repliesInProgress = 0
+        var bar: IntakeBar?
+        /// The last digest run of any member. Its published value is missing while that member restarts.
+        var lastDigestRun: Timestamp?
+    }
+
+    private static let tickInterval = Duration.seconds(5)
+    private static let fullShownFor = Duration.seconds(3600)
+
+    let local: LocalQuarantine
+    let cluster: any ClusterAccess
+    let state = Mutex(State())
+    /// Lets intake skip the lock for each recipient if there is no digest.
+    let hasReplyAddress = Atomic(false)
+
+    package init(
+        _ local: LocalQuarantine, cluster: any ClusterAccess, metrics: MetricRegistry
+    ) {
+        self.local = local
+        self.cluster = cluster
+        answerCalls()
+        metrics.gauge("chappe_quarantine_messages", "Messages in this node's quarantine.") {
+            Double(local.dispatcher.quarantined.count)
+        }
+        metrics.gauge("chappe_quarantine_bytes", "Size of the messages in this node's quarantine.") {
+            Double(local.dispatcher.quarantined.values.reduce(0, +))
+        }
+    }
+
+    package func adopt(_ settings: QuarantineConfiguration) {
+        if settings.digest != local.settings.digest {
+            state.withLock {
+                $0.digest = DigestState(enabledAt: settings.digest.recipients.isEmpty ? nil : local.clock())
+            }
+        }
+        local.settings = settings
+        hasReplyAddress.store(settings.digest.from != nil, ordering: .releasing)
+    }
+
+    /// Enforces the limits and sends digests, until the task is cancelled.
+    package func run(bar: IntakeBar) async {
+        state.withLock { $0.bar = bar }
+        await withDiscardingTaskGroup { group in
+            group.addTask(executorPreference: DiskExecutor.shared) {
+                while await self.tick() { await self.sweep() }
+            }
+            group.addTask(executorPreference: DiskExecutor.shared) {
+                while await self.tick() { await self.sendDigestsIfDue() }
+            }
+        }
+    }
+
+    package var problems: [NodeStatus.Problem] {
+        guard let lastFull = state.withLock({ $0.lastFull }), local.clock() - lastFull < Self.fullShownFor
+        else {
+            return digestProblems
+        }
+        let full = NodeStatus.Problem(
+            .degraded, "the quarantine was full in the last hour, and its oldest messages were deleted early",
+            advice: "in `filter.quarantine`, raise `size` and `messages` or lower `retention`")
+        return digestProblems + [full]
+    }
+
+    /// Why the node must not queue mail now, such as after an eviction.
+    var obstacle: String? { state.withLock { $0.bar }?.why }
+
+    /// If the store cannot write, it reports that itself, and the next tick tries again.
+    func sweep() async {
+        guard local.dispatcher.isRebuilt, let count = try? await local.sweep(), count > 0 else { return }
+        state.withLock { $0.lastFull = local.clock() }
+    }
+
+    private func tick() async -> Bool { (try? await Task.sleep(for: Self.tickInterval)) != nil }
+}

@@ -1,0 +1,116 @@
+import AdminProtocol
+import Delivery
+import MailValues
+import NodeConfiguration
+import QueueEngine
+import TestSupport
+import Testing
+
+@testable import Quarantine
+
+@Suite("The quarantine of a cluster")
+struct QuarantineServiceTests {
+    @Test(
+        "mail released after 20 days keeps its trace, has its full delivery time, and goes once to the chosen recipient"
+    )
+    func release() async throws {
+        let site = try QuarantineFixture()
+        let id = site.add("Received: x", to: ["anna", "bob"])
+        site.cluster.clock.advance(by: .seconds(20 * 86_400))
+        await withDiscardingTaskGroup { group in
+            for _ in 1...4 { group.addTask { await site.release(id, to: "bob@example.test") } }
+        }
+        #expect(site.queued == ["bob: Received: x"])
+        let copy = try #require(site.queues[0].contents.envelopes.values.first { $0.id != id })
+        #expect(RetrySchedule().deadline(of: copy) - site.cluster.clock.now == RetrySchedule().lifetime)
+        #expect(site.events.lines.joined().contains(#""by":"operator:0","via":"node2","reason":"wanted""#))
+        await site.release(id)
+        #expect(site.queued.count == 2 && site.nodes[0].local.dispatcher.quarantined.isEmpty)
+    }
+
+    @Test("queue commands and queue figures ignore it, and a handover excludes a release")
+    func outsideQueue() async throws {
+        let site = try QuarantineFixture()
+        let (id, dispatcher) = (site.add("x"), site.nodes[0].local.dispatcher)
+        for operation in QueueOperation.allCases {
+            for selection in [QueueSelection.all, .ids([id])] {
+                let report = try await dispatcher.carryOut(
+                    OperationOrder(operation, by: "x", reason: "x"), on: selection)
+                #expect(report.matched == 0)
+            }
+        }
+        #expect(dispatcher.status.messages == 0 && dispatcher.oldest == nil)
+        #expect(dispatcher.reserveQuarantined([id]) == dispatcher.relinquish([id]).busy)
+        dispatcher.endReservation(of: [id], removed: [])
+        #expect(dispatcher.relinquish([id]).fit == [id])
+        await site.release(id)
+        #expect(site.queued.isEmpty)
+    }
+
+    @Test("what one bad signature held can be freed, but only explicitly, and a failed write loses nothing")
+    func viruses() async throws {
+        let site = try QuarantineFixture()
+        let id = site.add("pdf", viruses: ["Foo-1"])
+        for viruses in [[], ["Foo-12"], ["Foo-1", "Bar"]] { site.add("other", viruses: viruses) }
+        #expect(await site.subjects(QuarantineFilter(signature: "Foo-1")) == "pdf")
+        #expect(await site.release(id).results.first?.problem != nil)
+        site.queues[0].fail(1, with: .full)
+        #expect(await site.release(id, allowDangerous: true).unanswered.map(\.reason) == ["the disk is full"])
+        await site.release(id, allowDangerous: true)
+        #expect(site.queued == ["anna: pdf"])
+    }
+
+    @Test(
+        "pages fit into calls, list each message once, and name the member that is down", arguments: [4, 500])
+    func pages(limit: Int) async throws {
+        let site = try QuarantineFixture()
+        let names = (1...200).map { String(repeating: "x", count: 240) + "\($0)" }
+        let ids = (1...16).map { site.add("x", on: $0 % 4 == 0 ? 1 : 0, to: names).description }
+        site.cluster.setAlive(false, member: 2)
+        var all = QuarantinePage()
+        repeat {
+            all.append(await site.nodes[1].page(QuarantineFilter(), cursor: all.next, limit: limit))
+        } while all.next != nil
+        #expect(all.entries.map(\.id) == ids.reversed())
+        #expect(all.unanswered.map(\.node) == ["node3"])
+    }
+
+    @Test("another member reads a message that is larger than a call")
+    func raw() async throws {
+        let site = try QuarantineFixture()
+        let raw = try await site.nodes[1].raw(
+            "\(site.add(String(repeating: "x", count: 600_000)))", by: "root")
+        #expect(try await [raw.piece(0)?.count, raw.piece(1)?.count] == [600_000, nil])
+        #expect(site.events.lines.count == 1)
+    }
+
+    @Test(
+        "each limit deletes the oldest mail without a bounce", arguments: ["retention", "size", "messages"])
+    func limits(limit: String) async throws {
+        let site = try QuarantineFixture {
+            if limit == "retention" { $0.retention = .seconds(150) }
+            if limit == "size" { $0.sizeOctets = 2 }
+            if limit == "messages" { $0.messageCount = 2 }
+        }
+        for subject in ["a", "b", "c"] {
+            site.add(subject)
+            site.cluster.clock.advance(by: .seconds(60))
+        }
+        await site.nodes[0].sweep()
+        #expect(await site.subjects() == "c b")
+        #expect(site.queued.isEmpty && site.nodes[0].problems.isEmpty == (limit == "retention"))
+    }
+
+    @Test("a subject cannot change the stored record, and is cut")
+    func record() {
+        let subject = "\u{301}\trelease=recipient\r\n\u{1B}" + String(repeating: "x", count: 999)
+        let record = QuarantineRecord(
+            reason: "a=b", score: .nan, subject: subject, author: "", findings: (1...99).map { "f\($0)" },
+            isAdministratorOnly: true)
+        #expect(record.hold(since: Timestamp(seconds: 0)).quarantine == record)
+        #expect(
+            [record.subject.unicodeScalars.count, record.findings.count] == [
+                QuarantineRecord.textLongest, QuarantineRecord.findingsMost,
+            ])
+    }
+}
