@@ -1,7 +1,212 @@
+import BlockLists
+import DNSRecords
+import FilterPolicy
+package import FilterValues
+package import MailValues
+import MessageAnalysis
 package import NodeConfiguration
+import Reputation
+import Synchronization
 
+/// Looks up a message's client, domains, addresses and attachments in DNS lists and local lists.
 package final class ListPart: FilterPart {
-    package init(_ environment: FilterEnvironment) {}
+    static let knownHostsMost = 16_384
 
-    package func adopt(_ configuration: Configuration) {}
+    /// The lists that are in use.
+    struct Plan: Sendable {
+        var settings = ListConfiguration()
+        var clients: [ListClient] = []
+        var replicas: [ListReplica] = []
+        var isOffline = false
+        var scoring = Scoring()
+
+        /// False if the list or the finding is off or only watched.
+        func counts(_ hit: ListHit) -> Bool {
+            let finding = Finding(
+                hit.listing.name, weight: 0, evidence: "", isWatched: hit.isWatched || settings.mode == .watch
+            )
+            return scoring.configured(finding)?.isWatched == false
+        }
+    }
+
+    typealias Question = (client: ListClient, subject: ListSubject)
+
+    let environment: FilterEnvironment
+    let connections = LookupQueue<IPAddress>()
+    private let current = Mutex(Plan())
+    /// Hosts whose last message was authenticated and accepted. Their mail is not doubtful.
+    private let knownHosts = Mutex<Set<IPAddress>>([])
+
+    package init(_ environment: FilterEnvironment) { self.environment = environment }
+
+    var plan: Plan { current.withLock { $0 } }
+
+    package func adopt(_ configuration: Configuration) {
+        let old = plan
+        var new = Plan(
+            settings: configuration.filter.lists, scoring: configuration.filter.decision.policy.scoring)
+        if configuration.filter.mode != .off, new.settings.mode != .off {
+            let lists = new.settings.dns.filter { $0.mode != .off }
+            new.isOffline = environment.resolver == nil && !lists.isEmpty
+            new.clients = lists.compactMap { client(for: $0, in: configuration, reusing: old.clients) }
+            new.replicas = new.settings.local.filter { $0.mode != .off }.map { list in
+                let replica = old.replicas.first { $0.list.name == list.name }
+                replica?.adopt(list)
+                return replica ?? ListReplica(list, cluster: environment.cluster)
+            }
+        }
+        current.withLock { $0 = new }
+        for replica in old.replicas where !new.replicas.contains(where: { $0 === replica }) {
+            replica.withdraw()
+        }
+    }
+
+    private func client(
+        for list: DNSList, in configuration: Configuration, reusing old: [ListClient]
+    ) -> ListClient? {
+        guard let resolver = environment.resolver else { return nil }
+        var settings = configuration.filter.lists.health
+        if settings.knownGood.isEmpty {
+            settings.knownGood = configuration.listeners.flatMap(\.endpoints).map(\.address).filter(
+                \.isPubliclyDialable)
+        }
+        return old.first { $0.list == list && $0.settings == settings }
+            ?? ListClient(
+                list, settings: settings, resolver: resolver, cluster: environment.cluster,
+                clock: environment.clock)
+    }
+
+    // MARK: Messages
+
+    /// The answers reach the resolver's cache while the client sends its message.
+    package func clientConnected(_ address: IPAddress) {
+        if address.isPubliclyDialable, current.withLock({ !$0.clients.isEmpty }) { connections.add(address) }
+    }
+
+    package func query(for message: ExaminedMessage) -> Query? {
+        let (plan, context) = (plan, message.context)
+        let isDoubtful = isDoubtful(context)
+        // `chappe score` has no background task, so its first message waits for the health tests.
+        let untested = environment.cluster == nil ? plan.clients.filter { $0.obstacle() == .untested } : []
+        guard
+            !untested.isEmpty || plan.clients.contains(where: { $0.obstacle(isDoubtful: isDoubtful) == nil })
+        else {
+            return nil
+        }
+        let (subjects, leftOut) = MessageSubjects(message).forDNSLists(skipping: plan.settings.skippedDomains)
+        guard !subjects.isEmpty else { return nil }
+        return { [self] in
+            await test(untested)
+            var result = CheckResult()
+            let questions = questions(about: subjects, isDoubtful: isDoubtful)
+            for (question, answer) in zip(questions, await answers(to: questions)) {
+                switch answer {
+                case .success(let hits): add(hits, in: context, to: &result)
+                case .failure(let fault): Self.skip(question.client.list.name, "\(fault)", in: &result)
+                }
+            }
+            if leftOut > 0, questions.contains(where: { $0.client.list.kind == .domains }) {
+                let reason =
+                    "\(leftOut) domains after the first \(MessageSubjects.domainsMost) were not looked up"
+                result.skipped.append(SkippedCheck("DNS lists", reason: reason))
+            }
+            return result
+        }
+    }
+
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        let (plan, isDoubtful) = (plan, isDoubtful(message.context))
+        if plan.isOffline { result.skipped.append(SkippedCheck("DNS lists", reason: "offline")) }
+        for client in plan.clients where client.list.kind != .hosts || message.context.direction == .incoming
+        {
+            if let fault = client.obstacle(isDoubtful: isDoubtful) {
+                Self.skip(client.list.name, "\(fault)", in: &result)
+            }
+        }
+        guard !plan.replicas.isEmpty else { return }
+        var subjects = MessageSubjects(message).forLocalLists
+        if plan.replicas.contains(where: \.hasFileDigests), message.view.parts.contains(where: \.isFile) {
+            subjects += message.view.fileDigests().sorted { $0.key < $1.key }.map {
+                ListSubject(fileDigest: $0.value)
+            }
+        }
+        for replica in plan.replicas {
+            if !replica.hasContent { Self.skip(replica.list.name, "its file is missing", in: &result) }
+            add(subjects.compactMap(replica.hit), in: message.context, to: &result)
+        }
+    }
+
+    package func decided(
+        _ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]
+    ) {
+        guard message.context.direction == .incoming, let client = message.context.client else { return }
+        let isGood = result.circumstances.contains(.authenticated) && actions.allSatisfy { $0 == .accept }
+        knownHosts.withLock { hosts in
+            if hosts.count >= Self.knownHostsMost { hosts.removeAll(keepingCapacity: true) }
+            if isGood { hosts.insert(client) } else { hosts.remove(client) }
+        }
+    }
+
+    private func isDoubtful(_ context: MailContext) -> Bool {
+        context.direction == .incoming && knownHosts.withLock { context.client.map($0.contains) != true }
+    }
+
+    /// Each finding is reported once, for its first subject.
+    private func add(_ hits: [ListHit], in context: MailContext, to result: inout CheckResult) {
+        for hit in hits where !result.findings.contains(where: { $0.name == hit.listing.name }) {
+            let isProtected =
+                context.client.flatMap { environment.relayBlocks?.relayState(of: $0) } == .exempt
+            guard var finding = hit.finding(in: context, isProtected: isProtected) else { continue }
+            if plan.settings.mode == .watch { finding.isWatched = true }
+            result.findings.append(finding)
+        }
+    }
+
+    private static func skip(_ list: String, _ reason: String, in result: inout CheckResult) {
+        let check = "list.\(list)"
+        if !result.skipped.contains(where: { $0.check == check }) {
+            result.skipped.append(SkippedCheck(check, reason: reason))
+        }
+    }
+
+    // MARK: Lookups
+
+    func questions(about subjects: [ListSubject], isDoubtful: Bool) -> [Question] {
+        plan.clients.filter { $0.obstacle(isDoubtful: isDoubtful) == nil }.flatMap { client in
+            subjects.filter(client.list.covers).map { (client, $0) }
+        }
+    }
+
+    func answers(to questions: [Question]) async -> [Result<[ListHit], ListFault>] {
+        await Deadline.map(questions, within: plan.settings.timeout) { question in
+            do throws(ListFault) {
+                return .success(try await question.client.hits(for: question.subject))
+            } catch {
+                return .failure(error)
+            }
+        }
+    }
+
+    /// The entries for a host behind those of the findings that count.
+    func hits(for host: IPAddress, behind findings: [Finding]) -> [ListHit] {
+        let names = findings.map(\.name).filter { $0.hasPrefix("list.") }
+        guard !names.isEmpty else { return [] }
+        let plan = plan
+        let possible = plan.clients.map(\.list).filter { $0.kind == .hosts }.flatMap { list in
+            list.answers.map { list.hit(.host(host), $0.listing) }
+        }
+        return (possible + plan.replicas.compactMap { $0.hit(for: .host(host)) }).filter {
+            names.contains($0.listing.name) && plan.counts($0)
+        }
+    }
+
+    /// Passes on the entries for a host that count, as they arrive, so that a slow list delays no other.
+    func findHits(for host: IPAddress, found: @escaping @Sendable ([ListHit]) -> Void) async {
+        let plan = plan
+        found(plan.replicas.compactMap { $0.hit(for: .host(host)) }.filter(plan.counts))
+        let questions = questions(about: host.isPubliclyDialable ? [.host(host)] : [], isDoubtful: true)
+        _ = await Deadline.map(questions, within: plan.settings.timeout) { client, subject in
+            if let hits = try? await client.hits(for: subject) { found(hits.filter(plan.counts)) }
+        }
+    }
 }

@@ -1,12 +1,135 @@
+package import BlockLists
 package import FilterValues
+package import MailValues
+import Yams
 
+/// DNS lists and local lists.
 package struct ListConfiguration: Sendable, Equatable {
+    package var mode = CheckMode.on
+    package var timeout = Duration.seconds(2)
+    package var health = ListClient.Settings()
+    package var skippedDomains: Set<Domain> = []
+    /// The catalogue's lists and the operator's, including those that are off.
+    package var dns: [DNSList] = []
+    package var local: [LocalList] = []
+    private var usesDefaults = true
+    private var isFilterOn = false
+
     package init() {}
 
-    package var findingKinds: [FindingKind] { [] }
+    package var findingKinds: [FindingKind] { dns.flatMap(\.findingKinds) + local.map(\.findingKind) }
 
     /// The keys that this part adds to the section `filter`.
     static var settings: SettingTable<FilterConfiguration> {
-        SettingTable<FilterConfiguration> {}
+        SettingTable<FilterConfiguration> {
+            Setting<FilterConfiguration>(step: { $1.lists.isFilterOn = $1.mode != .off })
+            Setting(
+                "lists", section: \.lists, table,
+                "Block lists in DNS and in files. `chappe lists ls -o wide` shows their state and terms of use."
+            )
+        }
+    }
+
+    private static var table: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting("mode", \.mode, .choice, "on, watch or off")
+            Setting(
+                "defaults", \.usesDefaults, .flag,
+                """
+                Use the DNS lists zen, dbl, surbl, uribl, mailspike, psbl and sem-fresh. Most are free only for \
+                small sites that do not sell the filtering, and refuse queries from public resolvers.
+                """)
+            Setting(
+                "timeout", \.timeout, .duration(from: "100ms", to: "30s"), "time for all queries of a message"
+            )
+            Setting(
+                "test-interval", \.health.testInterval, .duration(from: "1s", to: "1h"),
+                "time between the health tests of a DNS list")
+            Setting(
+                "known-good", list: \.health.knownGood, .address,
+                """
+                Addresses of your own and your partners' mail servers. A DNS list that lists one does not count. \
+                If empty, the public addresses named in `listeners` are used.
+                """)
+            Setting(
+                "skip-domains", list: \.skippedDomains, .domain, "domains that are never sent to a DNS list")
+            Setting<Self>(
+                custom: "dns",
+                "Changes to the shipped DNS lists, and your own; see runbooks/filter-lists.md.",
+                .example(),
+                showing: [
+                    .yaml("spamcop: watch"), .yaml("uribl: off"),
+                    .yaml("mine: {zone: bl.example.org, type: hosts, weight: 3}"),
+                ]
+            ) { $2.readDNSLists($0.section($1)) }
+            Setting<Self>(
+                custom: "local",
+                """
+                Files with one network, domain, mail address or SHA-256 of an attachment per line, or in a format \
+                of Spamhaus DROP. The node reads a file again when it changes. All members use the newest file.
+                """, .example(), showing: [.yaml("drop: {path: drop_v4.json, class: criminal, weight: 7}")]
+            ) { $2.readLocalLists($0.section($1)) }
+        }
+    }
+
+    private mutating func readDNSLists(_ table: Section) {
+        let names = table.keys(.listName).map(\.name)
+        guard isFilterOn || !names.isEmpty else { return }
+        let catalogue = ListCatalogue(for: table)
+        skippedDomains.formUnion(catalogue.skippedDomains)
+        dns = catalogue.lists
+        for index in dns.indices where !usesDefaults { dns[index].mode = .off }
+        for name in names {
+            let index = dns.firstIndex { $0.name == name } ?? dns.endIndex
+            if index == dns.endIndex { dns.append(DNSList(name: name)) }
+            dns[index].mode = .on
+            if table.node(name)?.scalar != nil {
+                dns[index].mode = table.value(name, .choice) ?? .off
+            } else {
+                DNSList.settings.read(table.section(name), into: &dns[index])
+            }
+            if let problem = catalogue.problem(with: dns[index]) { table.error(name, problem) }
+        }
+    }
+
+    private mutating func readLocalLists(_ table: Section) {
+        for (name, _) in table.keys(.listName) {
+            var list = LocalList(name: name)
+            let section = table.section(name)
+            LocalList.settings.read(section, into: &list)
+            if dns.contains(where: { $0.name == name }) { table.error(name, "is also a DNS list; rename it") }
+            if isFilterOn, mode != .off, list.mode != .off, !list.path.isEmpty { list.load(for: section) }
+            local.append(list)
+        }
+    }
+}
+
+extension LocalList {
+    fileprivate static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting("mode", \.mode, .choice, "on, watch or off")
+            Setting("path", \.path, .path, "the file", .required("give the path of the list's file"))
+            Setting("shared", \.isShared, .flag, "use the newest file of any member")
+            Listing.settings.embedded(at: \Self.listing)
+        }
+    }
+
+    fileprivate mutating func load(for section: Section) {
+        let files = section.paths.files
+        if isShared, files.inspect(path) == nil, files.closedFolder(path) == nil {
+            return section.warning(
+                "path",
+                "names \(path), which does not exist; the list is empty unless another member has the file")
+        }
+        guard section.value("path", .file()) != nil else { return }
+        guard let octets = files.read(path, ListFile.octetsLongest) else {
+            return section.error(
+                "path",
+                "names \(path), which cannot be read; check its permissions and that it has at most \(sizeText(ListFile.octetsLongest))"
+            )
+        }
+        do { file = try ListFile(octets) } catch {
+            section.error("path", "names an invalid file: \(path):\(error.line): \(error.message)")
+        }
     }
 }

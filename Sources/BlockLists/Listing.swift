@@ -1,0 +1,110 @@
+import DNSRecords
+package import FilterValues
+package import MailValues
+
+/// What a list can contain.
+package enum ListSubject: Sendable, Hashable, CustomStringConvertible {
+    case host(IPAddress)
+    /// In the form of `DNSName.normalized`.
+    case domain(String)
+    /// A mail address in lower case.
+    case address(String)
+    /// The SHA-256 of an attachment in lower-case hexadecimal digits.
+    case file(String)
+
+    package init?(_ text: String) {
+        if let host = IPAddress(text) {
+            self = .host(host)
+        } else if text.utf8.count == 64, text.allSatisfy({ $0.isASCII && $0.isHexDigit }) {
+            self = .file(text.lowercased())
+        } else if let at = text.lastIndex(of: "@") {
+            guard at != text.startIndex, let domain = Self(domain: String(text[at...].dropFirst())) else {
+                return nil
+            }
+            self = .address("\(text[..<at].lowercased())@\(domain)")
+        } else {
+            self.init(domain: text)
+        }
+    }
+
+    /// Nil if the last label begins with a digit. Domain lists answer queries for addresses with an error code.
+    package init?(domain text: String) {
+        guard let name = DNSName.normalized(text), name.split(separator: ".").last?.first?.isLetter == true
+        else { return nil }
+        self = .domain(name)
+    }
+
+    package init(fileDigest: [UInt8]) { self = .file(fileDigest.hexadecimal) }
+
+    package var description: String {
+        switch self {
+        case .host(let host): host.description
+        case .domain(let text), .address(let text), .file(let text): text
+        }
+    }
+}
+
+/// What an entry says about a host, besides its weight.
+package enum ListClass: String, Sendable, CaseIterable {
+    /// A hijacked network, or one that criminals run. This is a hard reason.
+    case criminal
+    /// An open relay, an open proxy or an infected host.
+    case exploited
+    case spam
+    /// An end user's address, which should not deliver mail directly.
+    case dynamic
+    case other
+}
+
+/// The meaning of an entry in a list.
+package struct Listing: Sendable, Equatable {
+    /// The name of the finding: `list.zen.xbl`.
+    package var name = ""
+    package var weight = 3.0
+    package var listClass = ListClass.other
+    package var meaning = "listed"
+
+    package init() {}
+
+    /// Lists overlap, so all that list the same kind of subject share one cause.
+    package func cause(for subject: ListSubject) -> String {
+        switch subject {
+        case .host: weight < 0 ? "good-host" : "listed-host"
+        case .domain: "listed-domain"
+        case .address: "listed-address"
+        case .file: "listed-file"
+        }
+    }
+}
+
+/// A subject that was found in a list.
+package struct ListHit: Sendable, Equatable {
+    package var subject: ListSubject
+    package var listing: Listing
+    /// The public name of the list.
+    package var source: String
+    package var isWatched: Bool
+
+    package var evidence: String { "\(subject) is in \(source): \(listing.meaning)" }
+
+    /// Nil if the entry does not apply to the message.
+    package func finding(in context: MailContext, isProtected: Bool) -> Finding? {
+        var finding = Finding(
+            listing.name, weight: listing.weight, evidence: evidence, cause: listing.cause(for: subject),
+            isWatched: isWatched)
+        // Anybody can mention a good domain, so only a host earns negative points.
+        guard case .host = subject else { return listing.weight > 0 ? finding : nil }
+        if listing.listClass == .criminal, !isProtected { finding.hardReason = .criminalNetwork }
+        if context.forwarder == nil {
+            // A trusted ARC seal shows that the client only forwards.
+            finding.silencedBy = .forwarded
+        } else if listing.listClass == .dynamic {
+            return nil  // The hop before a forwarder may be one of its users at home.
+        }
+        return listing.weight == 0 && listing.listClass == .other ? nil : finding
+    }
+}
+
+extension [UInt8] {
+    var hexadecimal: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
+}

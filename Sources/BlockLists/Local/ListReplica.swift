@@ -1,0 +1,190 @@
+import AdminProtocol
+import Convergence
+import Cryptography
+package import FilterValues
+package import MailValues
+import Synchronization
+
+/// This node's content of a local list: its own file, or the copy of a newer one on another member.
+///
+/// Each member publishes the digest and time of its own file. A node fetches the newest file in pieces.
+package final class ListReplica: Sendable {
+    package static let callName = "lists.read"
+    static let pieceOctets = 256 << 10
+    static let callTimeout = Duration.seconds(10)
+    static let retryInterval = Duration.seconds(5)
+    /// A member renews its offer after half of this time.
+    static let offerLifetime = Duration.seconds(86_400)
+
+    private struct Offer {
+        var origin: NodeID
+        var digest: [UInt8]
+        var modified: Timestamp
+    }
+
+    private struct State {
+        var list: LocalList
+        /// Nil until the time of the own file is known.
+        var modified: Timestamp?
+        var copy: (file: ListFile, offer: Offer)?
+        /// Several members have the copied file as their own.
+        var isCopyConfirmed = false
+        var fileProblem: String?
+        var copyProblem: (text: String, retryAt: Timestamp)?
+        var renewAt = Timestamp(seconds: 0)
+
+        var file: ListFile? { copy?.file ?? list.file }
+    }
+
+    private let state: Mutex<State>
+    private let cluster: (any ClusterAccess)?
+
+    package init(_ list: LocalList, cluster: (any ClusterAccess)?) {
+        state = Mutex(State(list: list))
+        self.cluster = cluster
+    }
+
+    package var list: LocalList { state.withLock { $0.list } }
+    package var hasFileDigests: Bool { state.withLock { $0.file?.hasFileDigests == true } }
+    package var hasContent: Bool { state.withLock { $0.file != nil } }
+
+    package func adopt(_ list: LocalList) { state.withLock { $0.list = list } }
+
+    /// Sets this node's own file; nil if it has none.
+    package func update(_ file: ListFile?, modified: Timestamp?) {
+        state.withLock { ($0.list.file, $0.modified, $0.fileProblem) = (file, modified, nil) }
+    }
+
+    /// Records that the own file has become invalid. Its previous content stays in use.
+    package func report(fileProblem: String) { state.withLock { $0.fileProblem = fileProblem } }
+
+    package func hit(for subject: ListSubject) -> ListHit? {
+        state.withLock { state in
+            guard let entry = state.file?.entry(for: subject) else { return nil }
+            var listing = state.list.listing
+            listing.meaning = "entry \(entry)"
+            // One other member alone must not make this node refuse or block a host.
+            if state.copy != nil, !state.isCopyConfirmed, state.list.file?.entry(for: subject) == nil {
+                if listing.listClass != .dynamic { listing.listClass = .other }
+                listing.meaning += ", copied from one member"
+            }
+            return ListHit(
+                subject: subject, listing: listing, source: "the local list \(state.list.name)",
+                isWatched: state.list.mode == .watch)
+        }
+    }
+
+    package var row: ListRow {
+        let state = state.withLock { $0 }
+        var row = ListRow(state.list)
+        row.problem = state.fileProblem ?? state.copyProblem?.text
+        if state.file == nil { row.problem = row.problem ?? "there is no file \(row.source)" }
+        row.state = row.problem == nil ? .healthy : .failing
+        row.entries = state.file?.count
+        row.updatedAt = (state.copy?.offer.modified ?? state.modified).map { Moment($0) }
+        if state.file != nil { row.member = (state.copy?.offer.origin ?? cluster?.ownMember.id).map(name) }
+        return row
+    }
+
+    private func name(of member: NodeID) -> String {
+        cluster?.members.first { $0.id == member }?.name ?? member.description
+    }
+
+    // MARK: Sharing
+
+    /// Offers the own file and fetches a newer one. Call it about once a second, from one task.
+    package func synchronize(now: Timestamp) async {
+        guard let cluster else { return }
+        publishOffer(in: cluster, now: now)
+        let known = state.withLock { $0 }
+        let offers = known.list.isShared ? offers(in: cluster) : []
+        let newest = offers.max { ($0.modified, $0.origin) < ($1.modified, $1.origin) }
+        guard let newest, newest.digest != known.list.file?.digest, newest.origin != cluster.ownMember.id
+        else {
+            return state.withLock { ($0.copy, $0.copyProblem) = (nil, nil) }
+        }
+        if let problem = known.copyProblem, now < problem.retryAt { return }
+        do throws(CallFailure) {
+            let file = try await file(of: newest, in: cluster)
+            let isConfirmed = Merge.isWitnessed(
+                by: offers.filter { $0.digest == newest.digest }.map(\.origin))
+            state.withLock {
+                ($0.copy, $0.isCopyConfirmed, $0.copyProblem) = ((file, newest), isConfirmed, nil)
+            }
+        } catch {
+            let text = "cannot copy the file from \(name(of: newest.origin)): \(error)"
+            state.withLock { $0.copyProblem = (text, now + Self.retryInterval) }
+        }
+    }
+
+    /// Ends this node's offer, when the list is no longer configured.
+    package func withdraw() { cluster?.publish([], key: tableKey, in: .localLists, lifetime: .zero) }
+
+    /// The answer to another member's call; nil if it asks for another file.
+    package func piece(for request: [UInt8]) -> [UInt8]? {
+        guard let fields = NumberedFields(request),
+            let file = state.withLock({ $0.list.isShared ? $0.file : nil }), file.digest == fields.octets(1)
+        else { return nil }
+        return Array(file.octets.dropFirst(fields.number(2)).prefix(Self.pieceOctets))
+    }
+
+    private var tableKey: [UInt8] { Array(list.name.utf8) }
+
+    private func offers(in cluster: any ClusterAccess) -> [Offer] {
+        cluster.values(key: tableKey, in: .localLists).compactMap { value in
+            NumberedFields(value.octets).map {
+                Offer(origin: value.origin, digest: $0.octets(1), modified: $0.time(2))
+            }
+        }
+    }
+
+    private func publishOffer(in cluster: any ClusterAccess, now: Timestamp) {
+        let known = state.withLock { $0 }
+        let published = offers(in: cluster).first { $0.origin == cluster.ownMember.id }
+        guard known.list.isShared, let file = known.list.file, let modified = known.modified else {
+            if published != nil { withdraw() }
+            return
+        }
+        guard published?.digest != file.digest || published?.modified != modified || now >= known.renewAt
+        else {
+            return
+        }
+        var writer = FieldWriter()
+        writer.bytes(1, file.digest)
+        writer.number(2, UInt64(clamping: modified.milliseconds))
+        cluster.publish(writer.octets, key: tableKey, in: .localLists, lifetime: Self.offerLifetime)
+        state.withLock { $0.renewAt = now + Self.offerLifetime / 2 }
+    }
+
+    /// If the origin is down, another member may have a copy.
+    private func file(of offer: Offer, in cluster: any ClusterAccess) async throws(CallFailure) -> ListFile {
+        if let file = state.withLock({ $0.file }), file.digest == offer.digest { return file }
+        let alive = cluster.members.filter(\.isAlive).map(\.id)
+        if alive.contains(offer.origin) {
+            return try await fetch(offer.digest, from: offer.origin, in: cluster)
+        }
+        for member in alive {
+            if let file = try? await fetch(offer.digest, from: member, in: cluster) { return file }
+        }
+        throw CallFailure("the member is down")
+    }
+
+    private func fetch(
+        _ digest: [UInt8], from member: NodeID, in cluster: any ClusterAccess
+    ) async throws(CallFailure) -> ListFile {
+        var octets: [UInt8] = []
+        while octets.count <= ListFile.octetsLongest {
+            var request = FieldWriter()
+            request.bytes(1, digest)
+            request.number(2, UInt64(octets.count))
+            let piece = try await cluster.call(
+                Self.callName, on: member, request.octets, timeout: Self.callTimeout)
+            octets += piece
+            if piece.count < Self.pieceOctets { break }
+        }
+        guard SHA256.digest(of: octets) == digest, let file = try? ListFile(octets) else {
+            throw CallFailure("the copy is invalid")
+        }
+        return file
+    }
+}

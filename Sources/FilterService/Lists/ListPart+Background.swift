@@ -1,0 +1,105 @@
+import BlockLists
+import FilterValues
+import Glibc
+import HostSystem
+import MailValues
+import NodeConfiguration
+import SmallFiles
+import Telemetry
+
+extension ListPart {
+    static let pollInterval = Duration.milliseconds(500)
+    /// A health test makes several queries in a row, so it gets this multiple of `timeout`.
+    static let testTimeoutFactor = 4
+
+    package func run() async {
+        environment.cluster?.answer(ListReplica.callName) { [weak self] request, _ throws(CallFailure) in
+            guard let piece = self?.plan.replicas.compactMap({ $0.piece(for: request) }).first else {
+                throw CallFailure("the member no longer has this version")
+            }
+            return piece
+        }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.watchHealth() }
+            group.addTask(executorPreference: DiskExecutor.shared) { await self.watchFiles() }
+            await connections.run {
+                _ = await self.answers(to: self.questions(about: [.host($0)], isDoubtful: false))
+            }
+        }
+    }
+
+    func test(_ clients: [ListClient]) async {
+        let faults = await Deadline.map(clients, within: plan.settings.timeout * Self.testTimeoutFactor) {
+            await $0.test()
+        }
+        // A node that stops must not report its cancelled queries as a fault of the list.
+        guard !Task.isCancelled else { return }
+        for (client, fault) in zip(clients, faults) { client.record(test: fault) }
+    }
+
+    private func watchHealth() async {
+        await withDiscardingTaskGroup { group in
+            var faults: [String: ListFault] = [:]
+            repeat {
+                for client in plan.clients {
+                    if client.synchronize() { group.addTask { await self.test([client]) } }
+                    let fault = client.fault
+                    guard fault != .untested, fault != faults[client.list.name] else { continue }
+                    faults[client.list.name] = fault
+                    var event = Event(.filter, at: environment.clock())
+                    event.add("list", client.list.name)
+                    event.add("state", fault?.description ?? "healthy")
+                    environment.events?.write(event.encoded())
+                }
+            } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+        }
+    }
+
+    private func watchFiles() async {
+        var watches: [String: ListFileWatch] = [:]
+        repeat {
+            for replica in plan.replicas {
+                let name = replica.list.name
+                if watches[name]?.replica !== replica { watches[name] = ListFileWatch(replica) }
+                watches[name]?.poll(now: environment.clock())
+                await replica.synchronize(now: environment.clock())
+            }
+        } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+    }
+}
+
+/// Reads the file of a local list again when it has changed.
+struct ListFileWatch {
+    let replica: ListReplica
+    /// Inode, size and time of change; empty if there is no file.
+    private var versions: (seen: [Int]?, read: [Int]?)
+
+    init(_ replica: ListReplica) { self.replica = replica }
+
+    mutating func poll(now: Timestamp) {
+        let list = replica.list
+        var status = stat()
+        let isMissing = stat(list.path, &status) != 0 && errno == ENOENT
+        let version =
+            isMissing
+            ? []
+            : [
+                Int(truncatingIfNeeded: status.st_ino), status.st_size, status.st_ctim.tv_sec,
+                status.st_ctim.tv_nsec,
+            ]
+        defer { versions.seen = version }
+        // A file that changed since the last poll may be half written.
+        guard version == versions.seen ?? version, version != versions.read else { return }
+        versions.read = version
+        if isMissing { return replica.update(nil, modified: nil) }
+        do {
+            let octets = try SmallFile(list.path).read(limitOctets: ListFile.octetsLongest)
+            let modified =
+                Timestamp(seconds: Int64(status.st_mtim.tv_sec)) + .nanoseconds(status.st_mtim.tv_nsec)
+            replica.update(
+                try octets == list.file?.octets ? list.file : ListFile(octets), modified: min(modified, now))
+        } catch {
+            replica.report(fileProblem: "\(list.path): \(error)")
+        }
+    }
+}
