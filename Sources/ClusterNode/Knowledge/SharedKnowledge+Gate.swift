@@ -51,6 +51,9 @@ extension SharedKnowledge.State {
         let revoked = revoked(now: now.wall)
         var opinion = GateOpinion.nothing
         for subject in around { opinion = max(opinion, self.opinion(of: subject, revoked)) }
+        opinion.isOpenRelay =
+            opinion.consequence == .refuse && settings.blocksOpenRelays
+            && relayState(of: client, now: now.wall).isBlocked
         guard !revoked.contains(node) else { return opinion }
         return max(opinion, reputation(reputations.rating(of: client, now: now.uptime)))
     }
@@ -67,7 +70,7 @@ extension SharedKnowledge.State {
     }
 
     private func opinion(of subject: BlockSubject, _ revoked: Set<NodeID>) -> GateOpinion {
-        let view = blocks.view(subject, without: revoked)
+        let view = effectiveView(subject, without: revoked)
         let decision = BlockDecision.decide(
             view, at: node, ordered: .nothing, isProtected: false, follows: settings.follows)
         let cause: GateOpinion.Cause =

@@ -155,7 +155,8 @@ extension SharedKnowledge.State {
         var isProtected = false
         if case .wholly = protection { isProtected = true }
         let decision = BlockDecision.decide(
-            view, at: node, ordered: order.map { $0.isLifted ? .for : .against } ?? .nothing,
+            effectiveView(subject, without: revoked(now: now)), at: node,
+            ordered: order.map { $0.isLifted ? .for : .against } ?? .nothing,
             isProtected: isProtected, follows: settings.follows)
         return KnownBlock(
             subject: subject, origins: view.origins.sorted(), since: view.since, evidence: view.evidence,

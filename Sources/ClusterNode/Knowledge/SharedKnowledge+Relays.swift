@@ -15,9 +15,31 @@ extension SharedKnowledge: RelayBlocks {
         fact.isOpenRelay = true
         observe(fact, about: .network(ReputationSubject.networks(of: host).narrow), lifetime: lifetime)
     }
+
+    package func watchRelays(_ watcher: @escaping @Sendable (IPAddress, Duration) -> Void) {
+        state.withLock { $0.relayWatcher = watcher }
+    }
+
+    func announceRelays(in changes: [FactChange]) {
+        for case .said(let origin, let record, let age) in changes
+        where record.key.kind == BlockFact.description.kind {
+            guard record.value.flatMap(BlockFact.init(octets:))?.isOpenRelay == true,
+                let lifetime = record.lifetime,
+                case .network(let network)? = BlockFact.subject(record.key.subject)
+            else { continue }
+            let watcher = state.withLock { $0.node == origin ? nil : $0.relayWatcher }
+            watcher?(network.address, .milliseconds(lifetime - age))
+        }
+    }
 }
 
 extension SharedKnowledge.State {
+    /// The reports that apply here. A node that does not block open relays ignores the reports of them.
+    func effectiveView(_ subject: BlockSubject, without revoked: Set<NodeID>) -> BlockFact.View {
+        let ignored = settings.blocksOpenRelays ? [:] : blocks.reports[subject] ?? [:]
+        return blocks.view(subject, without: revoked.union(ignored.filter { $0.value.fact.isOpenRelay }.keys))
+    }
+
     func relayState(of host: IPAddress, now: Timestamp) -> RelayBlockState {
         let order = blocks.networks(around: host).compactMap { blocks.order($0, now: now) }.first
         if settings.protected.contains(host) || order?.isLifted == true { return .exempt }

@@ -1,3 +1,4 @@
+import FilterValues
 import MailValues
 package import NodeConfiguration
 import RoutingPolicy
@@ -6,6 +7,7 @@ extension SharedKnowledge.Settings {
     package init(_ configuration: Configuration) {
         self.init()
         follows = configuration.gate.follows
+        blocksOpenRelays = configuration.filter.mode == .on && configuration.filter.relays.mode == .on
         protected = NetworkSet(
             configuration.gate.protected
                 ?? ["127.0.0.0/8", "::1"].compactMap { Network($0) } + configuration.relay.networks.all)

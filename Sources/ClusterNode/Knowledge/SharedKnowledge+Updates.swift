@@ -11,6 +11,7 @@ extension SharedKnowledge {
         let now = clock()
         let (watcher, touched) = state.withLock { state in (state.watcher, state.apply(changes, now: now)) }
         if !touched.isEmpty { watcher?(touched) }
+        announceRelays(in: changes)
     }
 
     /// Applies orders that the caller has verified, including lifted ones. Skips known orders.

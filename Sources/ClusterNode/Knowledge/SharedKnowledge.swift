@@ -46,6 +46,7 @@ package final class SharedKnowledge: Sendable {
         var publisher: (any FactPublisher)?
         /// Called with the fingerprints that have changed.
         var watcher: (@Sendable ([Fingerprint]) -> Void)?
+        var relayWatcher: (@Sendable (IPAddress, Duration) -> Void)?
         /// Fingerprints to check again later.
         var reviews: [(at: Uptime, fingerprint: Fingerprint)] = []
 

@@ -21,4 +21,7 @@ package protocol RelayBlocks: Sendable {
 
     /// Blocks the host (for IPv6, its /64) on this node and reports it to the other members.
     func blockRelay(_ host: IPAddress, reason: String, since: Timestamp, lifetime: Duration)
+
+    /// Sets the one callback for the open relays that other members report. It must not wait.
+    func watchRelays(_ watcher: @escaping @Sendable (_ host: IPAddress, _ remaining: Duration) -> Void)
 }
