@@ -42,12 +42,14 @@ final class UpdateTests {
 
     @Test("a cluster downloads once per interval, so that the mirror does not ban it")
     func oneDownload() async throws {
-        start("head -c 600000 /dev/zero > main.cvd")
+        start("umask 077; head -c 600000 /dev/zero > main.cvd")
         try await tick()
         expect(contents("runs"), ["-", "-", "-"])
         for _ in 0..<3 { try await tick(after: DatabaseUpdater.startDelay) }
         expect(contents("runs"), ["x", "-", "-"])
         expect(contents("main.cvd").map(\.utf8.count), [600_000, 600_000, 600_000])
+        let attributes = try FileManager.default.attributesOfItem(atPath: clamds[0].folder + "/main.cvd")
+        expect(attributes[.posixPermissions].map { "\($0)" }, "\(0o644)")
         cluster.setAlive(false, member: 0)
         nodes.removeFirst()
         try await tick(after: .seconds(7200))

@@ -53,6 +53,11 @@ struct DatabaseDirectory: Sendable {
         }
     }
 
+    /// freshclam creates some files with mode 0600. Files of other users stay as they are.
+    func makeReadable(_ files: [Manifest.File]) {
+        for file in files { try? withFile(file.name, O_RDONLY, "change") { fchmod($0, Self.fileMode) == 0 } }
+    }
+
     func removePartials() {
         for name in names where name.hasSuffix(Self.partialSuffix) { unlink("\(path)/\(name)") }
     }

@@ -82,6 +82,7 @@ final class DatabaseUpdater: Sendable {
                 try DownloadCommand(line: settings.command, directory: directory.path).run(cancellation)
                 let new = Manifest(downloadedAt: Moment(now), files: try directory.files(cancellation))
                 try new.check()
+                directory.makeReadable(new.files)
                 try directory.store(new)
                 let changed = Set(Set(new.files).symmetricDifference(old.files).map(\.name))
                 return changed.isEmpty
