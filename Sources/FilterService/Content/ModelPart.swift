@@ -1,7 +1,23 @@
+package import FilterValues
 package import NodeConfiguration
+import SpamModel
+import Synchronization
 
+/// Adds the model's finding to every message.
 package final class ModelPart: FilterPart {
+    private let settings = Mutex(ModelConfiguration())
+
     package init(_ environment: FilterEnvironment) {}
 
-    package func adopt(_ configuration: Configuration) {}
+    package func adopt(_ configuration: Configuration) { settings.withLock { $0 = configuration.filter.model } }
+
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        let settings = settings.withLock { $0 }
+        guard let model = settings.loaded else { return }
+        var context = message.context
+        if context.reverseName == .unknown { context.reverseName = result.reverseName }
+        var finding = model.finding(for: MessageFeatures(message.view, context: context))
+        finding.isWatched = settings.mode == .watch
+        result.findings.append(finding)
+    }
 }

@@ -1,0 +1,68 @@
+package import FilterValues
+
+/// A linear classifier over `MessageFeatures`, with the table of thresholds that was measured for it.
+package struct Model: Sendable, Equatable {
+    package static let findingKind = FindingKind(
+"model.content", weight: 10, summary: "How much the message resembles spam; negative if it resembles good mail")
+    static let evidenceWordsMost = 5
+
+    let bias: Double
+    /// For each `FeatureGroup`, the value of one step of its weights.
+    let units: [Double]
+    /// From the classifier's sum to points.
+    let points: Curve
+    /// The same for text in other scripts than Latin. It stays below the default threshold for tagging.
+    let pointsNonLatin: Curve
+    /// From the false positive rate to the total score.
+    let thresholds: Curve
+    let weights: WeightTable
+
+    /// The total score of model and rules that this share of good mail reaches. Nil outside the table.
+    package func threshold(falsePositiveRate rate: Double) -> Double? {
+        thresholds.domain.contains(rate) ? thresholds[rate] : nil
+    }
+
+    package func finding(for features: MessageFeatures) -> Finding {
+        let sums = zip(features.keys, units).map { keys, unit in
+            // The 3 keeps a group of one or two features from deciding alone.
+            unit * Double(weights.sum(keys)) / Double(keys.count + 3).squareRoot()
+        }
+        let weight = (features.isNonLatin ? pointsNonLatin : points)[sums.reduce(bias, +)]
+        return Finding(Self.findingKind.name, weight: weight, evidence: evidence(features, sums: sums, weight: weight))
+    }
+
+    private func evidence(_ features: MessageFeatures, sums: [Double], weight: Double) -> String {
+        let sign = weight > 0 ? 1 : -1
+        var text = weight > 2.5 ? "resembles spam" : weight > 0 ? "slightly resembles spam" : "resembles good mail"
+        text.reserveCapacity(160)
+        let strongest = FeatureGroup.allCases.max { (sums[$0.rawValue] - sums[$1.rawValue]) * Double(sign) < 0 }
+        switch strongest {
+        case .words, .pairs, nil: text += ", mainly in its text"
+        case .subject: text += ", mainly in its subject"
+        case .sender: text += ", mainly in the sender's name"
+        case .shape: text += ", mainly in its addresses, links and structure"
+        case .header: text += ", mainly in its header and sending host"
+        }
+        let words = strongestWords(features, sign: sign)
+        if !words.isEmpty { text += "; strongest words: " + words.joined(separator: ", ") }
+        if features.isNonLatin, weight > 0 { text += "; points are limited for non-Latin text" }
+        return text
+    }
+
+    /// Words with digits are left out: they say little, and may be codes.
+    private func strongestWords(_ features: MessageFeatures, sign: Int) -> [String] {
+        var best: [(strength: Int, letters: ArraySlice<UInt8>)] = []
+        var weakest = 0
+        for words in [features.subject, features.body] {
+            for word in words.all where word.range.count > 2 {
+                let strength = weights[word.hash.key(in: .words)] * sign
+                guard strength > weakest else { continue }
+                let letters = words[word]
+                if letters.contains(where: \.isDigit) || best.contains(where: { $0 == (strength, letters) }) { continue }
+                best.insert((strength, letters), at: best.count { $0.strength >= strength })
+                if best.count > Self.evidenceWordsMost { weakest = best.removeLast().strength }
+            }
+        }
+        return best.map { String(decoding: $0.letters, as: UTF8.self) }
+    }
+}
