@@ -43,12 +43,14 @@ struct ExplainCommand: NodeCommand {
         while let event = events.popFirst() {
             guard case .list(let ids) = event.fields["copies"] else { continue }
             for id in ids where seen.count < Explanations.longest && seen.insert(id).inserted {
-                do {
+                do throws(any Error) {
                     let copy: Explanation = try client.get("explain/\(AdminClient.escaped(id))")
                     messages.append(copy)
                     events += copy.events
-                } catch AdminClient.Failure.problem(let problem) {
-                    screen.warn(Table.harmless("chappe: warning: \(problem)"))
+                } catch {
+                    let complaint = Complaint(any: error)
+                    guard complaint.outcome == .notFound else { throw complaint }
+                    screen.warn(Table.harmless("chappe: warning: \(complaint)"))
                 }
             }
         }
