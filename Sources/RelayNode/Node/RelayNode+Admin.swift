@@ -10,6 +10,7 @@ import HostSystem
 import Intake
 import MailValues
 import NodeConfiguration
+import Quarantine
 import QueueEngine
 import QueueStorage
 import RoutingPolicy
@@ -28,7 +29,8 @@ extension RelayNode: AdminBackend, HealthSource {
         // A node that runs for one person, without the usual group, leaves its socket to that person.
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         let server = AdminServer(
-            settings, backend: self, cluster: self, operations: filter.operations, onRunning: opened)
+            settings, backend: self, cluster: self, operations: filter.operations + quarantine.operations,
+            onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }
             if let endpoint = admin.metrics {
@@ -213,7 +215,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        return problems + filter.problems
+        return problems + filter.problems + quarantine.problems
     }
 
     // MARK: Configuration

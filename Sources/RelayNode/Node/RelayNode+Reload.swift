@@ -7,6 +7,7 @@ import HostSystem
 import Intake
 import MailValues
 import NodeConfiguration
+import Quarantine
 import SMTPTransport
 import Synchronization
 import Telemetry
@@ -67,6 +68,7 @@ extension RelayNode {
     /// its TLS among it, stays as it is.
     private func adopt(_ plan: NodePlan) {
         filter.adopt(plan.configuration)
+        quarantine.adopt(plan.configuration.filter.quarantine)
         intake.adopt(filter.installed(in: plan.intake))
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)

@@ -13,6 +13,7 @@ import Intake
 import MailValues
 import NIOCore
 import NodeConfiguration
+import Quarantine
 import QueueEngine
 import QueueHandover
 import QueueStorage
@@ -48,6 +49,7 @@ package final class RelayNode: Sendable {
     let dispatcher: Dispatcher
     let knowledge: SharedKnowledge
     let filter: MailFilter
+    let quarantine: QuarantineService
     let intake: IntakeFlow
     let campaignWatch: CampaignWatch
     let authenticator: Authenticator
@@ -173,13 +175,17 @@ package final class RelayNode: Sendable {
         environment.metrics = metrics.registry
         filter = MailFilter(environment)
         filter.adopt(configuration)
+        quarantine = Self.quarantine(
+            seams, dispatcher, filter, cluster: cluster.sharing, metrics: metrics.registry)
+        quarantine.adopt(configuration.filter.quarantine)
         var random = SystemRandomNumberGenerator()
         intake = IntakeFlow(
             policy: filter.installed(in: plan.intake), store: store, feed: dispatcher, events: events,
             metrics: metrics,
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
-            ids: QueueIDSource(using: &random), gate: knowledge, clock: { WallClock.now() })
+            ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine,
+            clock: { WallClock.now() })
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
@@ -219,6 +225,7 @@ package final class RelayNode: Sendable {
         let loading = Task { await load() }
         let judging = Task { await campaignWatch.run() }
         let filtering = Task { await filter.run() }
+        let quarantining = Task { await quarantine.run(bar: intake.bar) }
         let watchdog = Task { await keepWatchdog() }
         publishInsideAddress()
         let reminding = Task { await remindOfLocalOrders() }
@@ -243,7 +250,9 @@ package final class RelayNode: Sendable {
         dispatcher.stop(grace: grace)
         await server.drain(grace: grace)
         filtering.cancel()
+        quarantining.cancel()
         await filtering.value
+        await quarantining.value
         failure = await loading.value
         campaignWatch.stop()
         await judging.value
