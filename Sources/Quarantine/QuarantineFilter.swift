@@ -37,7 +37,10 @@ struct QuarantineFilter: Codable, Sendable {
         }
         if let signature {
             let hardReasons = record.findings.filter { $0.utf8.contains(0x20) }
-            guard !hardReasons.isEmpty, hardReasons.allSatisfy({ $0.hasSuffix(" found \(signature)") }) else {
+            // A full list may lack some.
+            guard (1..<QuarantineRecord.findingsMost).contains(hardReasons.count),
+                hardReasons.allSatisfy({ $0.hasSuffix(" found \(signature)") })
+            else {
                 return []
             }
         }

@@ -38,7 +38,7 @@ package final class QuarantineService: Sendable {
         metrics.gauge("chappe_quarantine_messages", "Messages in this node's quarantine.") {
             Double(local.dispatcher.quarantined.count)
         }
-        metrics.gauge("chappe_quarantine_bytes", "Size of the messages in this node's quarantine.") {
+        metrics.gauge("chappe_quarantine_octets", "Size of the messages in this node's quarantine.") {
             Double(local.dispatcher.quarantined.values.reduce(0, +))
         }
     }

@@ -114,7 +114,7 @@ extension QuarantineService {
             try Task.checkCancellation()
             note(page.unanswered)
             for entry in page.entries {
-                for address in entry.recipients {
+                for address in Set(entry.recipients) {
                     guard let mailbox = audience.mailbox(address) else { continue }
                     let key = address.lowercased()
                     if digests[key]?.count != Digest.entriesMost { lines += 1 }
