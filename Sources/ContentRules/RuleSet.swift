@@ -5,7 +5,7 @@ import PatternMatching
 /// All rules, compiled. Threads may share it.
 package final class RuleSet: Sendable {
     /// The longest chain of rules that use each other.
-    static let nestingDeepest = 8
+    static let nestingDeepest = 16
 
     /// What the evaluation of one rule needs. It has no references, so reading it costs no reference counting.
     struct Step {
@@ -19,7 +19,8 @@ package final class RuleSet: Sendable {
     let reported: [Int]
     let conditions: [Condition]
     let areaScanners: [(area: RuleInput.Area, scanner: InputScanner)]
-    let headerScanners: [String: InputScanner]
+    /// For each header that rules use: its searches, and its number in `Condition.has`.
+    let headers: [String: (scanner: InputScanner?, number: Int?)]
     let brands: Brands
     private let scanners: [RuleInput: InputScanner]
 
@@ -31,23 +32,25 @@ package final class RuleSet: Sendable {
         self.rules = rules
         self.brands = brands
         reported = rules.indices.filter { rules[$0].isReported }
-        (steps, conditions) = try Self.link(definitions, rules)
+        let (steps, parser) = try Self.link(definitions, rules)
+        (self.steps, conditions) = (steps, parser.nodes)
         var scanners: [RuleInput: InputScanner] = [:]
         var areas: [(area: RuleInput.Area, scanner: InputScanner)] = []
-        var headers: [String: InputScanner] = [:]
+        var headers: [String: (scanner: InputScanner?, number: Int?)] = [:]
+        for (number, name) in parser.headerNames.enumerated() { headers[name] = (nil, number) }
         for input in definitions.flatMap(\.inputs) where scanners[input] == nil {
             let scanner = try InputScanner(input, definitions, previous: previous?.scanners[input]?.patterns)
             scanners[input] = scanner
             switch input {
             case .area(let area): areas.append((area, scanner))
-            case .header(let name): headers[name] = scanner
+            case .header(let name): headers[name, default: (nil, nil)].scanner = scanner
             }
         }
-        (self.scanners, areaScanners, headerScanners) = (scanners, areas, headers)
+        (self.scanners, areaScanners, self.headers) = (scanners, areas, headers)
     }
 
     package func examine(
-        _ view: MessageView, context: MailContext, circumstances: Circumstances = [], own: OwnNames
+        _ view: MessageView, context: MailContext, circumstances: Circumstances, own: OwnNames
     ) -> CheckResult {
         var evaluation = Evaluation(
             self, RuleMessage(view, context: context, circumstances: circumstances, own: own, brands: brands))
@@ -56,7 +59,7 @@ package final class RuleSet: Sendable {
 
     private static func link(
         _ definitions: [RuleDefinition], _ rules: [Rule]
-    ) throws(RuleProblem) -> ([Step], [Condition]) {
+    ) throws(RuleProblem) -> ([Step], ConditionParser) {
         var indices: [String: Int] = [:]
         for (index, rule) in rules.enumerated() {
             guard let first = indices.updateValue(index, forKey: rule.kind.name) else { continue }
@@ -87,6 +90,6 @@ package final class RuleSet: Sendable {
                 at: definitions[index].condition,
                 "`when` leads to a loop or through more than \(nestingDeepest) rules; remove a reference")
         }
-        return (steps, parser.nodes)
+        return (steps, parser)
     }
 }

@@ -21,6 +21,11 @@ package final class PatternSet: @unchecked Sendable {
             starts.append(sources.count)
             pattern.appendSource(to: &sources)
         }
+        // Hyperscan spends most of its compile time on an extra automaton for very short inputs, unless a pattern
+        // asks for the start of its match. This one does, and it never matches UTF-8.
+        starts.append(sources.count)
+        sources += #"\xFF\xFE\xFF\xFE[\xFE\xFF]"#.utf8 + [0]
+        let flags = patterns.map(\.flags) + [UInt32(HS_FLAG_SOM_LEFTMOST)]
         var database: OpaquePointer?
         var failure: UnsafeMutablePointer<hs_compile_error_t>?
         defer { hs_free_compile_error(failure) }
@@ -29,13 +34,14 @@ package final class PatternSet: @unchecked Sendable {
                 octets.baseAddress?.advanced(by: $0).assumingMemoryBound(to: CChar.self)
             }
             return hs_compile_multi(
-                texts, patterns.map(\.flags), patterns.indices.map { UInt32($0) }, UInt32(patterns.count),
+                texts, flags, flags.indices.map { UInt32($0) }, UInt32(flags.count),
                 UInt32(HS_MODE_BLOCK), nil, &database, &failure)
         }
         guard status == HS_SUCCESS, let database else {
             let index = Int(failure?.pointee.expression ?? -1)
             let message = failure.map { String(cString: $0.pointee.message) } ?? "Hyperscan error \(status)"
-            throw PatternError(index: index < 0 ? nil : index, description: Self.explained(message))
+            throw PatternError(
+                index: patterns.indices.contains(index) ? index : nil, description: Self.explained(message))
         }
         self.patterns = patterns
         self.database = database
@@ -52,7 +58,7 @@ package final class PatternSet: @unchecked Sendable {
         guard let scratch = idleScratch.withLock({ $0.popLast() }) ?? newScratch() else { return false }
         defer { idleScratch.withLock { $0.append(scratch) } }
         return withoutActuallyEscaping(found) { found in
-            var handler = found
+            var handler: Handler = found
             return withUnsafeMutablePointer(to: &handler) { handler in
                 text.withUnsafeBytes { octets in
                     hs_scan(

@@ -12,6 +12,8 @@ enum Condition: Sendable {
     case rule(Int)
     /// The number of a rule's entries that were found.
     case count(rule: Int)
+    /// An index into `ConditionParser.headerNames`.
+    case has(header: Int)
     case measure(Measure)
     case circumstance(Circumstances)
     case not(Int)
@@ -30,6 +32,7 @@ struct ConditionParser {
     struct Problem: Error, CustomStringConvertible { let description: String }
 
     private(set) var nodes: [Condition] = []
+    private(set) var headerNames: [String] = []
     private let ruleIndices: [String: Int]
     private var tokens: ArraySlice<String> = []
     private var usedRules: [Int] = []
@@ -70,13 +73,18 @@ struct ConditionParser {
     }
 
     private mutating func operand() throws(Problem) -> Int {
-        let isCount = skip("count")
+        let function = ["count", "has"].first { skip($0) }
         if skip("(") {
-            let inner = isCount ? add(.count(rule: try rule())) : try expression(level: 0)
+            let inner =
+                switch function {
+                case "count": add(.count(rule: try rule()))
+                case "has": add(.has(header: try header()))
+                default: try expression(level: 0)
+                }
             guard skip(")") else { throw expected("`)`") }
             return inner
         }
-        if isCount { throw expected("`(`") }
+        if function != nil { throw expected("`(`") }
         guard let node = tokens.first.flatMap(Self.builtIn) else { return add(.rule(try rule())) }
         tokens.removeFirst()
         return add(node)
@@ -95,6 +103,16 @@ struct ConditionParser {
         tokens.removeFirst()
         usedRules.append(index)
         return index
+    }
+
+    private mutating func header() throws(Problem) -> Int {
+        guard case .header(let name) = tokens.first.flatMap(RuleInput.init(headerName:)) else {
+            throw expected("a header name without a colon")
+        }
+        tokens.removeFirst()
+        if let index = headerNames.firstIndex(of: name) { return index }
+        headerNames.append(name)
+        return headerNames.count - 1
     }
 
     private mutating func skip(_ token: String) -> Bool { tokens.first == token && tokens.popFirst() != nil }

@@ -13,6 +13,7 @@ package struct RuleDefinition: Sendable {
     var condition: RuleEntry.Text?
 
     package var name: String { rule.kind.name }
+    package var mode: CheckMode { rule.mode }
     /// Nil for a sub-rule.
     package var kind: FindingKind? { rule.isReported ? rule.kind : nil }
 

@@ -15,6 +15,7 @@ struct Evaluation {
     private let set: RuleSet
     private let message: RuleMessage
     private var states: [State]
+    private var hasHeader: [Bool]
     /// The rule and the number of each search that was found, so that it counts once.
     private var found: Set<Int> = []
     private var matched: [(rule: Int, text: ArraySlice<UInt8>, range: Range<Int>)] = []
@@ -25,14 +26,18 @@ struct Evaluation {
         self.set = set
         self.message = message
         states = Array(repeating: State(), count: set.steps.count)
+        hasHeader = Array(repeating: false, count: set.headers.count)
         found.reserveCapacity(16)
         matched.reserveCapacity(16)
     }
 
     mutating func run() -> CheckResult {
         for (area, scanner) in set.areaScanners { area.read(message) { scan($0, with: scanner) } }
-        for field in message.view.fields {
-            if let scanner = set.headerScanners[field.name] { scan(field.decoded, with: scanner) }
+        let fields = message.view.fields
+        for index in fields.indices {
+            guard let use = set.headers[fields[index].name] else { continue }
+            if let number = use.number, !fields[index].raw.isEmpty { hasHeader[number] = true }
+            if let scanner = use.scanner { scan(fields[index].decoded, with: scanner) }
         }
         for rule in set.reported where matches(rule) {
             var quotes: [String] = []
@@ -45,6 +50,7 @@ struct Evaluation {
 
     private mutating func scan(_ text: ArraySlice<UInt8>, with scanner: InputScanner) {
         let isComplete = scanner.patterns.scan(text) { pattern, offset in
+            guard pattern < scanner.targets.count else { return }
             let target = scanner.targets[pattern]
             let end = text.startIndex + offset
             let range = end - target.lengthOctets..<end
@@ -53,7 +59,7 @@ struct Evaluation {
             else { return }
             states[target.rule].matchCount += 1
             if states[target.rule].matchCount <= Self.quotesMost {
-                matched.append((target.rule, text, range))
+                matched.append((target.rule, text, target.kind == .domains ? text.indices : range))
             }
         }
         if !isComplete {
@@ -89,6 +95,7 @@ struct Evaluation {
         case .measure(let measure): return measure.value(in: message)
         case .rule(let rule): isTrue = matches(rule)
         case .circumstance(let circumstance): isTrue = message.circumstances.contains(circumstance)
+        case .has(let header): isTrue = hasHeader[header]
         case .not(let operand): isTrue = value(operand) == 0
         case .binary(let sign, let first, let second):
             let left = value(first)
@@ -112,7 +119,10 @@ struct Evaluation {
     private func quote(rule: Int, into quotes: inout [String], visited: inout Set<Int>) {
         guard states[rule].matches == true, visited.insert(rule).inserted else { return }
         func add(_ text: String) {
-            if quotes.count < Self.quotesMost, !quotes.contains(text) { quotes.append(text) }
+            let core = String(text.drop { $0 == "\"" }.dropLast())
+            if quotes.count < Self.quotesMost, !quotes.contains(where: { $0.includes(core) }) {
+                quotes.append(text)
+            }
         }
         for item in seen where item.rule == rule { add(item.text.excerpt) }
         for item in matched where item.rule == rule {
@@ -123,7 +133,7 @@ struct Evaluation {
             switch set.conditions[node] {
             case .rule(let used), .count(let used): quote(rule: used, into: &quotes, visited: &visited)
             case .binary(_, let left, let right): pending += [right, left]
-            case .number, .measure, .circumstance, .not: break
+            case .number, .has, .measure, .circumstance, .not: break
             }
         }
     }

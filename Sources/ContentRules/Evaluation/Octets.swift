@@ -12,7 +12,13 @@ extension String {
     /// The most characters in one piece of evidence.
     static let excerptLongest = 100
 
-    var isASCII: Bool { utf8.allSatisfy { $0 < 0x80 } }
+    var isASCII: Bool { withOctets { $0.reduce(0, |) < 0x80 } }
+
+    /// A loop over these octets is several times faster than one over `utf8`.
+    func withOctets<Value>(_ body: (UnsafeBufferPointer<UInt8>) -> Value) -> Value {
+        var text = self
+        return text.withUTF8(body)
+    }
 
     /// The start of the text, on one line.
     var excerpt: String {
@@ -22,10 +28,7 @@ extension String {
     }
 
     /// Whether the text contains `part`, ignoring ASCII case.
-    func includes(_ part: String) -> Bool {
-        var text = self
-        return text.withUTF8 { $0.includes(part) }
-    }
+    func includes(_ part: String) -> Bool { withOctets { $0.includes(part) } }
 }
 
 extension RandomAccessCollection<UInt8> where Index == Int {
@@ -33,8 +36,7 @@ extension RandomAccessCollection<UInt8> where Index == Int {
 
     /// Whether the octets contain `part`, ignoring ASCII case.
     func includes(_ part: String) -> Bool {
-        var part = part
-        return part.withUTF8 { part in
+        part.withOctets { part in
             guard !part.isEmpty, count >= part.count else { return false }
             return (startIndex..<endIndex - part.count + 1).contains { start in
                 part.indices.allSatisfy { self[start + $0].lowercased == part[$0].lowercased }
@@ -47,6 +49,7 @@ extension ArraySlice<UInt8> {
     /// The text in `range`. For an empty range, the nearby text of the same line.
     func context(of range: Range<Int>) -> String {
         guard range.isEmpty else { return self[range].text }
+        if count <= String.excerptLongest { return text }
         let before = self[..<range.lowerBound].suffix(50)
         let start = before.dropLast().lastIndex(of: 0x0A).map { $0 + 1 } ?? before.startIndex
         var end = self[range.upperBound...].prefix(25).prefix { $0 >= 0x20 }.endIndex
@@ -63,9 +66,18 @@ extension [UInt8] {
         let start = count
         self += text
         let (end, words) = withUnsafeMutableBufferPointer { buffer in
-            let octets = buffer
+            let (octets, raw) = (buffer, UnsafeMutableRawBufferPointer(buffer))
             var (read, write, words, wasSpace) = (start, start, 0, 1)
             while read < octets.count {
+                if read &+ 8 <= octets.count,
+                    case let block = raw.loadUnaligned(fromByteOffset: read, as: UInt64.self),
+                    let starts = Self.wordStarts(inPlain: block.littleEndian, wasSpace: wasSpace)
+                {
+                    wasSpace = octets[read &+ 7] == 0x20 ? 1 : 0
+                    raw.storeBytes(of: block, toByteOffset: write, as: UInt64.self)
+                    (read, write, words) = (read &+ 8, write &+ 8, words &+ starts)
+                    continue
+                }
                 var octet = octets[read]
                 read &+= 1
                 if octet >= 0xC2, let (plain, length) = Self.replacement(octets[(read - 1)...]) {
@@ -84,6 +96,16 @@ extension [UInt8] {
         }
         removeLast(count - end)
         return words
+    }
+
+    /// The number of words that start in eight octets. Nil unless they are printable ASCII with single spaces.
+    private static func wordStarts(inPlain block: UInt64, wasSpace: Int) -> Int? {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let highBits = ones << 7
+        let unusual: UInt64 = (block | (block &- ones << 5)) & highBits
+        let spaces: UInt64 = ~(block &+ ones &* 0x5F) & highBits
+        let afterSpace: UInt64 = spaces << 8 | UInt64(wasSpace) << 7
+        return unusual == 0 && spaces & afterSpace == 0 ? afterSpace.nonzeroBitCount : nil
     }
 
     private static func replacement(

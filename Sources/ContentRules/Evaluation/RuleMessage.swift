@@ -47,6 +47,7 @@ final class RuleMessage {
         linkHosts = links.compactMap(\.host).filter { names.insert($0.name).inserted }
         fileCount = view.parts.count(where: \.isFile)
         imageFileCount = view.parts.count { $0.isFile && $0.type.hasPrefix("image/") }
+        text.reserveCapacity(view.texts.reduce(256) { $0 + $1.visible.count })
         text.appendSearchable(Array((view.subject ?? "").utf8))
         for part in view.texts {
             text.append(0x0A)
@@ -80,10 +81,12 @@ final class RuleMessage {
             return inner.lastIndex(of: 0x40).map { (inner[..<$0], inner[($0 + 1)...]) }
         }
 
+    lazy var receivedCount = view.fields.count { $0.name == "received" }
+
     /// The Received fields that the client sent, newest first. Nil if the client is unknown or the chain is long.
     lazy var earlierHops: ArraySlice<ReceivedHop>? = {
         guard let client = context.client,
-            view.fields.count(where: { $0.name == "received" }) <= Self.hopsMost
+            receivedCount <= Self.hopsMost
         else { return nil }
         // A saved or forwarded message already has the field that records this client.
         let hops = view.hops

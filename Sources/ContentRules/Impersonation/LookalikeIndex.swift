@@ -38,23 +38,24 @@ struct LookalikeIndex: Sendable {
                 if isTypo || entry.skeleton == skeleton { return "\(host.name) resembles \(entry.domain)" }
             }
         }
-        return embeddedDomain(host).map { "\(host.name) is not in \($0)" }
+        return embeddedDomain(host, label: label).map { "\(host.name) is not in \($0)" }
     }
 
     /// `example.org.other.test` and `example-org.test`.
-    private func embeddedDomain(_ host: HostName) -> String? {
-        let name = Array(host.name.utf8)
-        let end = name.count - host.registrableDomain.utf8.count + host.mainLabel.utf8.count
-        let start = name.prefix(max(end, 0)).dropFirst(host.name.hasPrefix("www.") ? 4 : 0)
-        guard start.contains(where: { !$0.isAlphanumeric }) else { return nil }
-        let labels = start.split(separator: 0x2E).prefix(3).map(\.text)
-        let dotted = host.mainLabel.utf8.map { $0 == 0x2D ? 0x2E : $0 }.text
-        return [labels.prefix(2).joined(separator: "."), labels.joined(separator: "."), dotted].first(
-            where: domains.contains)
+    private func embeddedDomain(_ host: HostName, label: String) -> String? {
+        let dotted = label.withOctets { $0.contains(0x2D) ? $0.map { $0 == 0x2D ? 0x2E : $0 }.text : nil }
+        if let dotted, domains.contains(dotted) { return dotted }
+        return host.name.withOctets { name in
+            let start = name.dropFirst(host.name.hasPrefix("www.") ? 4 : 0).dropLast(
+                host.registrableDomain.utf8.count)
+            guard start.count(where: { $0 == 0x2E }) >= 2 else { return nil }
+            let ends = start.indices.filter { start[$0] == 0x2E }.prefix(3)
+            return ends.map { start[..<$0].text }.first(where: domains.contains)
+        }
     }
 
     private static func skeleton(_ label: String) -> [UInt8] {
-        Array(Skeleton.of(label.hasPrefix("xn--") ? Domain(label).uLabel.name : label).utf8)
+        Skeleton.of(label.hasPrefix("xn--") ? Domain(label).uLabel.name : label)
     }
 
     private static func keys(_ skeleton: [UInt8]) -> [Int] {
@@ -79,5 +80,7 @@ struct LookalikeIndex: Sendable {
 
 extension HostName {
     /// `example` for `www.example.co.uk`.
-    var mainLabel: String { String(Substring(registrableDomain.utf8.prefix { $0 != 0x2E })) }
+    var mainLabel: String {
+        registrableDomain.withOctets { UnsafeBufferPointer(rebasing: $0.prefix { $0 != 0x2E }).text }
+    }
 }

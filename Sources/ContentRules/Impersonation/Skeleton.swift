@@ -15,7 +15,15 @@ enum Skeleton {
         return Dictionary(pairs) { first, _ in first }
     }()
 
-    static func of(_ text: String) -> String { words(of: text).joined() }
+    static func of(_ text: String) -> [UInt8] {
+        guard text.isASCII else { return Array(words(of: text).joined().utf8) }
+        var skeleton: [UInt8] = []
+        skeleton.reserveCapacity(text.utf8.count)
+        text.withOctets {
+            for octet in $0 where octet.isAlphanumeric { append(octet.lowercased, to: &skeleton) }
+        }
+        return skeleton
+    }
 
     static func words(of text: String) -> [String] {
         var words: [String] = []
@@ -40,7 +48,7 @@ enum Skeleton {
 
     /// The words that look Latin but have letters of other alphabets, or invisible characters between letters.
     static func disguisedWords(in text: String) -> [String] {
-        guard text.utf8.contains(where: { $0 >= 0xCD }) else { return [] }
+        guard text.withOctets(mayBeDisguised) else { return [] }
         return Array(text.unicodeScalars).split { $0.isASCII && !UInt8($0.value).isLetter }.filter { word in
             let latin = word.count(where: \.isASCII)
             guard latin < word.count else { return false }
@@ -52,6 +60,21 @@ enum Skeleton {
             let inner = word.drop { !$0.isASCII }.reversed().drop { !$0.isASCII }
             return inner.contains { isInvisible($0) && $0.value != 0xAD }
         }.map { String(String.UnicodeScalarView($0)) }
+    }
+
+    /// A quick test of the UTF-8 that most text fails.
+    private static func mayBeDisguised(_ octets: UnsafeBufferPointer<UInt8>) -> Bool {
+        guard octets.reduce(0, |) >= 0x80 else { return false }
+        return octets.indices.contains { index in
+            guard octets[index] >= 0xCD else { return false }
+            let followsLetter = index > 0 && octets[index - 1].isLetter
+            switch (octets[index], octets[index + 1]) {
+            case (0xF0, 0x9D): return true
+            case (...0xD6, _): return followsLetter || octets.dropFirst(index + 2).first?.isLetter == true
+            case (0xE2, 0x80): return followsLetter && !(0x90...0xA9).contains(octets[index + 2])  // punctuation
+            default: return followsLetter
+            }
+        }
     }
 
     private static let mathematicalLetters: ClosedRange<UInt32> = 0x1D400...0x1D6A3

@@ -30,6 +30,10 @@ enum HostRules {
         Rule("_host.numbered") { numbered($0.reverseName, after: $0.context.client) },
         Rule("_helo.numbered") { numbered($0.hello, after: $0.context.client) },
         Rule("_helo.bare-domain") { $0.hello?.name == $0.hello?.registrableDomain ? $0.hello?.name : nil },
+        Rule("_helo.of-sender") {
+            guard let hello = $0.hello, hello.name != hello.registrableDomain else { return nil }
+            return [$0.authorDomain, $0.senderDomain].contains(hello.registrableDomain) ? "" : nil
+        },
         Rule("_helo.other-domain") {
             guard let hello = $0.hello, let reverse = $0.reverseName else { return nil }
             return hello.registrableDomain != reverse.registrableDomain

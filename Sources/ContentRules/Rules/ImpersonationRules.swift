@@ -50,6 +50,17 @@ enum ImpersonationRules {
         Rule("_brand.in-name") {
             $0.brands.foreignBrand(in: $0.nameWords, host: $0.author?.host) == nil ? nil : $0.author?.shown
         },
+        Rule("_brand.in-address") {
+            guard let author = $0.author else { return nil }
+            let brand = $0.brands.foreignBrand(in: Skeleton.words(of: author.address), host: author.host)
+            return brand == nil ? nil : author.address
+        },
+        Rule("_brand.in-link") { message in
+            message.linkHosts.prefix(linkHostsMost).first {
+                !message.brands.owns($0)
+                    && message.brands.foreignBrand(in: Skeleton.words(of: $0.name), host: $0) != nil
+            }?.name
+        },
         Rule("_brand.is-name") { $0.brands.foreignBrand(in: [$0.nameWords.joined()], host: $0.author?.host) },
         Rule("_brand.in-subject") {
             $0.brands.foreignBrand(in: Skeleton.words(of: $0.view.subject ?? ""), host: $0.author?.host)

@@ -11,6 +11,11 @@ enum LinkRules {
         ]
         .compactMap { Network($0) })
 
+    /// Mail gateways rewrite links to these domains, and replies quote them.
+    private static let linkCheckers: Set = [
+        "outlook.com", "urldefense.com", "proofpoint.com", "mimecast.com",
+    ]
+
     static let all: [Rule] = [
         Rule(
             "link.disguised-host", 3, "The host of a link is written in a disguised form", cause: "link-host"
@@ -43,6 +48,16 @@ enum LinkRules {
         Rule("_link.to-author") { message in
             message.linkHosts.contains { $0.registrableDomain == message.authorDomain } ? "" : nil
         },
+        Rule("_link.one-target") { message in
+            let anchors = message.links.filter { $0.source == .anchor }
+            return anchors.count >= 3 && anchors.allSatisfy { $0.url == anchors[0].url }
+                ? anchors[0].url.text : nil
+        },
+        Rule("_link.many-subdomains") { message in
+            let domain = message.linkHosts.first?.registrableDomain
+            return message.linkHosts.count >= 4
+                && message.linkHosts.allSatisfy { $0.registrableDomain == domain } ? domain : nil
+        },
         Rule("_link.has-recipient") {
             guard let address = $0.context.recipients.first?.description else { return nil }
             return $0.links.first { $0.path.contains(0x40) && $0.path.includes(address) }?.host?.name
@@ -64,7 +79,7 @@ enum LinkRules {
                 continue
             }
             if domain == message.authorDomain || domain == message.senderDomain { continue }
-            if domain == message.reverseName?.registrableDomain { continue }
+            if linkCheckers.contains(domain) || domain == message.reverseName?.registrableDomain { continue }
             return "shows \(shown.name) and leads to \(host.name)"
         }
         return nil

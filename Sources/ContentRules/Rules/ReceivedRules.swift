@@ -5,7 +5,7 @@ import MessageAnalysis
 /// Compares the Received fields with the client that sent them.
 enum ReceivedRules {
     static let all: [Rule] = [
-        Rule("_received.none") { $0.earlierHops?.isEmpty == true ? "" : nil },
+        Rule("_received.none") { $0.receivedCount <= 2 && $0.earlierHops?.isEmpty == true ? "" : nil },
         Rule("_received.few") { $0.earlierHops.map { $0.count <= 2 } == true ? "" : nil },
         Rule("_received.by-other", check: otherServer),
         // The field says that the client handed the message to a server, but the client itself delivers it.

@@ -62,7 +62,7 @@ enum SenderRules {
             let isRelated = $0.nameWords.contains {
                 $0.utf8.count > 1 && address.includes(String($0.prefix(3)))
             }
-            return isRelated || address.hasPrefix(initials) ? nil : author.shown
+            return isRelated || address.starts(with: initials.utf8) ? nil : author.shown
         },
         Rule("_from.name-has-recipient-domain") {
             guard let author = $0.author, let domain = $0.context.recipients.first?.domain.name else {

@@ -5,7 +5,8 @@ _phish.verify:
   words: [verify|confirm|validate|update|restore|reactivate|unlock your account|identity|billing|payment|wallet|mailbox|records|information,
     account verification, bestätigen|aktualisieren|verifizieren sie ihre|ihr,
     vérifier|confirmer votre compte|identité, verifique|actualice|confirme su cuenta,
-    atualize|confirme seus dados, regularize, verifieer uw]
+    atualize|confirme seus dados, regularize, verifieer uw, identität bestätigen, atualização cadastral,
+    verifica il tuo account, 本人確認, 情報を更新, ご利用確認, 验证您的, подтвердите]
 
 _phish.threat:
   in: text
@@ -14,7 +15,9 @@ _phish.threat:
     temporarily|permanently suspended|locked|limited|restricted|deleted, account suspension|closure|termination,
     unusual|suspicious activity|sign-in|login, unauthorized access, avoid suspension|interruption|losing,
     final|last warning, subscription has expired, payment failed|declined, gesperrt, suspendu, suspendida,
-    bloqueada|bloqueado, geblokkeerd]
+    bloqueada|bloqueado, geblokkeerd, sospeso, suspensa|suspensão, eingeschränkt, letzte mahnung|erinnerung,
+    action required, storage is full, photos|videos|account|mailbox will be deleted, pontos expiram|expirando,
+    利用を制限, 一時的に停止, 不正利用, заблокирован]
 
 _phish.greeting:
   in: opening
@@ -24,13 +27,17 @@ _phish.greeting:
 _phish.parcel:
   in: text
   words: [package|parcel|shipment is waiting|pending|suspended, unable to deliver your package|parcel,
-    customs|redelivery fee|fees, confirm your delivery|shipping, incomplete address, zollgebühren, alfândega]
+    customs|redelivery fee|fees, confirm your delivery|shipping, incomplete address, zollgebühren, alfândega,
+    delivery attempt failed, schedule your delivery, ihr paket wartet|konnte, votre colis est|attend,
+    encomenda retida|taxada, uw pakket]
 
 _phish.prize:
   in: text
   words: [you have won, you've won, been selected|chosen to receive|participate,
     claim your prize|reward|gift|bonus|free|tokens, lucky winner, exclusive reward, sie haben gewonnen,
-    sie wurden ausgewählt, vous avez gagné, has ganado, você ganhou]
+    sie wurden ausgewählt, vous avez gagné, has ganado, você ganhou, you have been selected|chosen,
+    you've been selected|chosen, short survey, answer and|& win, herzlichen glückwunsch, kurze umfrage,
+    gewinnen sie, gefeliciteerd, félicitations, resgate seus|agora]
 
 _text.bait:
   when: _phish.verify or _phish.threat or _phish.parcel or _phish.prize or phish.mailbox or phish.wallet
@@ -83,6 +90,26 @@ phish.mailbox:
     upgrade|re-validate|revalidate your mailbox|webmail|email, release pending messages]
   when: not _thread.reference
 
+phish.credentials:
+  summary: The reader is asked to send a password by mail
+  weight: 3
+  cause: phishing
+  silenced-by: [own-client]
+  in: text
+  words: ['password:|password..', 'username:|username..', 'confirm|retype password', webmail, 'date of birth:',
+    failure to]
+  at-least: 3
+  when: links <= 1 and not _thread.reference
+
+phish.document:
+  summary: A shared document or invoice is at an anonymous place
+  weight: 2
+  cause: phishing
+  in: text
+  words: [view|review|download|open document|documents|invoice, shared a document|file, new voicemail|fax,
+    purchase order, remittance advice, nota fiscal, factura]
+  when: _link.only-foreign and _link.suspect
+
 phish.wallet:
   summary: The text asks for access to a crypto wallet
   weight: 2
@@ -123,7 +150,7 @@ _fee.phrases:
 
 fraud.advance-fee:
   summary: The text has phrases of advance-fee fraud
-  weight: 2
+  weight: 2.5
   cause: fraud
   when: count(_fee.phrases) >= 3 and words < 1200
 

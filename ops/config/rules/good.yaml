@@ -17,6 +17,13 @@ good.patch:
   in: text
   words: ['@@ -', diff --git|-u, 'signed-off-by:']
 
+good.own-site:
+  summary: The client, the sender and many links belong to one organisation
+  weight: -1.5
+  cause: own-site
+  when: links >= 8 and words >= 150 and _link.to-author and (_host.of-author or _helo.of-sender and not
+    _helo.other-domain) and not (_host.poor or _link.suspect or _text.bait or _from.free)
+
 good.signed:
   summary: The message has a PGP or S/MIME signature, which was not verified
   weight: -1

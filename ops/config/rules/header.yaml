@@ -1,43 +1,17 @@
 # Missing, malformed and forged headers.
 
-_has.date:
-  header: Date
-  pattern: '^.'
-
-_has.message-id:
-  header: Message-ID
-  pattern: '^.'
-
-_has.to:
-  header: [To, Cc]
-  pattern: '^.'
-
-_has.subject:
-  header: Subject
-  pattern: '^.'
-
-_has.mime-version:
-  header: MIME-Version
-  pattern: '^.'
-
-_has.mime-ole:
-  header: X-MimeOLE
-  pattern: '^.'
-
 _has.list:
-  header: [List-Id, List-Unsubscribe, List-Post, Mailing-List]
-  pattern: '^.'
+  when: has(List-Id) or has(List-Unsubscribe) or has(Mailing-List)
 
 _thread.reference:
-  header: [In-Reply-To, References]
-  pattern: '@'
+  when: has(In-Reply-To) or has(References)
 
 header.bare:
   summary: Most of the usual headers are missing
   weight: 2.5
   cause: header-form
   silenced-by: [own-client, bounce]
-  when: _has.date + _has.message-id + _has.to + _has.subject <= 1
+  when: has(Date) + has(Message-ID) + has(To) + has(Subject) <= 1
 
 header.broken:
   summary: A line in the header section is not a header
@@ -48,28 +22,26 @@ header.broken:
   words: broken-header
 
 header.eight-bit:
-  summary: A header has octets that are not valid UTF-8
-  weight: 0.8
+  summary: A header has 8-bit characters that are not encoded
+  weight: 0.5
   cause: header-form
-  silenced-by: [own-client, bounce]
-  in: headers
-  words: "\uFFFD"
+  silenced-by: [own-client, bounce, authenticated]
+  in: defect
+  words: 8bit-header
 
 header.needless-encoding:
   summary: The subject is plain ASCII but encoded in base64
   weight: 1.2
   cause: subject-style
   silenced-by: [own-client, mailing-list]
-  in: headers
-  pattern: '\nSubject: =\?(iso-8859-1|us-ascii|windows-125.|koi8-r)\?B\?'
-  when: _subject.ascii and not _thread.reference
+  when: _subject.needless-encoding and not _thread.reference
 
 header.placeholder:
   summary: A placeholder of a bulk mail program was not filled in
-  weight: 3
+  weight: 2.5
   cause: placeholder
   silenced-by: [bounce]
-  in: [headers, text]
+  in: [text, from-name]
   words: ['%rnd|%random|%rand', '%to_email|%from_name|%from_email|%current_date_time|%message_body',
     '{%|[% email|rand', '[[-email-]]|[-email-]|##email##|[[-domain-]]']
 
@@ -86,8 +58,7 @@ header.script:
   weight: 0.7
   cause: mailer
   silenced-by: [own-client]
-  header: [X-PHP-Originating-Script, X-PHP-Script]
-  pattern: '^.'
+  when: has(X-PHP-Originating-Script) or has(X-PHP-Script)
 
 header.injected-script:
   summary: The sending script looks planted on a web server
@@ -101,7 +72,7 @@ date.missing:
   weight: 0.5
   cause: header-form
   silenced-by: [own-client, bounce]
-  when: not _has.date
+  when: not has(Date)
 
 date.impossible-zone:
   summary: The time zone does not exist
@@ -123,7 +94,7 @@ message-id.missing:
   weight: 0.5
   cause: header-form
   silenced-by: [own-client, bounce]
-  when: not _has.message-id
+  when: not has(Message-ID)
 
 _message-id.valid:
   header: Message-ID
@@ -131,10 +102,10 @@ _message-id.valid:
 
 message-id.malformed:
   summary: The Message-ID is malformed
-  weight: 1.3
+  weight: 1.5
   cause: header-form
   silenced-by: [own-client, bounce]
-  when: _has.message-id and not _message-id.valid
+  when: has(Message-ID) and not _message-id.valid
 
 _message-id.outlook:
   header: Message-ID
@@ -228,7 +199,7 @@ _type.html:
 
 mailer.outlook-id:
   summary: It names Outlook Express, but the Message-ID has another form
-  weight: 1.5
+  weight: 2
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
   header: X-Mailer
@@ -258,10 +229,10 @@ mailer.boundary-time:
 
 mailer.outlook-incomplete:
   summary: It names Outlook Express, but X-MimeOLE is missing
-  weight: 1.5
+  weight: 2
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
-  when: _mailer.outlook-express and not (_has.mime-ole or _thread.reference)
+  when: _mailer.outlook-express and not (has(X-MimeOLE) or _thread.reference)
 
 mailer.outlook-cyrillic:
   summary: It has the fixed headers of a bulk mail program that poses as Outlook Express
@@ -277,7 +248,7 @@ mailer.bat:
   weight: 3
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
-  when: _mailer.bat and (_has.mime-ole or _boundary.outlook or not (_message-id.bat or _thread.reference))
+  when: _mailer.bat and (has(X-MimeOLE) or _boundary.outlook or not (_message-id.bat or _thread.reference))
 
 mailer.mozilla:
   summary: It names Thunderbird, but has the marks of Outlook
@@ -308,7 +279,7 @@ to.missing:
   weight: 0.7
   cause: recipients
   silenced-by: [own-client, mailing-list, bounce]
-  when: not _has.to
+  when: not (has(To) or has(Cc))
 
 to.undisclosed:
   summary: The recipients are not disclosed

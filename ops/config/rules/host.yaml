@@ -2,15 +2,15 @@
 
 _host.line-word:
   in: reverse-name
-  pattern: '(^|[-.0-9])([axsv]?dsl|dyn|dial|ppp|pool|dhcp|cable|catv|cpe|broadband|dip[0.]|hsd1|res\.|client|cust|user|home|gprs|bb\.)'
+  pattern: 'dsl|dyn|dial|ppp|pool|dhcp|cable|catv|cpe|broad|\.dip|hsd1|\.res\.|client|cust|user|home|gprs|\.bb\.|abo\.'
 
 _host.digits:
   in: reverse-name
-  pattern: ['\d[-._x]\d', '\d\d\d.*\..*\.', 'dsl\.']
+  pattern: ['\d[-._x]\d', '\d\d\d.*\..*\.', '\d.*dsl']
 
 _host.server-word:
   in: reverse-name
-  pattern: '(^|[-.0-9])(e?mail|smtp|mx|mta|relay|out|list|bounce)'
+  pattern: ['mail|smtp|relay|list|bounce|outbound', '(^|[-.])(mx|mta|out)[-.0-9]']
 
 _host.static:
   in: reverse-name
@@ -32,6 +32,15 @@ host.generic:
 
 _host.poor:
   when: not own-client and (host.dynamic or host.generic or host.no-reverse-name)
+
+host.rented:
+  summary: The client has the default name of a rented server
+  weight: 1
+  cause: host
+  silenced-by: [own-client]
+  in: reverse-name
+  domains: [vps.ovh.net, vps.ovh.ca, vps.ovh.us, compute.amazonaws.com, bc.googleusercontent.com,
+    contaboserver.net, vultrusercontent.com, linodeusercontent.com, colocrossing.com, hostwindsdns.com]
 
 helo.address:
   summary: The HELO name is an IP address
@@ -90,17 +99,29 @@ helo.provider:
   when: _host.poor or _helo.other-domain
 
 helo.borrowed:
-  summary: A dial-up host greets with another domain
+  summary: A customer line greets with a bare domain
   weight: 1.2
   cause: helo
   silenced-by: [own-client]
-  when: host.dynamic and (_helo.other-domain or _helo.bare-domain)
+  when: (host.dynamic or host.generic) and _host.suspect and _helo.bare-domain
 
 _helo.poor:
   when: not own-client and (helo.address or helo.localhost or helo.no-dot or helo.invalid or helo.provider)
 
 _host.suspect:
-  when: (_host.poor or _helo.poor) and not authenticated
+  when: (_host.poor or _helo.poor) and not (authenticated or good.reply or _helo.of-sender and not
+    _helo.numbered)
+
+_host.doubtful:
+  when: _host.suspect or not (own-client or authenticated or forwarded) and (host.desktop-direct or
+    host.stranger-direct or received.forged-handover)
+
+host.stranger-direct:
+  summary: The message starts at a host that has no relation to its sender
+  weight: 1.3
+  cause: route
+  silenced-by: [own-client, forwarded, authenticated]
+  when: _host.unrelated and not (_thread.reference or _has.list or has(DKIM-Signature)) and _received.none
 
 host.direct:
   summary: A host that is not set up as a mail server delivers directly
@@ -121,14 +142,14 @@ host.desktop-direct:
   weight: 2.8
   cause: route
   silenced-by: [own-client, forwarded, authenticated]
-  when: _mailer.desktop and _received.none
+  when: _mailer.desktop and not (good.reply or _has.list) and _received.none
 
 received.forged-handover:
   summary: Received claims that the client passed the message to another server
   weight: 3
   cause: route
   silenced-by: [own-client, forwarded, authenticated]
-  when: _received.from-client and (_received.by-other or _host.suspect)
+  when: (_host.suspect or _host.unrelated) and _received.from-client and (_received.by-other or _host.suspect)
 
 received.forged-server:
   summary: The newest Received header was not written by the client
@@ -142,7 +163,8 @@ received.unrelated-server:
   weight: 1
   cause: route
   silenced-by: [own-client, forwarded, authenticated]
-  when: _host.unrelated and _received.few and _received.by-other and not _thread.reference
+  when: not (_thread.reference or has(DKIM-Signature)) and _host.unrelated and _received.few and
+    _received.by-other
 
 received.dynamic-server:
   summary: Received claims that a dial-up line is a mail server

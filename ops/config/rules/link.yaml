@@ -1,5 +1,8 @@
 # Where links lead.
 
+_link.only-foreign:
+  when: links > 0 and not (_thread.reference or _text.quote or _link.to-author)
+
 link.shows-other:
   summary: The text of a link names another site than its target
   weight: 0.6
@@ -23,7 +26,8 @@ link.free-hosting:
     trycloudflare.com, core.windows.net, azurewebsites.net, netlify.app, vercel.app, glitch.me, repl.co,
     onrender.com, weebly.com, weeblysite.com, wixsite.com, webflow.io, 000webhostapp.com, ngrok.io,
     ngrok-free.app, digitaloceanspaces.com, linodeobjects.com, backblazeb2.com, on.aws, telegra.ph, duckdns.org,
-    ddns.net, hopto.org]
+    ddns.net, hopto.org, cloudapp.azure.com, host.secureserver.net, webnode.com, mybluehost.me, surge.sh,
+    myqcloud.com, googleusercontent.com]
   when: not _thread.reference
 
 link.free-page:
@@ -110,14 +114,49 @@ link.only:
   weight: 1
   cause: little-text
   silenced-by: [own-client]
-  when: links > 0 and words <= 6 and files = 0 and not _thread.reference
+  when: links > 0 and words <= 6 and visible-octets < 150 and files = 0 and _link.only-foreign
 
 link.from-suspect-host:
   summary: A suspect host sends a short text with a link to another site
   weight: 1.5
   cause: little-text
   silenced-by: [own-client]
-  when: _host.suspect and link-hosts = 1 and words < 200 and not (_link.to-author or _thread.reference)
+  when: _host.doubtful and link-hosts = 1 and words < 300 and not (_link.to-author or _thread.reference)
+
+link.coded-front-page:
+  summary: The only linked site gets nothing but a code
+  weight: 1.3
+  cause: link-path
+  in: url
+  pattern: '^http://[^/]+/?\?[a-z0-9]+(=[0-9a-f]{8}|$)'
+  when: _link.only-foreign and (link-hosts = 1 or _link.many-subdomains)
+
+link.random-subdomains:
+  summary: All links lead to different hosts of one foreign domain
+  weight: 2
+  cause: link-pattern
+  when: _link.only-foreign and not _has.list and _link.many-subdomains
+
+link.one-target:
+  summary: Links with different texts all lead to the same foreign page
+  weight: 2
+  cause: link-pattern
+  when: _link.only-foreign and _link.one-target
+
+link.hidden-sender:
+  summary: An HTML message links only to anonymous places
+  weight: 1.5
+  cause: link-pattern
+  when: tags > 0 and link-hosts <= 2 and _link.only-foreign and _link.suspect and (linked-images > 0 or not
+    (authenticated and link.shortener))
+
+link.false-newsletter:
+  summary: A newsletter has no list headers and no link to its sender
+  weight: 1.5
+  cause: link-pattern
+  in: link-text
+  words: [unsubscribe, opt out, opt-out, abmelden, afmelden, désabonner]
+  when: _link.only-foreign and not _has.list and (_host.doubtful or _link.suspect or _received.none)
 
 link.broken-on-purpose:
   summary: The reader is asked to repair or type a link

@@ -16,17 +16,17 @@ offer.pills:
   summary: The text sells prescription drugs
   weight: 3
   cause: offer
-  when: count(_pills.names) + count(_pills.sales) >= 3 and words < 1000
+  when: count(_pills.names) + count(_pills.sales) >= 3 and words < 1000 and not _thread.reference
 
 offer.pills-short:
   summary: A short text names drugs and has a link
   weight: 2
   cause: offer
-  when: (_pills.names or _pills.sales) and words < 150 and links > 0 and not _thread.reference
+  when: (_pills.names or _pills.sales) and words < 150 and _link.only-foreign
 
 offer.pills-subject:
   summary: The subject names goods that spam sells
-  weight: 2.5
+  weight: 2
   cause: offer-subject
   header: Subject
   words: [viagra, cialis, levitra, xanax, valium, phentermine, meds, penis, erection|erections, rolex,
@@ -63,7 +63,7 @@ offer.potency:
   summary: The text sells potency or enlargement
   weight: 2.8
   cause: offer
-  when: count(_potency.phrases) >= 2 and words < 500
+  when: count(_potency.phrases) >= 2 and words < 500 and not _thread.reference
 
 _diet.phrases:
   in: text
@@ -74,7 +74,7 @@ offer.diet:
   summary: The text sells weight loss
   weight: 2
   cause: offer
-  when: count(_diet.phrases) >= 3 and words < 700
+  when: count(_diet.phrases) >= 3 and words < 700 and not _thread.reference
 
 _replica.phrases:
   in: text
@@ -126,7 +126,7 @@ offer.casino:
   summary: The text advertises gambling
   weight: 2.2
   cause: offer
-  when: count(_casino.phrases) >= 2 and words < 400
+  when: count(_casino.phrases) >= 2 and words < 400 and not _thread.reference
 
 _credit.phrases:
   in: text
@@ -190,6 +190,25 @@ offer.web-services:
   at-least: 2
   when: words < 400 and not _thread.reference
 
+offer.supplier:
+  summary: An unknown factory offers its products
+  weight: 2
+  cause: offer
+  in: text
+  words: [professional|leading manufacturer|supplier|factory, our factory, in|from china,
+    competitive|best price|prices, free sample|samples, dear sir|manager|purchasing, our catalog|catalogue,
+    we specialize|specialized in, whatsapp|wechat, moq|odm]
+  at-least: 3
+  when: words < 600 and not _thread.reference
+
+offer.stock-ticker:
+  summary: A message without links quotes a share at a few cents
+  weight: 2.5
+  cause: offer
+  in: text
+  words: ['price:|at:|close:|now:|currently:|current: $0|0', '.pk']
+  when: count(_stock.phrases) >= 2 and links = 0 and not _thread.reference
+
 offer.invoices:
   summary: The text sells Chinese tax invoices
   weight: 3
@@ -203,7 +222,7 @@ offer.from-suspect-host:
   weight: 2
   cause: offer
   silenced-by: [own-client]
-  when: (_host.suspect or host.desktop-direct) and not _thread.reference and (_pills.names or _pills.sales or
+  when: _host.doubtful and not (_thread.reference or _link.to-author) and (_pills.names or _pills.sales or
     _potency.phrases or _diet.phrases or _replica.phrases or _stock.phrases or _casino.phrases or
     _credit.phrases or _adult.phrases or _software.sales)
 

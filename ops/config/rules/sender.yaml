@@ -52,7 +52,7 @@ from.official-at-free-provider:
 
 from.title:
   summary: The display name begins with a form of address
-  weight: 1.5
+  weight: 1.2
   cause: sender-name
   silenced-by: [own-client]
   in: from-name
@@ -64,15 +64,16 @@ from.advertises:
   cause: sender-name
   silenced-by: [own-client]
   in: from-name
-  words: [viagra, cialis, levitra, replica|replicas, casino, penis, enlargement, canadian|online pharmacy,
-    congratulations, keto, cbd gummies]
+  pattern: viagra
+  words: [cialis, levitra, pills, meds, rolex, replica|replicas, casino, penis, enlargement,
+    canadian|online pharmacy, congratulations, keto, cbd gummies]
 
 from.random-name:
   summary: A suspect host sends a name that does not fit the address
   weight: 1.2
   cause: sender-name
   silenced-by: [own-client]
-  when: (_host.suspect or host.desktop-direct) and _from.name-unrelated
+  when: _host.doubtful and _from.name-unrelated
 
 from.random-address:
   summary: The address is random letters
@@ -81,6 +82,7 @@ from.random-address:
   silenced-by: [own-client]
   in: from
   pattern: '[bcdfgj-np-tv-xz]{7}'
+  when: not _link.to-author
 
 from.decorated:
   summary: The display name begins with a symbol
@@ -97,8 +99,8 @@ from.abused-domain:
   silenced-by: [own-client]
   in: from
   domains: &abused [top, xyz, icu, click, buzz, cfd, sbs, cyou, monster, quest, rest, bond, loan, win, bid,
-    date, stream, faith, review, trade, gdn, tk, ml, ga, cf, gq, pw, shop, site, online, fun, lol, beauty,
-    my.id, biz.id, za.com, sa.com, ru.com]
+    date, stream, faith, review, trade, gdn, tk, ml, ga, cf, gq, pw, site, fun, lol, beauty, my.id, biz.id,
+    za.com, sa.com, ru.com]
 
 link.abused-domain:
   summary: A link leads to a kind of domain that mostly hosts spam
@@ -120,7 +122,7 @@ from.free-provider-forged:
   weight: 1.5
   cause: sender-form
   silenced-by: [own-client, forwarded, mailing-list, authenticated]
-  when: _from.free and _host.suspect
+  when: _from.free and _host.doubtful
 
 impersonation.brand-name:
   summary: The display name is that of a brand, but the address is not
@@ -149,6 +151,29 @@ impersonation.brand-host:
   cause: sender-name
   silenced-by: [own-client, forwarded, mailing-list, authenticated]
   when: (_host.suspect or _text.bait and _link.suspect) and _brand.is-author and not _host.of-author
+
+impersonation.brand-address:
+  summary: An address or link has a brand's name in another domain
+  weight: 2.5
+  cause: look-alike
+  silenced-by: [own-client, mailing-list]
+  when: _text.bait and not (_thread.reference or _brand.is-author) and (_brand.in-address or _brand.in-link)
+
+from.system-account:
+  summary: A web server's account sends HTML with links to other sites
+  weight: 1.2
+  cause: sender-form
+  silenced-by: [own-client]
+  in: sender
+  words: [root@|www-data@|apache@|nobody@|anonymous@]
+  when: tags > 0 and _link.only-foreign
+
+reply-to.elsewhere:
+  summary: Replies and links lead away from the sender's domain
+  weight: 0.8
+  cause: reply-to
+  silenced-by: [own-client, mailing-list]
+  when: tags > 0 and _link.only-foreign and not _has.list and _reply-to.other-domain
 
 impersonation.administrator:
   summary: An outside sender has the recipient's domain in its name

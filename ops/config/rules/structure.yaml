@@ -38,7 +38,7 @@ mime.no-version:
   weight: 1
   cause: mime-form
   silenced-by: [own-client, bounce]
-  when: (_type.html or _type.multipart) and not _has.mime-version
+  when: (_type.html or _type.multipart) and not has(MIME-Version)
 
 mime.broken:
   summary: The MIME structure is broken
@@ -50,7 +50,7 @@ mime.broken:
 
 mime.ambiguous:
   summary: A part declares two types or encodings
-  weight: 2
+  weight: 1.5
   cause: mime-form
   silenced-by: [bounce]
   in: defect
@@ -79,7 +79,7 @@ mime.needless-base64:
   silenced-by: [own-client, mailing-list]
   in: part
   words: 'text/html; base64'
-  when: _mime.ascii-body and not _part.plain
+  when: _mime.ascii-body and not (_part.plain or _link.to-author)
 
 mime.empty:
   summary: The message has no text and no attachment
@@ -93,11 +93,11 @@ image.only:
   weight: 1.5
   cause: little-text
   silenced-by: [own-client]
-  when: linked-images > 0 and words < 30
+  when: linked-images > 0 and words < 40 and not _link.to-author
 
 image.inline-advert:
   summary: A single embedded GIF stands in a message that is no reply
-  weight: 1.5
+  weight: 2
   cause: little-text
   silenced-by: [own-client]
   when: _part.gif and _part.related and files = 1 and images = 1 and not (_thread.reference or _text.quote)
@@ -107,13 +107,49 @@ image.from-suspect-host:
   weight: 3
   cause: little-text
   silenced-by: [own-client]
-  when: attached-images > 0 and (_host.suspect or host.desktop-direct) and not _thread.reference
+  when: attached-images > 0 and _host.doubtful and not _thread.reference
 
-html.hidden-text:
-  summary: Most of the text is hidden from the reader
+image.free-hosting:
+  summary: The images are on an anonymous image host
+  weight: 1.5
+  cause: image-host
+  in: html
+  words: [i.imgur.com, i.ibb.co, postimg.cc, imageshack.us, tinypic.com, imgbox.com, cdn.discordapp.com]
+  when: images > 0 and _link.only-foreign
+
+html.padding:
+  summary: A large HTML message has few tags and little visible text
   weight: 1.5
   cause: hidden-text
-  when: hidden-octets > 1000 and hidden-octets > visible-octets + visible-octets
+  when: tags > 0 and tags < 150 and size > 30000 and files = 0 and words < 100 and _link.only-foreign
+
+mime.padded:
+  summary: The text is so long that part of it was not examined
+  weight: 2
+  cause: hidden-text
+  silenced-by: [own-client]
+  in: defect
+  words: text-not-examined
+  when: tags > 0 and words < 300
+
+mime.bare-attachment:
+  summary: A suspect host sends a file without text
+  weight: 2
+  cause: little-text
+  silenced-by: [own-client]
+  when: files > 0 and words < 5 and _host.suspect and _host.unrelated
+
+html.hidden-text:
+  summary: A long text is hidden from the reader
+  weight: 2
+  cause: hidden-text
+  when: hidden-octets > 500 and html.hidden-words
+
+html.hidden-words:
+  summary: More text is hidden than shown
+  weight: 0.7
+  cause: hidden-text
+  when: hidden-octets > 50 and hidden-octets > visible-octets and not _link.to-author
 
 html.split-words:
   summary: Comments or unknown tags split words
@@ -150,7 +186,7 @@ html.false-status:
 
 html.frame:
   summary: The HTML embeds another page
-  weight: 0.5
+  weight: 0.3
   cause: html-active
   when: frames > 0
 
@@ -166,7 +202,7 @@ text.word-list:
   summary: The text has a long row of unrelated words
   weight: 1.5
   cause: filler
-  when: _host.suspect and _text.word-list
+  when: _host.doubtful and _text.word-list
 
 text.capitals:
   summary: The text is in capital letters

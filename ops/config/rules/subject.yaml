@@ -1,9 +1,5 @@
 # The form of the subject.
 
-_subject.ascii:
-  header: Subject
-  pattern: '^[ -~]+$'
-
 _subject.reply:
   header: Subject
   pattern: '^(\[[^]]+\] )?(re|aw|sv|fwd?)(\[\d+\])? ?:'
@@ -13,7 +9,7 @@ subject.missing:
   weight: 0.7
   cause: subject-style
   silenced-by: [own-client, bounce]
-  when: not _has.subject
+  when: not has(Subject)
 
 subject.false-reply:
   summary: The subject claims a reply, but nothing is referred to or quoted
@@ -51,6 +47,22 @@ subject.advertisement:
   cause: subject-style
   header: Subject
   words: ['adv:', 'sexually-explicit', 未承諾広告, (광고)]
+
+subject.discount:
+  summary: The subject offers a very high discount at another site
+  weight: 1.5
+  cause: offer-subject
+  header: Subject
+  pattern: '[789]\d ?% (off|discount|cheaper)'
+  when: _link.only-foreign
+
+subject.symbols:
+  summary: The subject has emoji, and no link leads to the sender
+  weight: 0.8
+  cause: subject-style
+  header: Subject
+  pattern: '\xF0\x9F|\xE2[\x98-\x9E\xAD]'
+  when: _link.only-foreign and not _has.list
 
 subject.link:
   summary: The subject contains a link
