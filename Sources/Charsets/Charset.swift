@@ -44,7 +44,28 @@ package enum Charset {
         }
     }
 
-    private static func isUTF8(_ octets: [UInt8]) -> Bool { String(validating: octets, as: UTF8.self) != nil }
+    /// Most mail is nearly all ASCII, so this skips eight octets at a time. `String(validating:)` does not.
+    private static func firstInvalid(in octets: [UInt8], from start: Int = 0) -> Int? {
+        octets.withUnsafeBytes { text in
+            var index = start
+            while index < text.count {
+                if index + 8 <= text.count,
+                    text.loadUnaligned(fromByteOffset: index, as: UInt64.self) & 0x8080_8080_8080_8080 == 0
+                {
+                    index += 8
+                } else if text[index] < 0x80 {
+                    index += 1
+                } else {
+                    var (parser, rest) = (UTF8.ForwardParser(), text[index...].makeIterator())
+                    guard case .valid(let sequence) = parser.parseScalar(from: &rest) else { return index }
+                    index += sequence.count
+                }
+            }
+            return nil
+        }
+    }
+
+    private static func isUTF8(_ octets: [UInt8]) -> Bool { firstInvalid(in: octets) == nil }
 
     /// Reads text without a label as UTF-8, and octets that are invalid in UTF-8 as Windows-1252.
     package static func guess(_ octets: [UInt8]) -> [UInt8] { isUTF8(octets) ? octets : repaired(octets) }
@@ -53,21 +74,11 @@ package enum Charset {
     private static func repaired(_ octets: [UInt8]) -> [UInt8] {
         var text: [UInt8] = []
         text.reserveCapacity(octets.count + octets.count / 8)
-        var (copied, index) = (0, 0)
-        while index < octets.count {
-            guard octets[index] >= 0x80 else {
-                index += 1
-                continue
-            }
-            var (parser, rest) = (UTF8.ForwardParser(), octets[index...].makeIterator())
-            if case .valid(let sequence) = parser.parseScalar(from: &rest) {
-                index += sequence.count
-            } else {
-                text += octets[copied..<index]
-                UTF8.encode(western(octets[index])) { text.append($0) }
-                index += 1
-                copied = index
-            }
+        var copied = 0
+        while let index = firstInvalid(in: octets, from: copied) {
+            text += octets[copied..<index]
+            UTF8.encode(western(octets[index])) { text.append($0) }
+            copied = index + 1
         }
         text += octets[copied...]
         return text

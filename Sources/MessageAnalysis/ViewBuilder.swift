@@ -97,6 +97,9 @@ final class ViewBuilder: PartReader {
         }
         if let message {
             view.parts[message].fields = section.fields
+            if FileFormat(leading: header) != nil {
+                skip("parts", "a part is declared as a message, but is a file", .partsNotExamined)
+            }
             return
         }
         (view.rawHeader, view.fields, strayLines) = (section.octets, section.fields, section.strayLines)
@@ -110,7 +113,10 @@ final class ViewBuilder: PartReader {
         let index = view.parts.count - 1
         let format = FileFormat(leading: content)
         if part.role != .multipart { view.parts[index].sizeOctets = sizeOctets }
-        if part.isFile { view.parts[index].format = format }
+        if part.isFile {
+            view.parts[index].format = format
+            view.parts[index].isBinary = content.prefix(FileFormat.leadingOctets).contains(0)
+        }
         if part.type.hasPrefix("multipart/") {
             note(.missingBoundary, in: part)
             if format == .html { markup = .html }

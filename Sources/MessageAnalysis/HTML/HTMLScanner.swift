@@ -42,6 +42,7 @@ struct HTMLScanner {
             index = open < text.count ? readMarkup(text, at: open) : open
         }
         closeAnchor()
+        if !hidden.isASCII { hidden = Self.withoutFiller(hidden) }
     }
 
     static func declaredCharset(_ text: [UInt8]) -> String? {
@@ -98,6 +99,22 @@ struct HTMLScanner {
             }
             output += text[start..<index]
         }
+    }
+
+    /// Newsletters pad their hidden preview line with hundreds of invisible characters, which are not text.
+    private static func withoutFiller(_ text: [UInt8]) -> [UInt8] {
+        var kept: [UInt8] = []
+        var index = 0
+        while index < text.count {
+            switch (text[index], text.at(index + 1), text.at(index + 2)) {
+            case (0xC2, 0xAD, _), (0xCD, 0x8F, _): index += 2
+            case (0xE2, 0x80, 0x80...0x8F), (0xEF, 0xBB, 0xBF): index += 3
+            default:
+                if text[index] != " " || kept.last ?? 0x20 != 0x20 { kept.append(text[index]) }
+                index += 1
+            }
+        }
+        return kept
     }
 
     // MARK: Markup

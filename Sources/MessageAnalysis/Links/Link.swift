@@ -85,7 +85,7 @@ extension Link {
             written = written[..<colon]
         }
         let isEscaped = written.contains(0x25)
-        if isEscaped { written = EncodedWords.unescaped(written, escape: 0x25).trimmed }
+        if isEscaped { written = EncodedWords.unescaped(written, escape: 0x25).trimmed.prefix { $0 != "/" } }
         if written.last == 0x2E { written.removeLast() }
         guard written.first == 0x5B || written.allSatisfy({ $0 > 0x20 && $0 != "<" && $0 != ">" }) else {
             return

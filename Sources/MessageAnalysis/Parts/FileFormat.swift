@@ -17,8 +17,10 @@ package enum FileFormat: String, Sendable, CaseIterable {
         let head = (0..<8).reduce(UInt64(0)) { $0 << 8 | UInt64(octets.at($1)) }
         if let found = Self.signatures.first(where: { head >> (64 - 8 * $0.length) == $0.value }) {
             self = found.format
-        } else if head >> 48 == 0x4D5A, octets.prefix(64).contains(0) {
-            self = .exe  // Text can start with "MZ" too, but has no NUL.
+        } else if head >> 48 == 0x4D5A, octets.count > 3,
+            octets[3] <= 1 || octets.count >= 64 && octets[63] == 0
+        {
+            self = .exe  // Text can start with "MZ" too. These octets are the high ends of small numbers.
         } else if octets.begins("riff"), octets.has("webp", at: 8) {
             self = .webp
         } else if octets.has("ustar\0", at: 257) || octets.has("ustar  \0", at: 257) {

@@ -27,6 +27,8 @@ package struct MessagePart: Sendable {
     package var sizeOctets = 0
     /// What the first octets of a file show; nil if they match no known format.
     package var format: FileFormat?
+    /// The first octets of a file include a NUL.
+    package var isBinary = false
     /// The header of an enclosed message; empty for other roles.
     package var fields: [MessageField] = []
 

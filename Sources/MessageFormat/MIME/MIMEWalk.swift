@@ -29,7 +29,7 @@ package struct MIMEWalk: Sendable {
         package var partsMost = 256
         /// Octets of a boundary; RFC 2046 §5.1.1 allows 70, and some write more.
         package var boundaryOctets = 200
-        /// Octets of the Content- fields of one part.
+        /// Octets of one Content- field; the rest is skipped. The fields of a part may have three times as many.
         package var fieldOctets = 8 * 1024
         package init() {}
     }
@@ -60,6 +60,7 @@ package struct MIMEWalk: Sendable {
     private var fields: [UInt8] = []
     private var isHeaderCut = false
     private var keepsField = false
+    private var fieldStart = 0
     /// The header section is that of a part of a digest, and not of a message in it.
     private var isOfDigest = false
     private var boundaries: [Boundary] = []
@@ -194,11 +195,14 @@ package struct MIMEWalk: Sendable {
     ) {
         if !isWithinLine {
             if isWhole, line.count == 1 || line.count == 2 && line[0] == 0x0D { return endHeader(&taker) }
-            if !line[0].isBlank { keepsField = Self.isContentField(line) }
+            if !line[0].isBlank { (keepsField, fieldStart) = (Self.isContentField(line), fields.count) }
         }
         if isTopOfMessage { taker.takeHeader(line) }
         guard keepsField else { return }
-        guard fields.count + line.count <= limits.fieldOctets else {
+        let room = min(fieldStart, 2 * limits.fieldOctets) + limits.fieldOctets - fields.count
+        guard line.count <= room else {
+            // Spam pads Content-Type to hide the type, so the start still counts.
+            if room >= 0 { fields += Array(line.prefix(room)) + [0x0A] }
             isHeaderCut = true
             keepsField = false
             return

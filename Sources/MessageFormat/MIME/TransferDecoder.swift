@@ -149,6 +149,13 @@ struct TransferDecoder: Sendable {
                     index += length
                     continue
                 }
+                if index + 2 < octets.count, let high = Self.digit(octets[index + 1]),
+                    let low = Self.digit(octets[index + 2])
+                {
+                    append(high << 4 | low, out)
+                    index += 3
+                    continue
+                }
                 escape = .begun
                 index += 1
                 continue
