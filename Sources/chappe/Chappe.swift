@@ -1,4 +1,5 @@
 import ArgumentParser
+import FileInspection
 import HostSystem
 
 /// The command-line tool for operators.
@@ -36,4 +37,9 @@ struct Chappe: ParsableCommand {
             SelftestCommand.self,
             MetricsCommand.self, VersionCommand.self, VerdictCommand.self,
         ])
+
+    static func main() {
+        InspectionWorker.runIfRequested()
+        main(nil)
+    }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Dispatch
+import FileInspection
 import Glibc
 import HostSystem
 import RelayNode
@@ -18,6 +19,7 @@ struct Chapped: ParsableCommand {
     var config = "/etc/chappe/chappe.yaml"
 
     static func main() {
+        InspectionWorker.runIfRequested()
         Signals.ignoreRequests()
         main(nil)
     }

@@ -1,7 +1,46 @@
+package import AdminProtocol
+import FileInspection
+package import FilterValues
+import MessageAnalysis
 package import NodeConfiguration
+import Synchronization
 
+/// The checks on attachments.
 package final class FilePart: FilterPart {
+    private let inspector = FileInspector(command: InspectionWorker.command)
+    /// Nil while the checks are off.
+    private let settings = Mutex<FileSettings?>(nil)
+
     package init(_ environment: FilterEnvironment) {}
 
-    package func adopt(_ configuration: Configuration) {}
+    package func adopt(_ configuration: Configuration) {
+        let checks = configuration.filter.files.checks
+        settings.withLock { $0 = configuration.filter.mode == .off || checks.mode == .off ? nil : checks }
+        inspector.stopIdleProcesses()
+    }
+
+    package func query(for message: ExaminedMessage) -> Query? {
+        let parts = FileChecks.partsToOpen(in: message.view)
+        guard !parts.isEmpty, let settings = settings.withLock({ $0 }) else { return nil }
+        return { [inspector, view = message.view] in
+            await inspector.check(parts, of: view, settings: settings)
+        }
+    }
+
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        guard let settings = settings.withLock({ $0 }) else { return }
+        var checks = FileChecks(settings, continuing: result)
+        checks.examine(message.view)
+        result = checks.result
+    }
+
+    package var problems: [NodeStatus.Problem] {
+        guard settings.withLock({ $0 != nil }), let failure = inspector.startFailure else { return [] }
+        return [
+            NodeStatus.Problem(
+                .degraded, "archives and documents are not examined: \(failure)",
+                advice:
+                    "Check that libmagic-mgc is installed, /proc is mounted and the service may use seccomp.")
+        ]
+    }
 }

@@ -1,0 +1,26 @@
+package import FilterValues
+
+/// The section `filter.files`.
+package struct FileSettings: Sendable, Equatable {
+    package var mode = CheckMode.on
+    /// Extensions in lower case. Disk images are included because Windows mounts them on a double click.
+    static let programs = FileTypes.set(
+        """
+        ade adp apk appx appxbundle application bat chm cmd com cpl diagcab dll elf exe hta img iqy iso jar jnlp js jse \
+        lnk mach-o mde msc msi msix msixbundle msp mst pif ps1 reg scf scr sct shb shs vb vbe vbs vhd vhdx vxd wsc wsf wsh xll
+        """)
+    package var blockedTypes: Set<String> = []
+    package var allowedTypes: Set<String> = []
+    package var processes = 2
+    package var timeout = Duration.seconds(5)
+    package var onFailure = FilterAction.accept
+    package var onIncomplete = FilterAction.accept
+
+    package init() {}
+
+    package var findingKinds: [FindingKind] { FileFinding.allCases.map(\.kind) }
+
+    func isProgram(_ type: String) -> Bool {
+        (Self.programs.contains(type) || blockedTypes.contains(type)) && !allowedTypes.contains(type)
+    }
+}

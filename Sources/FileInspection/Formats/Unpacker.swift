@@ -1,0 +1,161 @@
+import FilterValues
+import MessageAnalysis
+
+/// Lists an attachment and everything inside it. It calls C parsers, so a node runs it only in a worker process.
+package struct Unpacker {
+    /// What is unpacked of every member. A disk image has its signature after 32 KiB.
+    private static let leadingOctets = 36 * 1024
+    /// Archives and disk images that libarchive cannot open.
+    private static let closedTypes: Set = ["ace", "arj", "vhd", "wim"]
+
+    package private(set) var entries: [FileEntry] = []
+    private let magic: Magic?
+    private let entriesMost: Int
+    private var lookupsLeft: Int
+    /// The octets that may still be unpacked.
+    private var room: Int
+
+    /// Without libmagic.
+    package init(name: String, content: [UInt8]) {
+        self.init(name: name, content: content, shares: 1, magic: nil)
+    }
+
+    /// - Parameter shares: the number of attachments that share the limits.
+    init(name: String, content: [UInt8], shares: Int, magic: Magic?) {
+        self.magic = magic
+        entriesMost = max(FileLimits.entriesMost / shares, FileLimits.entriesLeast)
+        lookupsLeft = FileLimits.lookupsMost / shares + 1
+        room = content.count * FileLimits.expansionLargest + FileLimits.unpackedOctetsFree / shares
+        add(name, content, depth: 0)
+        if room <= 0 { mark(0, .exceedsLimits) }
+    }
+
+    private mutating func mark(_ index: Int, _ trait: FileEntry.Trait) { entries[index].traits.insert(trait) }
+
+    /// Whether the start and the name of a member suggest that there is more inside.
+    private static func isContainer(_ name: String, _ content: [UInt8]) -> Bool {
+        FileFormat(leading: content)?.isContainer == true || FileTypes.isContainer(name: name)
+            || EmbeddedFiles.isTNEF(content) || content.has("CD001", at: 0x8001)
+    }
+
+    private mutating func add(_ name: String, _ content: [UInt8], depth: Int, isWhole: Bool = true) {
+        guard entries.count < entriesMost else { return mark(0, .exceedsLimits) }
+        let (index, format) = (entries.count, FileFormat(leading: content))
+        entries.append(FileEntry(name: name, depth: depth, type: format?.rawValue ?? lookUp(content) ?? ""))
+        if Self.closedTypes.contains(entries[index].type) { entries[index].traits = [.archive, .damaged] }
+        guard isWhole, !content.isEmpty, depth == 0 || Self.isContainer(name, content) else { return }
+        guard depth < FileLimits.nestingDeepest else { return mark(index, .exceedsLimits) }
+        let ending = FileName(name).fileExtension
+        if format == .ole {
+            openCompoundFile(content, index)
+        } else if format == .pdf || format == nil && ending == "pdf" {
+            entries[index].traits.formUnion(PDFActions.traits(of: content, room: &room))
+        } else if EmbeddedFiles.isTNEF(content) {
+            for file in EmbeddedFiles.inTNEF(content) { add(file.name, file.content, depth: depth + 1) }
+        } else if format == nil, ending == "eml" {
+            let view = MessageView(MessageOctets(content))
+            if view.defects.contains(.partsNotExamined) { mark(index, .exceedsLimits) }
+            for file in EmbeddedFiles.inMessage(view) { add(file.name, file.content, depth: depth + 1) }
+        }
+        // A file can be a PDF or a picture and a zip archive at once. Its name decides which program opens it.
+        if format != .ole && format != .pdf || FileTypes.archives.contains(ending ?? "") {
+            openArchive(content, format, index)
+        }
+    }
+
+    private mutating func lookUp(_ content: [UInt8]) -> String? {
+        guard lookupsLeft > 0, content.prefix(FileFormat.leadingOctets).contains(0) else { return nil }
+        lookupsLeft -= 1
+        return magic?.type(of: content.prefix(2 * Self.leadingOctets))
+    }
+
+    private mutating func openCompoundFile(_ content: [UInt8], _ index: Int) {
+        guard let file = CompoundFile(content) else { return mark(index, .damaged) }
+        mark(index, .document)
+        if file.isInstaller { entries[index].type = "msi" }
+        for (name, stream) in file.streams {
+            if name == "encryptedpackage" { mark(index, .encrypted) }
+            entries[index].traits.formUnion(OfficeMacros.traits(ofStream: name, stream, room: &room))
+            if let file = EmbeddedFiles.inStream(name, stream) {
+                add(file.name, file.content, depth: entries[index].depth + 1)
+            }
+        }
+    }
+
+    private mutating func openArchive(_ content: [UInt8], _ format: FileFormat?, _ index: Int) {
+        guard entries.count < entriesMost else { return mark(0, .exceedsLimits) }
+        var isRead = false
+        Archive.open(content) { isRead = readMembers(of: $0, index) }
+        guard isRead || format?.isArchive == true else { return }
+        if !isRead { mark(index, .damaged) }
+        let names = Set(entries[index...].filter { $0.depth == entries[index].depth + 1 }.map(\.name))
+        let isDocument =
+            format == .zip && !FileTypes.isContainer(name: entries[index].name)
+            && !names.isDisjoint(with: ["[Content_Types].xml", "mimetype"])
+        mark(index, isDocument ? .document : .archive)
+        if names.contains("META-INF/MANIFEST.MF"), names.contains(where: { $0.hasSuffix(".class") }) {
+            entries[index].type = "jar"
+        }
+        if names.contains("classes.dex") { entries[index].type = "apk" }
+        guard isDocument else { return }
+        if names.contains(where: { $0.hasPrefix("xl/macrosheets/") }) {
+            entries[index].traits.formUnion([.macros, .automaticMacros])
+        }
+        if names.contains(where: { $0.hasPrefix("Basic/") && !$0.contains("/script-l") }) {
+            mark(index, .macros)
+        }
+    }
+
+    /// False if the file is not an archive.
+    private mutating func readMembers(of archive: borrowing Archive, _ index: Int) -> Bool {
+        var steps = 0
+        while entries.count < entriesMost, steps < entriesMost, room > 0 || archive.hasDirectory || steps == 0
+        {
+            switch archive.next() {
+            case .end: return steps > 0 || archive.isCompressed
+            case .failed:
+                mark(index, archive.failedForEncryption ? .encrypted : .damaged)
+                return true
+            case .folder: room -= FileFormat.leadingOctets
+            case .member(var name, let size, let isEncrypted):
+                if archive.isSingleFile {
+                    guard archive.isCompressed else { return false }
+                    // libarchive says "data" if the file stores no name. Some programs ignore a stored one.
+                    let stem = entries[index].name.split(separator: ".").dropLast().joined(separator: ".")
+                    if name == "data" {
+                        name = stem
+                    } else if name != stem {
+                        add(stem, [], depth: entries[index].depth + 1)
+                    }
+                }
+                if archive.isDiskImage { entries[index].type = "iso" }
+                if name == nil { mark(index, .damaged) }
+                if isEncrypted { mark(index, .encrypted) }
+                let count = readMember(name ?? "", of: archive, index, isReadable: !isEncrypted && room > 0)
+                if archive.isSolid { room -= max(0, size - count) }
+            }
+            steps += 1
+        }
+        mark(index, .exceedsLimits)
+        return true
+    }
+
+    /// Returns the number of octets that were unpacked.
+    private mutating func readMember(
+        _ name: String, of archive: borrowing Archive, _ index: Int, isReadable: Bool
+    ) -> Int {
+        var content: [UInt8] = []
+        var isIntact = !isReadable || archive.read(into: &content, limit: Self.leadingOctets)
+        var isWhole = content.count < Self.leadingOctets
+        if isIntact, !isWhole, Self.isContainer(name, content) {
+            let limit = min(room, FileLimits.fileOctetsLargest)
+            isIntact = archive.read(into: &content, limit: limit)
+            isWhole = content.count < limit
+            if !isWhole { mark(index, .exceedsLimits) }
+        }
+        if !isIntact { mark(index, archive.failedForEncryption ? .encrypted : .damaged) }
+        room -= content.count
+        add(name, content, depth: entries[index].depth + 1, isWhole: isWhole)
+        return content.count
+    }
+}

@@ -1,0 +1,72 @@
+import MessageAnalysis
+
+/// Sends the attachments of one message to a worker process, in pieces. It blocks its thread.
+final class Inspection {
+    struct Job: Sendable {
+        let view: MessageView
+        let parts: [Int]
+        let deadline: ContinuousClock.Instant
+        let outcomes: AsyncStream<(Int, FileInspector.Outcome)>.Continuation
+    }
+
+    private static let pieceOctets = 64 * 1024
+
+    let job: Job
+    private let start: () throws(InspectionFailure) -> WorkerProcess
+    private var process: WorkerProcess?
+    private var pending: Set<Int>
+    private var piece: [UInt8] = []
+    private var sentOctets = 0
+
+    init(_ job: Job, process: WorkerProcess?, start: @escaping () throws(InspectionFailure) -> WorkerProcess)
+    {
+        (self.job, self.process, self.start, pending) = (job, process, start, Set(job.parts))
+    }
+
+    /// Returns the process if it can be used again.
+    func run() -> WorkerProcess? {
+        for index in pending where job.view.parts[index].sizeOctets > FileLimits.fileOctetsLargest {
+            end(index, .failure(.tooLarge))
+        }
+        guard .now < job.deadline else { return process }
+        job.view.readParts(pending) { [self] index, octets in
+            guard pending.contains(index) else { return }
+            do throws(InspectionFailure) { try take(octets, of: index) } catch {
+                // The next file gets a new process, so that one crash hides nothing else.
+                process = nil
+                end(index, .failure(error))
+            }
+        }
+        if !pending.isEmpty { process = nil }
+        for index in pending { end(index, .failure(.unreadable)) }
+        return process
+    }
+
+    private func take(_ octets: UnsafeRawBufferPointer, of index: Int) throws(InspectionFailure) {
+        piece += octets
+        let isLast = sentOctets + piece.count >= job.view.parts[index].sizeOctets
+        guard isLast || piece.count >= Self.pieceOctets else { return }
+        guard .now < job.deadline else { throw .timedOut }
+        if sentOctets == 0, process?.acceptsFile() != true { process = try start() }
+        guard let channel = process?.channel(until: job.deadline) else { throw .crashed }
+        if sentOctets == 0 {
+            let part = job.view.parts[index]
+            try channel.send(number: job.parts.count)
+            try channel.send(frame: Array((part.fileName ?? "").utf8.suffix(FileEntry.nameOctetsLongest)))
+            try channel.send(number: part.sizeOctets)
+        }
+        try channel.send(piece)
+        sentOctets += piece.count
+        piece.removeAll(keepingCapacity: true)
+        guard isLast else { return }
+        guard let entries = FileEntry.decode(try channel.receiveFrame(limit: FileLimits.replyOctetsLongest))
+        else { throw .crashed }
+        end(index, .success(entries))
+    }
+
+    private func end(_ index: Int, _ outcome: FileInspector.Outcome) {
+        pending.remove(index)
+        (piece, sentOctets) = ([], 0)
+        job.outcomes.yield((index, outcome))
+    }
+}
