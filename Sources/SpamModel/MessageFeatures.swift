@@ -12,7 +12,7 @@ package enum FeatureGroup: Int, Sendable, CaseIterable {
 /// A change to any feature needs a new `Model.version` and a newly trained model.
 package struct MessageFeatures {
     /// The reader sees the beginning of a text. Spam often ends with harmless text that is meant for filters.
-    static let bodyWordsMost = 400
+    static let bodyWordsMost = 300
     static let subjectWordsMost = 40
     static let senderWordsMost = 12
 
@@ -22,8 +22,8 @@ package struct MessageFeatures {
     let subject: Words
 
     package init(_ view: MessageView, context: MailContext) {
-        let subjectText = Self.withoutTags(view.subject ?? "")
-        let sender = Words(view.from.first?.name[...] ?? "", countMost: Self.senderWordsMost)
+        let subjectText = Self.withoutSpamTag(view.subject ?? "")
+        let sender = Words(view.from.first?.name ?? "", countMost: Self.senderWordsMost)
         body = Self.bodyWords(view)
         subject = Words(subjectText, countMost: Self.subjectWordsMost)
 
@@ -70,13 +70,15 @@ package struct MessageFeatures {
         return words
     }
 
-    /// Removes another filter's mark, which the model would otherwise learn and believe.
-    private static func withoutTags(_ subject: String) -> Substring {
-        let tag = spamTags.first { subject.utf8.starts(with: $0.utf8) } ?? ""
-        return Substring(subject.utf8.dropFirst(tag.utf8.count).drop { $0 == 0x20 })
+    /// Removes the word in another filter's `[SPAM]` or `***SPAM***`, which the model would otherwise learn.
+    private static func withoutSpamTag(_ subject: String) -> String {
+        let octets = Array(subject.utf8)
+        let start = octets.indices.dropFirst().first {
+            octets[$0] == UInt8(ascii: "S") && octets[$0...].starts(with: "SPAM".utf8)
+        }
+        guard let start, "[*".utf8.contains(octets[start - 1]) else { return subject }
+        return String(decoding: octets[..<start] + octets[(start + 4)...], as: UTF8.self)
     }
-
-    private static let spamTags = ["[SPAM]", "***SPAM***", "*****SPAM*****"]
 }
 
 /// Removes repeated keys with one bit per key. About one key in 200 is lost because it shares its bit.

@@ -3,7 +3,8 @@ package import FilterValues
 /// A linear classifier over `MessageFeatures`, with the table of thresholds that was measured for it.
 package struct Model: Sendable, Equatable {
     package static let findingKind = FindingKind(
-"model.content", weight: 10, summary: "How much the message resembles spam; negative if it resembles good mail")
+        "model.content", weight: 10,
+        summary: "How much the message resembles spam; negative if it resembles good mail")
     static let evidenceWordsMost = 5
 
     let bias: Double
@@ -28,14 +29,18 @@ package struct Model: Sendable, Equatable {
             unit * Double(weights.sum(keys)) / Double(keys.count + 3).squareRoot()
         }
         let weight = (features.isNonLatin ? pointsNonLatin : points)[sums.reduce(bias, +)]
-        return Finding(Self.findingKind.name, weight: weight, evidence: evidence(features, sums: sums, weight: weight))
+        return Finding(
+            Self.findingKind.name, weight: weight, evidence: evidence(features, sums: sums, weight: weight))
     }
 
     private func evidence(_ features: MessageFeatures, sums: [Double], weight: Double) -> String {
         let sign = weight > 0 ? 1 : -1
-        var text = weight > 2.5 ? "resembles spam" : weight > 0 ? "slightly resembles spam" : "resembles good mail"
+        var text =
+            weight > 2.5 ? "resembles spam" : weight > 0 ? "slightly resembles spam" : "resembles good mail"
         text.reserveCapacity(160)
-        let strongest = FeatureGroup.allCases.max { (sums[$0.rawValue] - sums[$1.rawValue]) * Double(sign) < 0 }
+        let strongest = FeatureGroup.allCases.max {
+            (sums[$0.rawValue] - sums[$1.rawValue]) * Double(sign) < 0
+        }
         switch strongest {
         case .words, .pairs, nil: text += ", mainly in its text"
         case .subject: text += ", mainly in its subject"
@@ -49,20 +54,22 @@ package struct Model: Sendable, Equatable {
         return text
     }
 
-    /// Words with digits are left out: they say little, and may be codes.
+    /// Short words and words with digits are left out, because they tell the reader little.
     private func strongestWords(_ features: MessageFeatures, sign: Int) -> [String] {
-        var best: [(strength: Int, letters: ArraySlice<UInt8>)] = []
+        var best: [(strength: Int, word: Words.Word, source: Int)] = []
+        best.reserveCapacity(Self.evidenceWordsMost + 1)
         var weakest = 0
-        for words in [features.subject, features.body] {
-            for word in words.all where word.range.count > 2 {
+        let sources = [features.subject, features.body]
+        for (source, words) in sources.enumerated() {
+            for word in words.all {
                 let strength = weights[word.hash.key(in: .words)] * sign
-                guard strength > weakest else { continue }
-                let letters = words[word]
-                if letters.contains(where: \.isDigit) || best.contains(where: { $0 == (strength, letters) }) { continue }
-                best.insert((strength, letters), at: best.count { $0.strength >= strength })
+                guard strength > weakest, word.range.count > 3, !words.hasDigit(word),
+                    !best.contains(where: { $0.word.hash.value == word.hash.value })
+                else { continue }
+                best.insert((strength, word, source), at: best.count { $0.strength >= strength })
                 if best.count > Self.evidenceWordsMost { weakest = best.removeLast().strength }
             }
         }
-        return best.map { String(decoding: $0.letters, as: UTF8.self) }
+        return best.map { String(decoding: sources[$0.source][$0.word], as: UTF8.self) }
     }
 }

@@ -1,7 +1,7 @@
 import MessageAnalysis
 
 extension Traits {
-    static let linksMost = 40
+    static let linksMost = 32
 
     mutating func addSender(_ view: MessageView, name words: Words) {
         guard let from = view.from.first, let host = from.host else { return add("from.none", if: true) }
@@ -9,7 +9,8 @@ extension Traits {
         func hasWordOfName(_ text: [UInt8]) -> Bool {
             words.all.contains { word in
                 let word = words[word]
-                return word.count > 2 && text.indices.contains { text[$0] == word.first && text[$0...].starts(with: word) }
+                return word.count > 2
+                    && text.indices.contains { text[$0] == word.first && text[$0...].starts(with: word) }
             }
         }
         let (isInDomain, isInLocalPart) = (hasWordOfName(domain), hasWordOfName(local))
@@ -32,7 +33,7 @@ extension Traits {
         addTopLevelDomain("from.tld", of: host)
     }
 
-    mutating func addSubject(_ subject: Substring, wordCount: Int) {
+    mutating func addSubject(_ subject: String, wordCount: Int) {
         let octets = Array(subject.utf8)
         add("subject.none", if: wordCount == 0)
         add("subject.long", if: wordCount > 12)
@@ -53,7 +54,9 @@ extension Traits {
         }
         for text in view.texts where !text.source.isEmpty {
             kinds |= text.html == nil ? 1 : 2
-            if let charset = text.charset, !Self.usualCharsets.contains(charset) { add("charset", charset.utf8) }
+            if let charset = text.charset, !Self.usualCharsets.contains(charset) {
+                add("charset", charset.utf8)
+            }
             add("base64-ascii", if: text.isASCII && view.parts[text.partIndex].encoding == "base64")
             guard let html = text.html else { continue }
             add("html.tags", html.tagCount, steps: 10, 40, 150, 500)
@@ -77,7 +80,9 @@ extension Traits {
             if host.name != previous { addLinkHost(host) }
             previous = host.name
             if let shown = link.shownHost {
-                add(shown.registrableDomain == host.registrableDomain ? "link.as-shown" : "link.not-as-shown", if: true)
+                add(
+                    shown.registrableDomain == host.registrableDomain ? "link.as-shown" : "link.not-as-shown",
+                    if: true)
             }
             add("link.user", if: link.user != nil)
             add("link.port", if: link.port != nil)
@@ -96,7 +101,10 @@ extension Traits {
         add("link.deep", if: host.name.utf8.count(of: ".") > 3)
         add("link.random", if: host.registrableDomain.utf8.looksRandom)
         add("link.shortener", if: Self.shorteners.contains(host.registrableDomain))
-        add("link.hosting", if: host.registrableDomain.utf8.count(of: ".") > 1 && host.registryDomain != host.registrableDomain)
+        add(
+            "link.hosting",
+            if: host.registrableDomain.utf8.count(of: ".") > 1
+                && host.registryDomain != host.registrableDomain)
         addTopLevelDomain("link.tld", of: host)
     }
 
@@ -117,7 +125,8 @@ extension Traits {
         (0x2100..<0x2C00).contains(scalar.value) || (0x1D000..<0x20000).contains(scalar.value)
     }
 
-    private static let usualTopLevelDomains = set("com org net edu gov de uk fr it es nl ca au jp example test")
+    private static let usualTopLevelDomains = set(
+        "com org net edu gov de uk fr it es nl ca au jp example test")
     private static let usualCharsets = set("us-ascii utf-8 iso-8859-1 iso-8859-15 windows-1252")
     private static let roles = set(
         "noreply no-reply info support service admin sales contact news newsletter mail team hello")

@@ -40,7 +40,8 @@ extension Traits {
             add("id", Self.form(left))
             add("id.no-domain", if: id[left.endIndex...].count(of: ".") == 0)
         }
-        if let type = view.field("content-type")?.raw {
+        // Mailman's boundaries begin with a row of "=". They show the list, and not the author's program.
+        if let type = view.field("content-type")?.raw, type.count(of: "=") < 15 {
             add("type", Self.form(type.drop { $0 != UInt8(ascii: ";") }))
         }
         if let mailer = view.field("x-mailer") ?? view.field("user-agent") {

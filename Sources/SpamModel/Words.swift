@@ -28,7 +28,7 @@ struct Words {
         letters.reserveCapacity(countMost * 8)
     }
 
-    init(_ text: Substring, countMost: Int) {
+    init(_ text: String, countMost: Int) {
         self.init(countMost: countMost)
         var text = text
         text.withUTF8 { read($0) }
@@ -36,7 +36,9 @@ struct Words {
 
     var isFull: Bool { all.count >= countMost || octetsLeft == 0 }
 
-    subscript(word: Word) -> ArraySlice<UInt8> { letters[word.range] }
+    subscript(word: Word) -> [UInt8] { letters[word.range].map { $0 < 0x80 ? Self.normal[Int($0)] : $0 } }
+
+    func hasDigit(_ word: Word) -> Bool { word.range.contains { letters[$0].isDigit } }
 
     /// Adds the words of a text in UTF-8.
     mutating func read(_ text: UnsafeBufferPointer<UInt8>) {
@@ -49,6 +51,7 @@ struct Words {
                 add(ascii: text[index])
                 index += 1
                 unspaced = nil
+                if letters.count == wordStart { index += readASCII(.init(rebasing: text[index..<end])) }
                 continue
             }
             switch Letter(Self.scalar(in: text, at: &index)) {
@@ -73,12 +76,41 @@ struct Words {
         octetsLeft -= min(index, end)
     }
 
-    @inline(__always)
+    /// The fast path. It stops before a word that may go on with other characters, and returns how far it read.
+    private mutating func readASCII(_ text: UnsafeBufferPointer<UInt8>) -> Int {
+        let base = letters.count
+        var (start, hash) = (0, FeatureHash())
+        Self.normal.withUnsafeBufferPointer { normal in
+            for index in text.indices {
+                let letter = normal[Int(text[index])]
+                if letter >= UInt8(ascii: "0") {
+                    hash.add(letter)
+                    continue
+                }
+                guard letter == 0, all.count < countMost else { break }
+                if index > start, index - start <= Self.wordOctetsLongest {
+                    all.append(Word(hash: hash, range: base + start..<base + index))
+                }
+                (start, hash) = (index + 1, FeatureHash())
+            }
+        }
+        letters += UnsafeBufferPointer(rebasing: text[..<start])
+        wordStart = letters.count
+        return start
+    }
+
+    /// The normal form of each ASCII character, 0 for a separator, and 1 outside ASCII.
+    private static let normal = (UInt8.min...UInt8.max).map { octet -> UInt8 in
+        if octet.isLetter { return octet | 0x20 }
+        if octet.isDigit { return UInt8(ascii: "0") }
+        return "!$%".utf8.contains(octet) ? octet : octet >> 7
+    }
+
     private mutating func add(ascii octet: UInt8) {
-        if octet.isLetter { return letters.append(octet | 0x20) }
-        if octet.isDigit { return letters.append(UInt8(ascii: "0")) }
+        let letter = Self.normal[Int(octet)]
+        if letter >= UInt8(ascii: "0") { return letters.append(letter) }
         if letters.count > wordStart { endWord() }
-        if octet == UInt8(ascii: "!") || octet == UInt8(ascii: "$") || octet == UInt8(ascii: "%") {
+        if letter != 0 {
             letters.append(octet)
             endWord()
         }
@@ -91,7 +123,11 @@ struct Words {
             return letters.removeLast(length)
         }
         if wordIsForeign {
-            if letters[wordStart...].contains(where: \.isLetter) { replaceLookalikes() } else { foreignCount += 1 }
+            if letters[wordStart...].contains(where: \.isLetter) {
+                replaceLookalikes()
+            } else {
+                foreignCount += 1
+            }
         }
         var hash = FeatureHash()
         for index in wordStart..<letters.count { hash.add(letters[index]) }

@@ -23,7 +23,7 @@ VERSION = 1
 # Its licence (CC BY-NC) forbids commercial use, so no weight and no threshold may come from it.
 NEVER_TRAINED = "phishing_pot"
 # The influence of each FeatureGroup, in the order of the Swift declaration.
-GROUPS = {"words": 1.0, "pairs": 0.7, "subject": 0.4, "sender": 0.4, "shape": 1.0, "header": 0.7}
+GROUPS = {"words": 1.0, "pairs": 0.7, "subject": 0.4, "sender": 0.4, "shape": 0.7, "header": 0.5}
 MESSAGES_FEWEST = 3  # rarer features get no weight
 FOLDS = 5
 # Corpora that are left out together, each set with good mail and spam. They stand for a site that the model has not seen.
@@ -31,9 +31,10 @@ SITES = [("spamassassin",), ("csdmc2010", "nazario", "blinux"), ("deserted", "gl
          ("vger", "nvdimm", "linux-raid", "jailhouse", "enron")]
 RATES = (0.0005, 0.001, 0.002, 0.003, 0.005, 0.01, 0.02, 0.05, 0.1)
 TAG_RATE, TAG_POINTS = 0.002, 5.0
-POINTS_PER_UNIT = 6.0
+# The weight of the model against the rules. With more, mixed mail gains and unseen sites lose.
+POINTS_PER_UNIT = 4.5
 # The points are linear between the two inner values and approach the outer ones.
-LIMITS, LIMITS_NON_LATIN = (-2.0, 0.5, 7.0, 10.0), (-2.0, 0.5, 4.0, 4.9)
+LIMITS, LIMITS_NON_LATIN = (-1.5, 0.0, 7.0, 10.0), (-1.5, 0.0, 4.0, 4.9)
 
 
 def read_list(path):
@@ -176,7 +177,9 @@ class Calibration:
         self.folds = [(mask, Classifier(mail, ~mask)) for mask in masks]
         masks = [np.isin(mail.corpus, site) for site in SITES if set(site) < set(mail.corpus)]
         self.sites = [(mask, Classifier(mail, ~mask)) for mask in masks]
-        parts = [(mask & ~mail.spam, classifier) for mask, classifier in self.folds]
+        # A shipped model meets unseen sites, where good mail scores higher. A site's own model meets its own mail.
+        held_out = self.sites if len(self.sites) == len(SITES) else self.folds
+        parts = [(mask & ~mail.spam, classifier) for mask, classifier in held_out]
         good = np.concatenate([np.flatnonzero(mask) for mask, _ in parts])
         sums = np.concatenate([classifier.sums(mask) for mask, classifier in parts])
 
