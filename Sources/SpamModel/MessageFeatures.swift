@@ -1,23 +1,18 @@
 package import FilterValues
 package import MessageAnalysis
 
-/// Features that are weighed together. Each group is scaled by its own size, so that hundreds of words do not
-/// outweigh a few properties of the links.
-package enum FeatureGroup: Int, Sendable, CaseIterable {
-    case words, pairs, subject, sender, shape, header
-}
-
 /// What the model uses of a message. Training and scoring both get it from here.
 ///
 /// A change to any feature needs a new `Model.version` and a newly trained model.
 package struct MessageFeatures {
     /// The reader sees the beginning of a text. Spam often ends with harmless text that is meant for filters.
     static let bodyWordsMost = 300
+    static let pairsMost = 120
     static let subjectWordsMost = 40
     static let senderWordsMost = 12
 
     /// For each `FeatureGroup` the keys of its features, each once.
-    package private(set) var keys: [[UInt32]] = []
+    package let keys: [[UInt32]]
     let body: Words
     let subject: Words
 
@@ -37,13 +32,18 @@ package struct MessageFeatures {
         header.addReply(view, subject: subject)
         header.addProgram(view)
 
-        let (bodyHashes, subjectHashes) = (body.all.map { $0.hash }, subject.all.map { $0.hash })
-        var seen = SeenKeys()
+        let (text, title) = (body.all, subject.all)
         keys = [
-            seen.new(subjectHashes + bodyHashes, in: .words),
-            seen.new(zip(bodyHashes, bodyHashes.dropFirst()).map { $0.followed(by: $1) }, in: .pairs),
-            seen.new(subjectHashes, in: .subject), seen.new(sender.all.map { $0.hash }, in: .sender),
-            seen.new(shape.hashes, in: .shape), seen.new(header.hashes, in: .header),
+            FeatureGroup.words.keys(title.count + text.count) {
+                ($0 < title.count ? title[$0] : text[$0 - title.count]).hash
+            },
+            FeatureGroup.pairs.keys(min(text.dropFirst().count, Self.pairsMost)) {
+                text[$0].hash.followed(by: text[$0 + 1].hash)
+            },
+            FeatureGroup.subject.keys(title.count) { title[$0].hash },
+            FeatureGroup.sender.keys(sender.all.count) { sender.all[$0].hash },
+            FeatureGroup.shape.keys(shape.hashes.count) { shape.hashes[$0] },
+            FeatureGroup.header.keys(header.hashes.count) { header.hashes[$0] },
         ]
     }
 
@@ -78,25 +78,5 @@ package struct MessageFeatures {
         }
         guard let start, "[*".utf8.contains(octets[start - 1]) else { return subject }
         return String(decoding: octets[..<start] + octets[(start + 4)...], as: UTF8.self)
-    }
-}
-
-/// Removes repeated keys with one bit per key. About one key in 200 is lost because it shares its bit.
-private struct SeenKeys {
-    private var bits = [UInt64](repeating: 0, count: 512)
-
-    mutating func new(_ hashes: [FeatureHash], in group: FeatureGroup) -> [UInt32] {
-        var keys = hashes.map { $0.key(in: group) }
-        var count = 0
-        for index in keys.indices {
-            let key = keys[index]
-            let word = Int(key >> 15)
-            keys[count] = key
-            count += Int(~bits[word] &>> UInt64(key) & 1)
-            bits[word] |= 1 &<< UInt64(key)
-        }
-        keys.removeLast(keys.count - count)
-        for key in keys { bits[Int(key >> 15)] = 0 }
-        return keys
     }
 }

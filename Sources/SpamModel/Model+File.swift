@@ -8,7 +8,8 @@ package enum ModelFileError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .notAModel: "is not a model file"
-        case .otherVersion(let found): "has format version \(found), but this program needs version \(Model.version)"
+        case .otherVersion(let found):
+            "has format version \(found), but this program needs version \(Model.version)"
         case .damaged: "is damaged or incomplete: its checksum is wrong"
         case .invalid: "contains invalid values"
         }
@@ -29,7 +30,9 @@ extension Model {
     package init(file: [UInt8]) throws(ModelFileError) {
         guard file.starts(with: Self.signature) else { throw .notAModel }
         var reader = Reader(rest: file.dropFirst(Self.signature.count))
-        guard let version = try? reader.integer(), let checksum = try? reader.integer() else { throw .damaged }
+        guard let version = try? reader.integer(), let checksum = try? reader.integer() else {
+            throw .damaged
+        }
         guard version == Self.version else { throw .otherVersion(version) }
         guard checksum == FeatureHash().adding(reader.rest).value else { throw .damaged }
         try self.init(content: reader.rest)
@@ -43,7 +46,8 @@ extension Model {
         points = try reader.curve()
         pointsNonLatin = try reader.curve()
         thresholds = try reader.curve()
-        guard points.rises, pointsNonLatin.rises, thresholds.falls, let table = WeightTable(reader.rest) else { throw .invalid }
+        guard points.rises, pointsNonLatin.rises, thresholds.falls, let table = WeightTable(reader.rest)
+        else { throw .invalid }
         weights = table
     }
 
@@ -57,6 +61,7 @@ extension Model {
         }
 
         mutating func fractions(_ count: Int) throws(ModelFileError) -> [Double] {
+            guard count <= rest.count / 4 else { throw .invalid }
             var values: [Double] = []
             for _ in 0..<count { values.append(Double(Int32(bitPattern: try integer())) / 1e6) }
             return values
@@ -64,7 +69,9 @@ extension Model {
 
         mutating func curve() throws(ModelFileError) -> Curve {
             let count = Int(try integer())
-            guard let curve = try Curve(inputs: fractions(count), outputs: fractions(count)) else { throw .invalid }
+            guard let curve = try Curve(inputs: fractions(count), outputs: fractions(count)) else {
+                throw .invalid
+            }
             return curve
         }
     }

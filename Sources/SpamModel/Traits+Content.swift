@@ -5,7 +5,7 @@ extension Traits {
 
     mutating func addSender(_ view: MessageView, name words: Words) {
         guard let from = view.from.first, let host = from.host else { return add("from.none", if: true) }
-        let (name, local, domain) = (from.name.utf8, Array(from.localPart.utf8), Array(host.name.utf8))
+        let (name, local, domain) = (Array(from.name.utf8), Array(from.localPart.utf8), Array(host.name.utf8))
         func hasWordOfName(_ text: [UInt8]) -> Bool {
             words.all.contains { word in
                 let word = words[word]

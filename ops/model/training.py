@@ -23,7 +23,7 @@ VERSION = 1
 # Its licence (CC BY-NC) forbids commercial use, so no weight and no threshold may come from it.
 NEVER_TRAINED = "phishing_pot"
 # The influence of each FeatureGroup, in the order of the Swift declaration.
-GROUPS = {"words": 1.0, "pairs": 0.7, "subject": 0.4, "sender": 0.4, "shape": 0.7, "header": 0.5}
+GROUPS = {"words": 1.0, "pairs": 0.6, "subject": 0.4, "sender": 0.4, "shape": 0.7, "header": 0.5}
 MESSAGES_FEWEST = 3  # rarer features get no weight
 FOLDS = 5
 # Corpora that are left out together, each set with good mail and spam. They stand for a site that the model has not seen.
@@ -32,9 +32,9 @@ SITES = [("spamassassin",), ("csdmc2010", "nazario", "blinux"), ("deserted", "gl
 RATES = (0.0005, 0.001, 0.002, 0.003, 0.005, 0.01, 0.02, 0.05, 0.1)
 TAG_RATE, TAG_POINTS = 0.002, 5.0
 # The weight of the model against the rules. With more, mixed mail gains and unseen sites lose.
-POINTS_PER_UNIT = 4.5
+POINTS_PER_UNIT = 5.0
 # The points are linear between the two inner values and approach the outer ones.
-LIMITS, LIMITS_NON_LATIN = (-1.5, 0.0, 7.0, 10.0), (-1.5, 0.0, 4.0, 4.9)
+LIMITS, LIMITS_NON_LATIN = (-1.5, -0.5, 7.0, 10.0), (-1.5, -0.5, 4.0, 4.9)
 
 
 def read_list(path):
