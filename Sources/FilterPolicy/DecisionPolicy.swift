@@ -159,10 +159,8 @@ extension Verdict {
         if let check = skipped.first(where: { $0.action == .tempfail }), !hasVirus {
             change(where: { _ in true }, to: .tempfail, "\(check.check) gave no result", reason: .notChecked)
         } else if let check = skipped.first(where: { $0.action == .hold }) {
-            // Also instead of quarantine, from which a recipient could release the unchecked message.
-            let hasVirus = hasVirus
             change(
-                where: { $0 != .discard && !hasVirus }, to: .hold, "\(check.check) gave no result",
+                where: { $0 == .accept || $0 == .tag }, to: .hold, "\(check.check) gave no result",
                 reason: .notChecked)
         }
     }

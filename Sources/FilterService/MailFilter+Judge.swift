@@ -160,17 +160,23 @@ extension Assessment {
         case .accept, .tag, .greylist, .tempfail, .reject: return .deliver
         case .hold: return .hold(reason: recipient.reason.text)
         case .discard: return .discard(reason: recipient.reason.text)
-        case .quarantine:
-            let lines = verdict.sheet.lines
-            let harmful =
-                lines.filter { $0.hardReason == .virus } + lines.filter { $0.hardReason == .program }
-            let evidence = harmful.map(\.finding.evidence).joined(separator: "; ")
-            return .quarantine(
-                QuarantineRecord(
-                    reason: harmful.isEmpty ? recipient.reason.text : evidence, score: verdict.sheet.score,
-                    subject: message.view.subject ?? "", author: message.view.field("from")?.text ?? "",
-                    findings: lines.filter { $0.points > 0 || $0.hardReason != nil }.map(\.finding.name),
-                    isAdministratorOnly: !harmful.isEmpty || message.context.direction != .incoming))
+        case .quarantine: return .quarantine(quarantineRecord(recipient))
         }
+    }
+
+    private func quarantineRecord(_ recipient: Verdict.Recipient) -> QuarantineRecord {
+        let lines = verdict.sheet.lines
+        let harmful = lines.first { $0.hardReason == .virus } ?? lines.first { $0.hardReason == .program }
+        // `chappe av ignore` finds the messages of a signature by this evidence.
+        let hard: [String] = lines.filter { $0.hardReason != nil }.map {
+            "\($0.finding.name): \($0.finding.evidence)"
+        }
+        let others: [String] = lines.filter { $0.hardReason == nil && $0.points > 0 }.map(\.finding.name)
+        let isUnchecked = result.skipped.contains { $0.action == .hold }
+        return QuarantineRecord(
+            reason: harmful?.finding.evidence ?? recipient.reason.text, score: verdict.sheet.score,
+            subject: message.view.subject ?? "", author: message.view.field("from")?.text ?? "",
+            findings: hard + others,
+            isAdministratorOnly: harmful != nil || isUnchecked || message.context.direction != .incoming)
     }
 }
