@@ -1,0 +1,121 @@
+import AdminProtocol
+import FilterPolicy
+import FilterValues
+import MailValues
+import SmallFiles
+import TestSupport
+import Testing
+
+@testable import FilterService
+
+@Suite("The filter's decision")
+struct MailFilterTests {
+    /// A paragraph of a script: a title, lines for `DecisionScene`, and texts that the result has (+) or lacks (-).
+    struct Case: CustomTestStringConvertible {
+        let lines: [String]
+        var testDescription: String { lines[0] }
+    }
+
+    static func cases() throws -> [Case] {
+        let tests = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        return try ["senders", "actions"].flatMap { name in
+            let octets = try SmallFile("/\(tests)/Scripts/Decision/\(name).txt").read(limitOctets: 1 << 20)
+            return String(decoding: octets, as: UTF8.self).split(separator: "\n\n").map {
+                Case(lines: $0.split(separator: "\n").map(String.init))
+            }
+        }
+    }
+
+    @Test("follows the scripts", arguments: try cases())
+    func script(_ sample: Case) async {
+        let scene = DecisionScene(Array(sample.lines.dropFirst()))
+        let page: String
+        do { page = await scene.judged(by: try scene.filter()) } catch { page = "\(error)" }
+        let wrong = sample.lines.filter { $0.hasPrefix(page.contains($0.dropFirst(2)) ? "- " : "+ ") }
+        #expect(wrong == [], "\(page)")
+    }
+
+    @Test("with silent DNS the content still counts, a burst waits once, and status reports it")
+    func silentDNS() async throws {
+        var scene = DecisionScene([
+            "set authentication {timeout: 1s}", "find words 6", "down a.test _dmarc.a.test 192.0.2.1",
+        ])
+        let resolver = ZoneResolver({ $0 = scene.zone }, asked: { _ in await Self.cancellation() })
+        let filter = try scene.filter(resolver: resolver)
+        let page = await scene.judged(by: filter)
+        #expect(
+            page.contains("not_checked: spf: the DNS lookup of a.test timed out")
+                && page.contains("score: 6.0."))
+        let questions = resolver.questionCount
+        for _ in 1..<MailFilter.dnsFailuresReported { _ = await scene.judged(by: filter) }
+        #expect([resolver.questionCount, filter.problems.count] == [questions, 1])
+        scene.context.direction = .outgoing
+        #expect(await !scene.judged(by: filter).contains("not_checked"))
+    }
+
+    @Test("results are shared only for the same unsigned sender, and only briefly")
+    func recentResults() async throws {
+        let scene = DecisionScene()
+        let resolver = ZoneResolver()
+        let filter = try scene.filter(resolver: resolver)
+        func asks(_ line: String) async -> Bool {
+            let before = resolver.questionCount
+            _ = await DecisionScene([line]).judged(by: filter)
+            return resolver.questionCount > before
+        }
+        let long = "from \(String(repeating: "x", count: SenderCheck.authorOctetsLongest)) <x@a.test>"
+        for line in [
+            "to a@b", "client 192.0.2.2", "sender y@a.test", "from x@b.test", "header From: x@b.test",
+            "sign a.test", long, long,
+        ] {
+            #expect(await asks(line), "\(line)")
+        }
+        #expect(await !asks("to c@d"))
+        scene.cluster.clock.advance(by: SenderCheck.lifetime)
+        #expect(await asks("to c@d"))
+    }
+
+    @Test("the deadline keeps all results in order, and is not awaited by jobs that finish")
+    func deadline() async {
+        let quick: @Sendable () async -> Int = { 1 }
+        let yielding: @Sendable () async -> Int = {
+            await Task.yield()
+            return 2
+        }
+        let stuck: @Sendable () async -> Int = {
+            await Self.cancellation()
+            return 3
+        }
+        #expect(await Deadline.run([stuck, quick], within: .milliseconds(1)) == [3, 1])
+        let jobs = [yielding, quick, yielding]
+        for _ in 0..<500 { #expect(await Deadline.run(jobs, within: .seconds(3600)) == [2, 1, 2]) }
+    }
+
+    @Test("rejecting by score starts after 30,000 good messages in the cluster, and a release stops it")
+    func goodMail() async throws {
+        let good = DecisionScene(["sign a.test"])
+        let counting = try good.filter()
+        for scene in [good, DecisionScene()] { _ = await scene.judged(by: counting) }
+        #expect(counting.goodMail.total == 1)
+        let scene = DecisionScene(["find words 20"])
+        let (one, two) = (try scene.filter(), try scene.filter(member: 1))
+        func rejects() async -> Bool {
+            two.goodMail.share()
+            one.goodMail.share()
+            return await scene.judged(by: one).contains("reply: 550")
+        }
+        for _ in 1..<GoodMailCount.needed { one.goodMail.count() }
+        var seen = [await rejects()]
+        two.goodMail.count()
+        for score in [14.0, 15.0] {
+            two.released(score: score)
+            seen.append(await rejects())
+        }
+        #expect(seen == [false, true, false])
+    }
+
+    /// Returns when the task is cancelled.
+    private static func cancellation() async {
+        try? await Task.sleep(for: .seconds(86_400))
+    }
+}
