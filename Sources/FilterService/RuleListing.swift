@@ -1,7 +1,10 @@
 import AdminProtocol
+import BlockLists
 import FilterPolicy
 import FilterValues
+import Intake
 import NodeConfiguration
+import VirusProtocols
 
 /// The findings and thresholds of a configuration: what `chappe rules ls` shows.
 package struct RuleListing: Codable, Sendable {
@@ -74,5 +77,26 @@ extension MailFilter {
             thresholds: thresholds,
             whyNotRejecting: plan.policy.whyNotRejecting(goodMessages: goodMail.total),
             messages: hits?.messages)
+    }
+}
+
+extension FilterConfiguration {
+    /// All findings, with the mode that their part, list or rule has.
+    fileprivate var findingKindsByMode: [(mode: CheckMode, kinds: [FindingKind])] {
+        var groups: [(mode: CheckMode, kinds: [FindingKind])] = []
+        func add(_ kinds: [FindingKind], _ modes: CheckMode?...) {
+            groups.append((modes.contains(.off) ? .off : modes.contains(.watch) ? .watch : .on, kinds))
+        }
+        add(decision.findingKinds, authentication.isEnabled ? .on : .off)
+        add(model.findingKinds)
+        add(files.findingKinds)
+        add(relays.findingKinds, relays.mode)
+        add(viruses.findingKinds, viruses.scanning.mode)
+        for list in lists.dns { add(list.findingKinds, lists.mode, list.mode) }
+        for list in lists.local { add([list.findingKind], lists.mode, list.mode) }
+        for kind in rules.findingKinds {
+            add([kind], kind.name.hasPrefix("impersonation.") ? rules.impersonationMode : rules.mode)
+        }
+        return groups
     }
 }

@@ -28,8 +28,14 @@ extension Configuration {
         let errors = paths.problems.inOrder.filter { problem in
             problem.severity == .error && !others.contains { problem.message.hasPrefix("`\($0)") }
         }
-        guard let configuration, errors.isEmpty else {
+        guard var configuration, errors.isEmpty else {
             throw ConfigurationError(path: name, problems: errors)
+        }
+        configuration.places = paths.problems.places
+        let reader = PlanReader(configuration: configuration)
+        RuleConfiguration.check(reader)
+        guard !reader.problems.hasErrors else {
+            throw ConfigurationError(path: name, problems: reader.problems.inOrder)
         }
         return configuration
     }

@@ -17,21 +17,14 @@ package struct FilterConfiguration: Sendable, Equatable {
     package var authentication = MailAuthenticationSettings()
     package init() {}
 
-    /// The findings that each part can report, with the mode of the part.
-    package var findingKindsByMode: [(mode: CheckMode, kinds: [FindingKind])] {
-        [
-            (authentication.isEnabled ? .on : .off, decision.findingKinds),
-            (.on, rules.findingKinds),
-            (.on, model.findingKinds),
-            (.on, files.findingKinds),
-            (.on, lists.findingKinds),
-            (.on, relays.findingKinds),
-            (.on, viruses.findingKinds),
-            (.on, senders.findingKinds),
+    var findingKinds: [FindingKind] {
+        let parts: [[FindingKind]] = [
+            decision.findingKinds, rules.findingKinds, model.findingKinds, files.findingKinds,
+            lists.findingKinds,
+            relays.findingKinds, viruses.findingKinds,
         ]
+        return Array(parts.joined())
     }
-
-    package var findingKinds: [FindingKind] { findingKindsByMode.flatMap(\.kinds) }
 
     static var settings: SettingTable<Self> {
         SettingTable<Self> {

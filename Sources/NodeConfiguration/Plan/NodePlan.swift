@@ -38,6 +38,7 @@ package struct NodePlan: Sendable {
         let reader = PlanReader(configuration: configuration)
         reader.judgeUser()
         reader.judgeAdminGroup()
+        RuleConfiguration.check(reader)
         let accounts = Self.accounts(reader)
         let listeners = Self.listeners(reader)
         let delivery = Self.delivery(reader)
