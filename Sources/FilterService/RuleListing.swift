@@ -88,7 +88,7 @@ extension FilterConfiguration {
             groups.append((modes.contains(.off) ? .off : modes.contains(.watch) ? .watch : .on, kinds))
         }
         add(decision.findingKinds, authentication.isEnabled ? .on : .off)
-        add(model.findingKinds)
+        add(model.findingKinds, model.mode)
         add(files.findingKinds)
         add(relays.findingKinds, relays.mode)
         add(viruses.findingKinds, viruses.scanning.mode)
