@@ -17,9 +17,10 @@ struct MailFilterTests {
     }
 
     static func cases() throws -> [Case] {
-        let tests = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(
+            separator: "/")
         return try ["senders", "actions"].flatMap { name in
-            let octets = try SmallFile("/\(tests)/Scripts/Decision/\(name).txt").read(limitOctets: 1 << 20)
+            let octets = try SmallFile("\(tests)/Scripts/Decision/\(name).txt").read(limitOctets: 1 << 20)
             return String(decoding: octets, as: UTF8.self).split(separator: "\n\n").map {
                 Case(lines: $0.split(separator: "\n").map(String.init))
             }
