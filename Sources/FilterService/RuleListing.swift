@@ -1,5 +1,6 @@
 import AdminProtocol
 import BlockLists
+import FileInspection
 import FilterPolicy
 import FilterValues
 import Intake
@@ -89,13 +90,16 @@ extension FilterConfiguration {
         }
         add(decision.findingKinds, authentication.isEnabled ? .on : .off)
         add(model.findingKinds, model.mode)
-        add(files.findingKinds)
+        add(files.findingKinds, files.checks.mode)
         add(relays.findingKinds, relays.mode)
         add(viruses.findingKinds, viruses.scanning.mode)
         for list in lists.dns { add(list.findingKinds, lists.mode, list.mode) }
         for list in lists.local { add([list.findingKind], lists.mode, list.mode) }
+        let ruleModes = self.ruleModes
         for kind in rules.findingKinds {
-            add([kind], kind.name.hasPrefix("impersonation.") ? rules.impersonationMode : rules.mode)
+            add(
+                [kind], ruleModes[kind.name],
+                kind.name.hasPrefix("impersonation.") ? rules.impersonationMode : rules.mode)
         }
         return groups
     }

@@ -1,3 +1,4 @@
+import ContentRules
 package import FilterValues
 package import Intake
 import MailValues
@@ -24,6 +25,11 @@ package struct FilterConfiguration: Sendable, Equatable {
             relays.findingKinds, viruses.findingKinds,
         ]
         return Array(parts.joined())
+    }
+
+    /// The modes that the rule files set, by the name of the rule.
+    package var ruleModes: [String: CheckMode] {
+        rules.files.contents.rules.reduce(into: [:]) { $0[$1.name] = $1.mode }
     }
 
     static var settings: SettingTable<Self> {

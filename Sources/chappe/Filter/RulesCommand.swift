@@ -46,7 +46,8 @@ struct RulesListCommand: NodeCommand {
         guard source.config == nil else { return nil }
         do {
             return try client.get(RuleListing.resource) as RuleListing
-        } catch AdminClient.Failure.unreachable(let path, let reason) where node.socket == nil {
+        } catch {
+            guard case .unreachable(let path, let reason) = error, node.socket == nil else { throw error }
             screen.warn(
                 "chappe: no node answers at \(path) (\(reason)); showing the configuration without hits")
             return nil

@@ -92,6 +92,10 @@ struct ScoreCommand: ScreenCommand {
     private enum Style { case page, number, json }
     private typealias Answer = Result<[UInt8], ScoreRow.Problem>
 
+    private final class Answers: Sendable {
+        let all = Mutex<[Answer]>([])
+    }
+
     private func row(_ file: String) -> ScoreRow {
         var row = ScoreRow(file: file)
         (row.ip, row.helo, row.rdns, row.from, row.rcpt) = (ip, helo, rdns, from, to)
@@ -102,7 +106,7 @@ struct ScoreCommand: ScreenCommand {
         _ rows: ArraySlice<Result<ScoreRow, ScoreRow.Problem>>, _ filter: MailFilter, _ style: Style,
         now: Timestamp
     ) -> [Answer] {
-        let answers = Mutex<[Answer]>([])
+        let answers = Answers()
         let finished = DispatchSemaphore(value: 0)
         Task.detached { [direction] in
             for row in rows {
@@ -112,15 +116,15 @@ struct ScoreCommand: ScreenCommand {
                     message.context.direction = direction
                     let output = Self.output(
                         await filter.assess(message), id: row.id, took: .now - start, style)
-                    answers.withLock { $0.append(.success(output)) }
+                    answers.all.withLock { $0.append(.success(output)) }
                 } catch {
-                    answers.withLock { $0.append(.failure(error)) }
+                    answers.all.withLock { $0.append(.failure(error)) }
                 }
             }
             finished.signal()
         }
         finished.wait()
-        return answers.withLock { $0 }
+        return answers.all.withLock { $0 }
     }
 
     private static func output(
