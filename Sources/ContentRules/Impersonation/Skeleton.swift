@@ -71,7 +71,8 @@ enum Skeleton {
             switch (octets[index], octets[index + 1]) {
             case (0xF0, 0x9D): return true
             case (...0xD6, _): return followsLetter || octets.dropFirst(index + 2).first?.isLetter == true
-            case (0xE2, 0x80): return followsLetter && !(0x90...0xA9).contains(octets[index + 2])  // punctuation
+            // Dashes and quotation marks are common.
+            case (0xE2, 0x80): return followsLetter && !(0x90...0xA9).contains(octets[index + 2])
             default: return followsLetter
             }
         }

@@ -26,7 +26,7 @@ enum HeaderRules {
         ) {
             Skeleton.disguisedWords(in: $0.view.subject ?? "").first
         },
-        Rule("subject.capitals", 0.8, "The subject is in capital letters", cause: "subject-style") {
+        Rule("subject.capitals", 0.4, "The subject is in capital letters", cause: "subject-style") {
             guard let subject = $0.view.subject, !subject.utf8.contains(where: \.isLowercase), subject.isASCII
             else { return nil }
             return subject.utf8.count(where: \.isUppercase) >= 12 ? subject : nil

@@ -6,7 +6,7 @@ import MessageAnalysis
 enum SenderRules {
     static let all: [Rule] = [
         Rule(
-            "from.name-is-other-address", 2.5, "The display name is an address in another domain",
+            "from.name-is-other-address", 1.8, "The display name is an address in another domain",
             cause: "sender-name",
             silencedBy: .mailingList
         ) {

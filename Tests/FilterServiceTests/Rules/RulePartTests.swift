@@ -42,25 +42,34 @@ struct RulePartTests {
     func errors() throws {
         let chain = (0...16).map { "_a.r\($0): {when: \($0 == 16 ? "1" : "_a.r\($0 + 1)")}" }
         let limits = [
-            ["1", "more than 16 rules"] + chain,
-            ["1", "more than 100 words", "_a.b: {when: \(String(repeating: "(", count: 101))}"],
+            ["1 alone", "more than 16 rules"] + chain,
+            ["1 alone", "more than 100 words", "_a.b: {when: \(String(repeating: "(", count: 101))}"],
             [
-                "1", "more than 1000 octets",
+                "1 alone", "more than 1000 octets",
                 "_a.b: {header: X, words: \(String(repeating: "a", count: 1001))}",
             ],
             ["1", "write the name", "_a.\(String(repeating: "b", count: 62)): {when: 1}"],
         ]
         try withFolder { folder in
-            for lines in try cases("errors.txt") + limits {
-                try lines.dropFirst(2).joined(separator: "\n").write(
-                    toFile: folder + "/a.yaml", atomically: false, encoding: .utf8)
-                let problem = try problems("rules: {folder: \(folder)}")
-                #expect(
-                    problem.contains("/a.yaml:\(lines[0]): ") && problem.contains(lines[1]),
-                    "\(lines): \(problem)")
+            let all = try cases("errors.txt") + limits
+            // The errors of single rules are reported together. Those of linking and compiling come one at a time.
+            for group in [all.filter { !$0[0].hasSuffix("alone") }]
+                + all.filter({ $0[0].hasSuffix("alone") }).map({ [$0] })
+            {
+                for name in names(in: folder) { unlink("\(folder)/\(name)") }
+                for (number, lines) in group.enumerated() {
+                    try lines.dropFirst(2).joined(separator: "\n").write(
+                        toFile: "\(folder)/\(number).yaml", atomically: false, encoding: .utf8)
+                }
+                let found = try problems("rules: {folder: \(folder)}")
+                for (number, lines) in group.enumerated() {
+                    let place = "/\(number).yaml:\(lines[0].prefix(1)): "
+                    #expect(
+                        found.contains { $0.contains(place) && $0.contains(lines[1]) }, "\(lines): \(found)")
+                }
             }
         }
-        #expect(try problems("rules: {folder: /nonexistent}").contains("cannot read the directory"))
+        #expect(try problems("rules: {folder: /nonexistent}").joined().contains("cannot read the directory"))
     }
 
     @Test("files saved on Windows work, and only changed rules are compiled again")
@@ -120,13 +129,13 @@ struct RulePartTests {
         var files = ConfigurationFixture.files()
         files.read = { $0.hasPrefix("/etc/") ? [] : ConfigurationFiles.system.read($0, $1) }
         return try ConfigurationFixture.parse(
-            ConfigurationFixture.text("filter: {mode: on, \(settings)}"), files: files)
+            ConfigurationFixture.text("filter: {mode: on, model: {mode: off}, \(settings)}"), files: files)
     }
 
-    private func problems(_ settings: String) throws -> String {
+    private func problems(_ settings: String) throws -> [String] {
         let reader = PlanReader(configuration: try configuration(settings))
         RuleConfiguration.check(reader)
-        return reader.problems.all.map(\.message).joined()
+        return reader.problems.all.map(\.message)
     }
 
     private func part(_ settings: String) throws -> RulePart {

@@ -6,7 +6,7 @@ _text.quote:
 
 good.reply:
   summary: The message refers to an earlier one and quotes it
-  weight: -1.5
+  weight: -2
   cause: conversation
   when: _thread.reference and _text.quote
 

@@ -15,7 +15,7 @@ header.bare:
 
 header.broken:
   summary: A line in the header section is not a header
-  weight: 1.5
+  weight: 1
   cause: header-form
   silenced-by: [own-client, bounce]
   in: defect
@@ -91,7 +91,7 @@ date.stale-direct:
 
 message-id.missing:
   summary: There is no Message-ID
-  weight: 0.5
+  weight: 0.1
   cause: header-form
   silenced-by: [own-client, bounce]
   when: not has(Message-ID)
@@ -129,14 +129,14 @@ _message-id.of-server:
 
 message-id.imitated:
   summary: The Message-ID imitates Outlook's form with the wrong lengths
-  weight: 3.5
+  weight: 4
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
   when: _message-id.dollars and not _message-id.outlook
 
 message-id.wrong-time:
   summary: The time inside the Message-ID does not fit the Date header
-  weight: 3.5
+  weight: 4
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
   when: (_message-id.outlook or _message-id.mozilla and _mailer.mozilla) and _message-id.other-time
@@ -256,6 +256,14 @@ mailer.mozilla:
   cause: forged-mailer
   silenced-by: [own-client, mailing-list]
   when: _mailer.mozilla and (_message-id.dollars or _boundary.outlook)
+
+mailer.outlook-version:
+  summary: It names a version of Outlook Express that never existed
+  weight: 2
+  cause: forged-mailer
+  silenced-by: [own-client, mailing-list]
+  header: X-Mailer
+  pattern: 'outlook express (6\.00\.(2[0-3]|3[0-58-9]|[014-9])|[7-9]\.)'
 
 mailer.bulk:
   summary: It names a program for unsolicited bulk mail

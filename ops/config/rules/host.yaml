@@ -18,14 +18,14 @@ _host.static:
 
 host.dynamic:
   summary: The reverse DNS name is that of a home or dial-up line
-  weight: 2
+  weight: 1.8
   cause: host
   silenced-by: [own-client]
   when: _host.line-word and (_host.digits or _host.numbered) and not (_host.server-word or _host.static)
 
 host.generic:
   summary: The reverse DNS name is made from the address
-  weight: 1.2
+  weight: 1
   cause: host
   silenced-by: [own-client]
   when: not (_host.server-word or host.dynamic) and _host.numbered
@@ -146,7 +146,7 @@ host.desktop-direct:
 
 received.forged-handover:
   summary: Received claims that the client passed the message to another server
-  weight: 3
+  weight: 3.5
   cause: route
   silenced-by: [own-client, forwarded, authenticated]
   when: (_host.suspect or _host.unrelated) and _received.from-client and (_received.by-other or _host.suspect)

@@ -111,7 +111,7 @@ link.address-in-fragment:
 
 link.only:
   summary: The message is little more than a link
-  weight: 1
+  weight: 0.3
   cause: little-text
   silenced-by: [own-client]
   when: links > 0 and words <= 6 and visible-octets < 150 and files = 0 and _link.only-foreign

@@ -10,11 +10,12 @@ _pills.sales:
   words: [canadian|online|internet|discount pharmacy|drugstore, canadianpharmacy, no|without prescription,
     no prior prescription, per pill|dose, soft tabs, meds, pills, generic drugs|medications,
     discreet|discrete shipping|packaging|delivery, erectile, erection|erections,
-    cheap|quality medications|drugs, 100mg|20mg|50mg, full|total confidentiality]
+    cheap|quality medications|drugs, 100mg|20mg|50mg, full|total confidentiality, drugstore|e-shop,
+    fake|counterfeit medications|drugs, anti-depressants, men's health, worldwide shipping|delivery]
 
 offer.pills:
   summary: The text sells prescription drugs
-  weight: 3
+  weight: 3.5
   cause: offer
   when: count(_pills.names) + count(_pills.sales) >= 3 and words < 1000 and not _thread.reference
 
@@ -38,10 +39,11 @@ _pills.spelled:
   pattern:
     - '(v|\\/)[ ._*-]?[i1l!|j]{1,2}[ ._*-]?[a@4]{1,2}[ ._*-]?g{1,2}[ ._*-]?r{1,2}[ ._*-]?[a@4]'
     - '[^a-z]c[ ._*-]?[i1l!|][ ._*-]?[a@4][ ._*-]?[l1|i][ ._*-]?[i1l!|][ ._*-]?s[^a-z]'
+    - ' v[a-z]?i[a-z]?a[a-z]?g[a-z]?r[a-z]?a '
 
 offer.pills-disguised:
   summary: The name of a drug is misspelt to pass filters
-  weight: 3.5
+  weight: 4
   cause: disguise
   when: _pills.spelled and not _pills.names
 
@@ -57,7 +59,8 @@ _potency.phrases:
   in: text
   words: [penis, your dick|cock|manhood|member|tool, enlarge|enlargement, male enhancement, girth, ejaculation,
     sexual performance|life|health|stamina, satisfy your woman|partner|girl|lover, inches in length, libido,
-    orgasm|orgasms, bigger|larger|small dick|cock|penis, impotence, in bed]
+    orgasm|orgasms, bigger|larger|small dick|cock|penis, impotence, in bed, size matters|does,
+    your sex|love life, sperm, your girlfriend|gf, longer and thicker]
 
 offer.potency:
   summary: The text sells potency or enlargement
@@ -98,7 +101,7 @@ _software.sales:
 
 offer.software:
   summary: The text sells expensive software at a discount
-  weight: 3
+  weight: 3.5
   cause: offer
   when: _software.sales and count(_software.titles) >= 2 and not (_link.to-author or _thread.reference)
 
@@ -109,11 +112,14 @@ _stock.phrases:
     watch this|it one|stock|trade|like, to explode|skyrocket|soar, get in now|early|before,
     huge|big news|gains|volume, investor|stock|trade alert, this stock, pr|promotional campaign,
     first thing monday|tuesday|wednesday|thursday|friday, your broker, 'price: $0.', undervalued, 'wkn|isin',
-    kursziel]
+    kursziel, through the roof, ground floor, ride this|the wave, get on|in this|it first|early,
+    add this|it to your watch|radar, short|long term price, bullish, 'expected:|target:',
+    news expected|released, double|triple your money|investment, small|micro cap, day traders,
+    forward looking statements, 'aktie|börse:']
 
 offer.stock:
   summary: The text promotes a penny stock
-  weight: 3
+  weight: 3.5
   cause: offer
   when: count(_stock.phrases) >= 3 and links <= 2 and not (_link.to-author or _thread.reference)
 
@@ -121,6 +127,18 @@ _casino.phrases:
   in: text
   words: [casino|casinos, free spins, welcome|deposit|signup bonus, no deposit, jackpot, blackjack|roulette,
     freispiele, willkommensbonus, usa players]
+
+offer.stock-campaign:
+  summary: The text has many phrases that promote a penny stock
+  weight: 5
+  cause: offer
+  when: offer.stock and count(_stock.phrases) >= 5
+
+offer.pill-list:
+  summary: A short text lists several prescription drugs
+  weight: 5
+  cause: offer
+  when: count(_pills.names) >= 3 and words < 400 and _link.only-foreign
 
 offer.casino:
   summary: The text advertises gambling
@@ -203,7 +221,7 @@ offer.supplier:
 
 offer.stock-ticker:
   summary: A message without links quotes a share at a few cents
-  weight: 2.5
+  weight: 3
   cause: offer
   in: text
   words: ['price:|at:|close:|now:|currently:|current: $0|0', '.pk']
@@ -219,7 +237,7 @@ offer.invoices:
 
 offer.from-suspect-host:
   summary: A suspect host mentions goods that spam sells
-  weight: 2
+  weight: 2.5
   cause: offer
   silenced-by: [own-client]
   when: _host.doubtful and not (_thread.reference or _link.to-author) and (_pills.names or _pills.sales or

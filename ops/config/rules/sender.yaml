@@ -52,7 +52,7 @@ from.official-at-free-provider:
 
 from.title:
   summary: The display name begins with a form of address
-  weight: 1.2
+  weight: 0.8
   cause: sender-name
   silenced-by: [own-client]
   in: from-name

@@ -14,7 +14,7 @@ _part.related:
 
 mime.html-only:
   summary: There is HTML but no plain text
-  weight: 0.2
+  weight: 0.1
   cause: mime-form
   when: tags > 0 and not _part.plain
 
@@ -50,7 +50,7 @@ mime.broken:
 
 mime.ambiguous:
   summary: A part declares two types or encodings
-  weight: 1.5
+  weight: 1
   cause: mime-form
   silenced-by: [bounce]
   in: defect
@@ -66,7 +66,7 @@ mime.unknown-charset:
 
 mime.undeclared-8bit:
   summary: A text claims 7 bits and has 8
-  weight: 0.3
+  weight: 0.6
   cause: mime-form
   silenced-by: [own-client, bounce]
   in: defect
@@ -74,7 +74,7 @@ mime.undeclared-8bit:
 
 mime.needless-base64:
   summary: HTML in plain ASCII is encoded in base64
-  weight: 0.8
+  weight: 0.2
   cause: mime-form
   silenced-by: [own-client, mailing-list]
   in: part
@@ -83,7 +83,7 @@ mime.needless-base64:
 
 mime.empty:
   summary: The message has no text and no attachment
-  weight: 1.5
+  weight: 1
   cause: little-text
   silenced-by: [own-client, bounce]
   when: words = 0 and files + images = 0
@@ -102,9 +102,22 @@ image.inline-advert:
   silenced-by: [own-client]
   when: _part.gif and _part.related and files = 1 and images = 1 and not (_thread.reference or _text.quote)
 
+_part.signature-logo:
+  in: part
+  words: [image001, logo]
+
+image.with-filler:
+  summary: A large embedded GIF comes with text but hardly a link
+  weight: 3.5
+  cause: little-text
+  silenced-by: [own-client, authenticated]
+  in: html
+  pattern: '(hspace=0|alt="")\s+src="cid:'
+  when: image.inline-advert and size > 8000 and links <= 1 and words > 40 and not _part.signature-logo
+
 image.from-suspect-host:
   summary: A suspect host sends an embedded image
-  weight: 3
+  weight: 3.5
   cause: little-text
   silenced-by: [own-client]
   when: attached-images > 0 and _host.doubtful and not _thread.reference
@@ -139,17 +152,22 @@ mime.bare-attachment:
   silenced-by: [own-client]
   when: files > 0 and words < 5 and _host.suspect and _host.unrelated
 
+# Newsletters fill their hidden preview line with invisible characters.
+_html.preview-padding:
+  in: html
+  words: ['&zwnj;&nbsp;', '&#8204;', '&#847;', preheader]
+
 html.hidden-text:
   summary: A long text is hidden from the reader
-  weight: 2
+  weight: 1.2
   cause: hidden-text
   when: hidden-octets > 500 and html.hidden-words
 
 html.hidden-words:
   summary: More text is hidden than shown
-  weight: 0.7
+  weight: 0.5
   cause: hidden-text
-  when: hidden-octets > 50 and hidden-octets > visible-octets and not _link.to-author
+  when: hidden-octets > 50 and hidden-octets > visible-octets and not (_link.to-author or _html.preview-padding)
 
 html.split-words:
   summary: Comments or unknown tags split words
@@ -186,7 +204,7 @@ html.false-status:
 
 html.frame:
   summary: The HTML embeds another page
-  weight: 0.3
+  weight: 0.1
   cause: html-active
   when: frames > 0
 

@@ -6,7 +6,7 @@ _subject.reply:
 
 subject.missing:
   summary: The subject is missing or empty
-  weight: 0.7
+  weight: 0.2
   cause: subject-style
   silenced-by: [own-client, bounce]
   when: not has(Subject)
@@ -35,7 +35,7 @@ subject.spaced:
 
 subject.exclamations:
   summary: The subject has a row of exclamation marks or dollar signs
-  weight: 0.8
+  weight: 0.5
   cause: subject-style
   header: Subject
   words: ['!!!', '$$']
@@ -84,7 +84,7 @@ subject.recipient:
 
 subject.only-greeting:
   summary: The subject is only a greeting or a call for attention
-  weight: 1.2
+  weight: 0.8
   cause: subject-style
   silenced-by: [own-client]
   header: Subject
