@@ -130,9 +130,12 @@ class Classifier:
             counts = matrix[chosen].getnnz(axis=0)
             block = matrix[mail.real_headers(chosen) if name in ("sender", "header") else chosen]
             columns.append(np.flatnonzero(counts >= MESSAGES_FEWEST))
-            # Common features are scaled down (inverse document frequency): they mostly tell the corpora apart.
-            scales.append(influence * (np.log(len(chosen) / counts[columns[-1]]) / 3 + 0.1))
-            blocks.append(block[:, columns[-1]] @ sparse.diags(scales[-1]))
+            block = block[:, columns[-1]]
+            # Common features mostly tell the corpora apart, so they are scaled down. One-sided ones are scaled up.
+            rarity = np.log(len(chosen) / counts[columns[-1]]) / 3 + 0.1
+            in_spam, in_good = (block[kind].getnnz(axis=0) / kind.mean() + 3 for kind in (mail.spam[chosen], ~mail.spam[chosen]))
+            scales.append(influence * rarity * (np.abs(np.log(in_spam / in_good)) + 0.3) ** 0.25)
+            blocks.append(block @ sparse.diags(scales[-1]))
         machine = LinearSVC(C=1, dual=True, tol=0.02, class_weight="balanced", random_state=0)
         machine.fit(sparse.hstack(blocks, format="csr"), mail.spam[chosen])
         parts = np.split(machine.coef_[0], np.cumsum([len(each) for each in columns])[:-1])
