@@ -72,6 +72,19 @@ struct FileChecksTests {
         #expect(result.skipped.first?.reason.hasSuffix(reason) == true)
     }
 
+    @Test("an attachment over the size limit is reported and starts no process")
+    func tooLarge() async {
+        let (header, piece) = (Array("Content-Type: a/b\n\nx".utf8), [UInt8](repeating: 0, count: 1 << 20))
+        let octets = MessageOctets(pieceCount: FileLimits.fileOctetsLargest / piece.count + 1) {
+            $0 == 0 ? header : piece
+        }
+        let result = await FileInspector(command: nil).check(
+            [0], of: MessageView(octets), settings: FileSettings())
+        #expect(
+            result.skipped.map(\.reason) == ["a file without a name was not opened: it is larger than 64 MiB"]
+        )
+    }
+
     private func sample(_ name: String) throws -> [UInt8] {
         Array(
             try Data(

@@ -1,10 +1,8 @@
 import CZlib
-import MessageFormat
 
 /// Finds scripts and launch actions in a PDF by their names (ISO 32000 §12.6.4), also in object streams.
 enum PDFActions {
     private static let streamOctetsLongest = 2 * 1024 * 1024
-    private static let delimiters = Array("/<>[]()%".utf8)
 
     /// - Parameter room: the octets that may still be unpacked.
     static func traits(
@@ -14,18 +12,13 @@ enum PDFActions {
         var (index, hasObjects, isActionType) = (0, false, false)
         while index < octets.count {
             if octets[index] == 0x2F {
-                let written = octets[(index + 1)...].prefix {
-                    $0 > 0x20 && ($0 > 0x5D || !delimiters.contains($0))
+                let name = Name(octets, at: index + 1)
+                if isActionType, name.equals("JavaScript") {
+                    traits.insert(name.isEscaped ? .launch : .script)
                 }
-                let name =
-                    written.contains(0x23) ? EncodedWords.unescaped(written, escape: 0x23)[...] : written
-                if isActionType, name.elementsEqual("JavaScript".utf8) {
-                    traits.insert(name == written ? .script : .launch)
-                }
-                if isActionType, name.elementsEqual("Launch".utf8) { traits.insert(.launch) }
-                if name.elementsEqual("ObjStm".utf8) { hasObjects = true }
-                isActionType = name.elementsEqual("S".utf8)
-                index = written.endIndex
+                if isActionType, name.equals("Launch") { traits.insert(.launch) }
+                if name.equals("ObjStm") { hasObjects = true }
+                (isActionType, index) = (name.equals("S"), name.end)
             } else if !isObjectStream, octets[index] == 0x73, startsStream(octets, at: index) {
                 let end = octets.find("endstream", from: index + 6) ?? octets.count
                 if hasObjects, room > 0 {
@@ -40,6 +33,36 @@ enum PDFActions {
             }
         }
         return traits
+    }
+
+    /// A name with its `#41` escapes decoded. It is kept as a number, because a PDF can have millions.
+    private struct Name {
+        private var lastOctets: UInt128 = 0
+        private(set) var isEscaped = false
+        private(set) var end: Int
+
+        init(_ octets: [UInt8], at start: Int) {
+            end = start
+            while end < octets.count {
+                var octet = octets[end]
+                switch Unicode.Scalar(octet) {
+                case "\0"..." ", "/", "<", ">", "[", "]", "(", ")", "%": return
+                case "#":
+                    guard
+                        let value = UInt8(
+                            String(decoding: octets.slice(end + 1, 2), as: UTF8.self), radix: 16)
+                    else { break }
+                    (octet, isEscaped, end) = (value, true, end + 2)
+                default: break
+                }
+                lastOctets = lastOctets &<< 8 | UInt128(octet)
+                end += 1
+            }
+        }
+
+        func equals(_ word: StaticString) -> Bool {
+            lastOctets == (0..<word.utf8CodeUnitCount).reduce(0) { $0 &<< 8 | UInt128(word.utf8Start[$1]) }
+        }
     }
 
     private static func startsStream(_ octets: [UInt8], at index: Int) -> Bool {
