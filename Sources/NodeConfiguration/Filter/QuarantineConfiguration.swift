@@ -57,13 +57,14 @@ package struct QuarantineConfiguration: Sendable, Equatable {
             Setting<Digest>(step: { section, digest in
                 if digest.from == nil, !digest.recipients.isEmpty {
                     section.error(
-                        "recipients", "the digest has no sender; add `from: quarantine@mail.example.org`")
+                        "recipients", "needs a sender for the digest; add `from: quarantine@mail.example.org`"
+                    )
                 }
                 if let from = digest.from,
                     !from.isASCII || ["postmaster", "abuse"].contains(from.localPart.lowercased())
                 {
                     section.error(
-                        "from", "use an ASCII address that serves only the digest, such as quarantine@…")
+                        "from", "must be an ASCII address that serves only the digest, such as quarantine@…")
                 }
             })
         }
