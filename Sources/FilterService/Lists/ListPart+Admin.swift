@@ -1,6 +1,7 @@
 package import AdminProtocol
 import BlockLists
 import FilterValues
+import MessageAnalysis
 import NodeConfiguration
 
 extension ListPart {
@@ -67,7 +68,14 @@ extension ListPart {
         ) { client in
             var row = client.row
             guard client.obstacle() == nil else { return row }
-            do { row.matches = try await client.hits(for: subject).map(ListRow.Match.init) } catch {
+            do {
+                var hits = try await client.hits(for: subject)
+                // The filter asks about the registered domain, but test entries are often subdomains.
+                if hits.isEmpty, case .domain(let name) = subject {
+                    hits = try await client.hits(for: .domain(HostName(name).registrableDomain))
+                }
+                row.matches = hits.map(ListRow.Match.init)
+            } catch {
                 row.problem = "\(error)"
             }
             return row

@@ -13,6 +13,7 @@ extension ListPart {
     static let testTimeoutFactor = 4
 
     package func run() async {
+        for await _ in idle.stream {}
         environment.cluster?.answer(ListReplica.callName) { [weak self] request, _ throws(CallFailure) in
             guard let piece = self?.plan.replicas.compactMap({ $0.piece(for: request) }).first else {
                 throw CallFailure("the member no longer has this version")

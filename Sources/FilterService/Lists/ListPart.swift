@@ -33,6 +33,8 @@ package final class ListPart: FilterPart {
 
     let environment: FilterEnvironment
     let connections = LookupQueue<IPAddress>()
+    /// Ends when a list is first used. Until then, no background work runs.
+    let idle = AsyncStream<Void>.makeStream()
     private let current = Mutex(Plan())
     /// Hosts whose last message was authenticated and accepted. Their mail is not doubtful.
     private let knownHosts = Mutex<Set<IPAddress>>([])
@@ -56,6 +58,7 @@ package final class ListPart: FilterPart {
             }
         }
         current.withLock { $0 = new }
+        if !new.clients.isEmpty || !new.replicas.isEmpty { idle.continuation.finish() }
         for replica in old.replicas where !new.replicas.contains(where: { $0 === replica }) {
             replica.withdraw()
         }
