@@ -67,7 +67,7 @@ package struct RuleDefinition: Sendable {
             rule.kind.weight = try one("a number from -1000 to 1000, such as 2.5") {
                 Double($0).flatMap { Self.weightRange.contains($0) ? $0 : nil }
             }
-        case "mode": rule.mode = try one("on, watch or off") { CheckMode(rawValue: $0) }
+        case "mode": rule.mode = try one("on, watch or off") { CheckMode(rawValue: $0.lowercased()) }
         case "hard-reason":
             rule.hardReason = try one("`test`") { $0 == "test" ? Finding.HardReason.test : nil }
         case "silenced-by":
@@ -78,7 +78,7 @@ package struct RuleDefinition: Sendable {
             rule.silencedBy = Circumstances(named)
         case "in":
             inputs += try all(Self.choice(RuleInput.Area.allCases.map(\.rawValue))) {
-                RuleInput.Area(rawValue: $0).map(RuleInput.area)
+                RuleInput.Area(rawValue: $0.lowercased()).map(RuleInput.area)
             }
         case "header": inputs += try all("a header name without a colon", RuleInput.init(headerName:))
         case "at-least": matchesLeast = try one("a number above 0") { Int($0).flatMap { $0 > 0 ? $0 : nil } }

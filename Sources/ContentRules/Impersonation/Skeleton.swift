@@ -1,7 +1,8 @@
 /// Reduces text to how it looks, so that `PayPaI`, `paypa1` and `pаypаl` with Cyrillic letters are equal.
 enum Skeleton {
-    /// Only this many words of a name or subject are compared.
+    /// Only this many words and characters of a name or subject are compared.
     static let wordsMost = 24
+    static let charactersMost = 1_000
 
     /// Each group is a letter and those that look like it.
     private static let plainLetters: [Unicode.Scalar: UInt8] = {
@@ -29,7 +30,7 @@ enum Skeleton {
         var words: [String] = []
         var word: [UInt8] = []
         word.reserveCapacity(32)
-        for scalar in text.unicodeScalars {
+        for scalar in text.unicodeScalars.prefix(charactersMost) {
             if let octet = plain(scalar), octet.isAlphanumeric {
                 append(octet.lowercased, to: &word)
             } else if isInvisible(scalar) || (0x300...0x36F).contains(scalar.value) {

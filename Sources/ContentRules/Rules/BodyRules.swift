@@ -2,7 +2,7 @@ import MessageAnalysis
 
 /// Statistics of the visible text.
 enum BodyRules {
-    /// Most of these rules read only the start of a text.
+    /// These rules read only the start of a text.
     static let sampleOctets = 2_000
 
     static let all: [Rule] = [
@@ -29,7 +29,7 @@ enum BodyRules {
             $0.html != nil && plainAlternative($0)?.visible.allSatisfy { $0 <= 0x20 } == true ? "" : nil
         },
         Rule("_text.coin-address") {
-            $0.text.split { !$0.isAlphanumeric }.first { word in
+            $0.text.prefix(10 * sampleOctets).split { !$0.isAlphanumeric }.first { word in
                 (26...95).contains(word.count) && word.contains { $0.lowercased > 0x66 }
                     && word.contains(where: \.isDigit)
                     && ["1", "3", "4", "bc1", "ltc1", "L", "M", "T"].contains { word.starts(with: $0.utf8) }

@@ -60,7 +60,9 @@ enum LinkRules {
         },
         Rule("_link.has-recipient") {
             guard let address = $0.context.recipients.first?.description else { return nil }
-            return $0.links.first { $0.path.contains(0x40) && $0.path.includes(address) }?.host?.name
+            return $0.links.prefix(ImpersonationRules.linkHostsMost).first {
+                $0.path.contains(0x40) && $0.path.includes(address)
+            }?.host?.name
         },
     ]
 
