@@ -47,10 +47,19 @@ package struct MessageFeatures {
         ]
     }
 
-    /// Most words are in a script for which the training mail contains hardly any good messages.
-    package var isNonLatin: Bool {
-        (body.foreignCount + subject.foreignCount) * 2 > body.all.count + subject.all.count
+    /// The text is not in English. In other languages the training mail is mostly spam, so that even their greetings
+    /// have weight.
+    package var isOtherLanguage: Bool {
+        if (body.foreignCount + subject.foreignCount) * 2 > body.all.count + subject.all.count { return true }
+        return body.all.count >= 15
+            && body.all.count { Self.english.contains($0.hash.value) } * 40 < body.all.count
     }
+
+    /// These make up about a fifth of an English text.
+    private static let english = "the and you your of to for with this that our are from have it now".split(
+        separator: " "
+    )
+    .map { FeatureHash().adding($0.utf8).value }
 
     /// HTML comes first, because mail programs show it instead of the plain alternative.
     private static func bodyWords(_ view: MessageView) -> Words {

@@ -44,9 +44,9 @@ extension Model {
         bias = try reader.fractions(1)[0]
         units = try reader.fractions(FeatureGroup.allCases.count)
         points = try reader.curve()
-        pointsNonLatin = try reader.curve()
+        pointsOtherLanguage = try reader.curve()
         thresholds = try reader.curve()
-        guard points.rises, pointsNonLatin.rises, thresholds.falls, let table = WeightTable(reader.rest)
+        guard points.rises, pointsOtherLanguage.rises, thresholds.falls, let table = WeightTable(reader.rest)
         else { throw .invalid }
         weights = table
     }

@@ -12,8 +12,8 @@ package struct Model: Sendable, Equatable {
     let units: [Double]
     /// From the classifier's sum to points.
     let points: Curve
-    /// The same for text in other scripts than Latin. It stays below the default threshold for tagging.
-    let pointsNonLatin: Curve
+    /// The same for text that is not in English. It stays below the default threshold for tagging.
+    let pointsOtherLanguage: Curve
     /// From the false positive rate to the total score.
     let thresholds: Curve
     let weights: WeightTable
@@ -28,9 +28,12 @@ package struct Model: Sendable, Equatable {
             // The 3 keeps a group of one or two features from deciding alone.
             unit * Double(weights.sum(keys)) / Double(keys.count + 3).squareRoot()
         }
-        let weight = (features.isNonLatin ? pointsNonLatin : points)[sums.reduce(bias, +)]
-        return Finding(
-            Self.findingKind.name, weight: weight, evidence: evidence(features, sums: sums, weight: weight))
+        let sum = sums.reduce(bias, +)
+        let isLimited = pointsOtherLanguage[sum] + 0.001 < points[sum] && features.isOtherLanguage
+        let weight = isLimited ? pointsOtherLanguage[sum] : points[sum]
+        var text = evidence(features, sums: sums, weight: weight)
+        if isLimited { text += "; points are limited because the text is not in English" }
+        return Finding(Self.findingKind.name, weight: weight, evidence: text)
     }
 
     private func evidence(_ features: MessageFeatures, sums: [Double], weight: Double) -> String {
@@ -50,7 +53,6 @@ package struct Model: Sendable, Equatable {
         }
         let words = strongestWords(features, sign: sign)
         if !words.isEmpty { text += "; strongest words: " + words.joined(separator: ", ") }
-        if features.isNonLatin, weight > 0 { text += "; points are limited for non-Latin text" }
         return text
     }
 

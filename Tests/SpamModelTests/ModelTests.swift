@@ -63,7 +63,9 @@ struct ModelTests {
         let model = try Self.shipped.get()
         let spam = model.finding(for: features(Self.fraud))
         let good = model.finding(
-            for: features("Thanks, I think the patch fixes it. Can we discuss it at the meeting on Monday?"))
+            for: features(
+                "Thanks, I think the patch fixes it. Can we discuss it at the meeting on Monday?",
+                subject: "Agenda"))
         #expect(spam.weight > 4 && good.weight < 0)
         #expect(spam.evidence.contains("dear") && good.evidence.contains("thanks"))
         #expect(
@@ -98,11 +100,15 @@ struct ModelTests {
     }
 
     @Test(
-        "the model alone never tags mail in Russian or Chinese",
-        arguments: ["Скидки только для вас!", "优惠发票请联系"])
-    func nonLatin(text: String) throws {
+        "the model alone never tags mail in Russian, Chinese or German",
+        arguments: [
+            "Скидки только для вас!", "优惠发票请联系",
+            "Sehr geehrter Herr Meier, vielen Dank für Ihre Anfrage. Anbei erhalten Sie unser Angebot. Mit freundlichen Grüßen",
+        ])
+    func otherLanguages(text: String) throws {
         let model = try Self.shipped.get()
-        #expect(features(text).isNonLatin && model.pointsNonLatin[.infinity] < 5)
+        #expect(features(text).isOtherLanguage && model.pointsOtherLanguage[.infinity] < 5)
+        #expect(model.finding(for: features(text)).weight < 5 && !features(Self.fraud).isOtherLanguage)
     }
 
     @Test("2 false positives in 1,000 are 5 points, and a rate that was not measured has no threshold")

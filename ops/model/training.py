@@ -34,7 +34,7 @@ TAG_RATE, TAG_POINTS = 0.002, 5.0
 # The weight of the model against the rules. With more, mixed mail gains and unseen sites lose.
 POINTS_PER_UNIT = 5.0
 # The points are linear between the two inner values and approach the outer ones.
-LIMITS, LIMITS_NON_LATIN = (-1.5, -0.5, 7.0, 10.0), (-1.5, -0.5, 4.0, 4.9)
+LIMITS, LIMITS_OTHER_LANGUAGE = (-1.5, -0.5, 7.0, 10.0), (-1.5, -0.5, 3.0, 4.9)
 
 
 def read_list(path):
@@ -99,7 +99,7 @@ class Mail:
         lines = run_chappe(rows, "model", "features")
         if lines[0]["version"] != VERSION:
             sys.exit(f"chappe has model version {lines[0]['version']}, this script {VERSION}; build chappe from this source")
-        self.non_latin = np.array([line["non_latin"] for line in lines])
+        self.other_language = np.array([line["other_language"] for line in lines])
         self.keys, self.matrices = zip(*(self.matrix([line["keys"][group] for line in lines]) for group in range(len(GROUPS))))
         self.rules = scores(rows, mode="off")
 
@@ -182,6 +182,8 @@ class Calibration:
         self.sites = [(mask, Classifier(mail, ~mask)) for mask in masks]
         # A shipped model meets unseen sites, where good mail scores higher. A site's own model meets its own mail.
         held_out = self.sites if len(self.sites) == len(SITES) else self.folds
+        # Other languages need no limit if much of the good mail is written in them.
+        self.other_limits = LIMITS if mail.other_language[~mail.spam].mean() > 0.3 else LIMITS_OTHER_LANGUAGE
         parts = [(mask & ~mail.spam, classifier) for mask, classifier in held_out]
         good = np.concatenate([np.flatnonzero(mask) for mask, _ in parts])
         sums = np.concatenate([classifier.sums(mask) for mask, classifier in parts])
@@ -194,7 +196,7 @@ class Calibration:
         self.thresholds = [total(self.offset, rate) + 0.001 * (len(RATES) - index) for index, rate in enumerate(RATES)]
 
     def points(self, sums, chosen, offset):
-        return np.where(self.mail.non_latin[chosen], np.interp(sums, *curve(offset, LIMITS_NON_LATIN)),
+        return np.where(self.mail.other_language[chosen], np.interp(sums, *curve(offset, self.other_limits)),
                         np.interp(sums, *curve(offset, LIMITS)))
 
     def file(self, classifier):
@@ -203,7 +205,7 @@ class Calibration:
             return struct.pack(f"<{len(values)}i", *(round(value * 1e6) for value in values))
 
         content = fractions(classifier.bias, *classifier.units)
-        for inputs, outputs in (curve(self.offset, LIMITS), curve(self.offset, LIMITS_NON_LATIN), (RATES, self.thresholds)):
+        for inputs, outputs in (curve(self.offset, LIMITS), curve(self.offset, self.other_limits), (RATES, self.thresholds)):
             content += struct.pack("<I", len(inputs)) + fractions(*inputs, *outputs)
         content += classifier.table.tobytes()
         checksum = 0x811C9DC5

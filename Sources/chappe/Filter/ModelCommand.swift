@@ -21,7 +21,7 @@ struct ModelCommand: ParsableCommand {
                 let features = MessageFeatures(message.view, context: message.context)
                 let groups = features.keys.map { "[" + $0.map { String($0) }.joined(separator: ",") + "]" }
                 screen.say(
-                    #"{"version":\#(Model.version),"non_latin":\#(features.isNonLatin),"keys":[\#(groups.joined(separator: ","))]}"#
+                    #"{"version":\#(Model.version),"other_language":\#(features.isOtherLanguage),"keys":[\#(groups.joined(separator: ","))]}"#
                 )
             }
             return .ok
