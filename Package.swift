@@ -22,6 +22,13 @@ let ground: [Target] = [
     .systemLibrary(name: "COctets"),
     .systemLibrary(name: "CZeroMQ"),
     .systemLibrary(name: "CLibevent"),
+    .systemLibrary(name: "CArchive"),
+    .systemLibrary(name: "CHyperscan"),
+    .systemLibrary(name: "CIconv"),
+    .systemLibrary(name: "CMagic"),
+    .systemLibrary(name: "CPSL"),
+    .systemLibrary(name: "CSeccomp"),
+    .systemLibrary(name: "CZlib"),
     // Addresses, ids, replies, times
     library(0, "MailValues"),
 ]
@@ -42,6 +49,12 @@ let formats: [Target] = [
     library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
     // Findings and other values of the filter
     library(1, "FilterValues", on: ["MailValues"]),
+    // Many patterns in one pass
+    library(1, "PatternMatching", on: ["CHyperscan"]),
+    // Text in any character set to UTF-8
+    library(1, "Charsets", on: ["CIconv"]),
+    // Registrable domains
+    library(1, "PublicSuffixes", on: ["CPSL"]),
     // Events and metrics
     library(1, "Telemetry", on: ["MailValues"]),
     // Requests and responses of the admin API
@@ -53,9 +66,20 @@ let engines: [Target] = [
     // SPF, DKIM, DMARC and ARC
     library(2, "MailAuthentication", on: ["MailValues", "MessageFormat", "DNSRecords", "Cryptography"]),
     // Text, links and parts of a message
-    library(2, "MessageAnalysis", on: ["MailValues", "FilterValues"]),
+    library(
+        2, "MessageAnalysis",
+        on: ["MailValues", "MessageFormat", "Cryptography", "FilterValues", "Charsets", "PublicSuffixes"]),
+    // DNS lists and local lists
+    library(
+        2, "BlockLists",
+        on: [
+            "COpenSSL", "MailValues", "DNSRecords", "Convergence", "Cryptography", "FilterValues",
+            "AdminProtocol",
+        ]),
     // Allow and block entries, greylisting
     library(2, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues"]),
+    // The clamd and ICAP protocols
+    library(2, "VirusProtocols", on: ["MailValues", "FilterValues", "AdminProtocol"]),
     // Spam campaigns
     library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
     // Reputation and blocks of hosts and accounts
@@ -71,7 +95,21 @@ let engines: [Target] = [
 ]
 
 /// The filter's checks of a whole message and its decision, without I/O.
-let checks: [Target] = []
+let checks: [Target] = [
+    // Rules for headers, text and links
+    library(3, "ContentRules", on: ["MailValues", "FilterValues", "PatternMatching", "MessageAnalysis"]),
+    // The shipped classifier
+    library(3, "SpamModel", on: ["FilterValues", "MessageAnalysis"]),
+    // Evidence that a host relays for strangers
+    library(
+        3, "OpenRelays",
+        on: [
+            "MailValues", "DNSRecords", "Convergence", "FilterValues", "AdminProtocol", "MessageAnalysis",
+            "BlockLists", "Reputation",
+        ]),
+    // Scores, thresholds, actions
+    library(3, "FilterPolicy", on: ["MailValues", "MessageFormat", "FilterValues"]),
+]
 
 /// The ways of a message. They reach sockets and disks through protocols.
 let flows: [Target] = [
@@ -120,6 +158,20 @@ let inputOutput: [Target] = [
         ]),
     // Encrypted links between members
     library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads"]),
+    // Attachments, opened in a sandbox
+    library(
+        5, "FileInspection",
+        on: [
+            "CArchive", "CMagic", "CSeccomp", "CZlib", "MessageFormat", "FilterValues", "MessageAnalysis",
+            "Threads",
+        ]),
+    // Clients of clamd and ICAP
+    library(
+        5, "VirusScanning",
+        on: [
+            "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
+            "SmallFiles",
+        ]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
@@ -137,9 +189,9 @@ let services: [Target] = [
         6, "NodeConfiguration",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
-            "AdminProtocol", "SenderPolicy", "RoutingPolicy", "QueueEngine", "Intake", "Delivery",
-            "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "EventRecording", "HostSystem",
-            yams,
+            "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "RoutingPolicy", "QueueEngine",
+            "ContentRules", "SpamModel", "FilterPolicy", "Intake", "Delivery", "SmallFiles", "SMTPTransport",
+            "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", yams,
         ]),
     // Moving a queue between running nodes
     library(
@@ -147,20 +199,39 @@ let services: [Target] = [
         on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
     // Whole clusters on a virtual clock
     library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap]),
+    // Shared tables, and calls between members
+    library(
+        6, "ClusterSharing",
+        on: [
+            "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
+            "QueueEngine",
+        ]),
     // The running filter
     library(
         7, "FilterService",
         on: [
-            "MailValues", "DNSRecords", "FilterValues", "Telemetry", "AdminProtocol", "MessageAnalysis",
-            "SenderPolicy", "NodeConfiguration",
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "FilterValues", "Telemetry",
+            "AdminProtocol", "MailAuthentication", "MessageAnalysis", "BlockLists", "SenderPolicy",
+            "VirusProtocols", "Reputation", "RoutingPolicy", "QueueEngine", "ContentRules", "SpamModel",
+            "OpenRelays", "FilterPolicy", "Intake", "SmallFiles", "FileInspection", "VirusScanning",
+            "HostSystem", "NodeConfiguration",
+        ]),
+    // Quarantined mail and its digests
+    library(
+        7, "Quarantine",
+        on: [
+            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues", "Telemetry",
+            "AdminProtocol", "MessageAnalysis", "QueueEngine", "Intake", "Delivery", "HostSystem",
+            "NodeConfiguration",
         ]),
     // The running cluster member
     library(
         7, "ClusterNode",
         on: [
-            "MailValues", "Convergence", "Cryptography", "Telemetry", "AdminProtocol", "Filtering",
-            "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
+            "MailValues", "Convergence", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
+            "Filtering", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
             "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
+            "ClusterSharing",
         ]),
 ]
 
@@ -171,21 +242,24 @@ let node: [Target] = [
         8, "RelayNode",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
-            "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy", "LocalSubmission",
-            "Membership", "QueueEngine", "Intake", "Delivery", "HandoverProtocol", "SmallFiles",
-            "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport", "EventRecording",
-            "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover", "ClusterNode", nioCore,
+            "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
+            "LocalSubmission", "Membership", "QueueEngine", "Intake", "Delivery", "HandoverProtocol",
+            "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
+            "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
+            "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", nioCore,
         ])
 ]
 
 let programs: [Target] = [
-    program("chapped", on: ["HostSystem", "RelayNode", arguments]),
+    program("chapped", on: ["FileInspection", "HostSystem", "RelayNode", arguments]),
     program(
         "chappe",
         on: [
-            "MailValues", "Convergence", "Cryptography", "AdminProtocol", "Filtering", "Reputation",
-            "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Threads", "SmallFiles", "QueueStorage",
-            "AdminClient", "HostSystem", "NodeConfiguration", arguments,
+            "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
+            "SenderPolicy", "VirusProtocols", "Filtering", "Reputation", "RoutingPolicy", "Membership",
+            "QueueEngine", "SpamModel", "OpenRelays", "FilterPolicy", "Intake", "Threads", "SmallFiles",
+            "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
+            "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
     program("simulate", on: ["ClusterSimulation", arguments]),
@@ -230,16 +304,24 @@ let suites: [Target] = [
     tests("DNSRecordsTests", on: ["DNSRecords"]),
     tests("ConvergenceTests", on: ["Convergence"]),
     tests("CryptographyTests", on: ["Cryptography"]),
+    tests("CharsetsTests", on: ["Charsets"]),
+    tests("PublicSuffixesTests", on: ["PublicSuffixes"]),
     tests("TelemetryTests", on: ["Telemetry"]),
     tests("AdminProtocolTests", on: ["AdminProtocol"]),
     tests("MailAuthenticationTests", on: ["MailAuthentication", "TestSupport"]),
+    tests("MessageAnalysisTests", on: ["MessageAnalysis"]),
+    tests("BlockListsTests", on: ["BlockLists", "TestSupport"]),
     tests("SenderPolicyTests", on: ["SenderPolicy", "TestSupport"]),
+    tests("VirusProtocolsTests", on: ["VirusProtocols"]),
     tests("FilteringTests", on: ["Filtering"]),
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("QueueEngineTests", on: ["QueueEngine"]),
+    tests("SpamModelTests", on: ["SpamModel", "SmallFiles"]),
+    tests("OpenRelaysTests", on: ["OpenRelays"]),
+    tests("FilterPolicyTests", on: ["FilterPolicy"]),
     tests("IntakeTests", on: ["Intake", "TestSupport"]),
     tests("DeliveryTests", on: ["Delivery", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
@@ -250,6 +332,8 @@ let suites: [Target] = [
     tests("DNSResolutionTests", on: ["DNSResolution"]),
     tests("QueueStorageTests", on: ["QueueStorage", "StoreCrasher", protobuf]),
     tests("GossipTransportTests", on: ["GossipTransport"]),
+    tests("FileInspectionTests", on: ["FileInspection"]),
+    tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),
     tests("EventRecordingTests", on: ["EventRecording"]),
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),
@@ -257,6 +341,9 @@ let suites: [Target] = [
     tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport", yams]),
     tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
+    tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
+    tests("FilterServiceTests", on: ["FilterService", "TestSupport", "ConfigurationSupport"]),
+    tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
     tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
     tests("RelayNodeTests", on: ["RelayNode", "TestSupport", "ConfigurationSupport"]),
     tests("ChappeTests", on: ["Membership", "NodeConfiguration", "chappe", "AdminSupport", arguments]),

@@ -27,7 +27,9 @@ struct FloorTests {
         let worldly: Set = [
             "Foundation", "NIOCore", "NIOPosix", "Glibc", "Dispatch", "Logging", "Hummingbird",
         ]
-        let exceptions: Set = ["Cryptography", "OctetKernels"]
+        let exceptions: Set = [
+            "Cryptography", "OctetKernels", "Charsets", "PublicSuffixes", "PatternMatching",
+        ]
         // protoc's plug-in imports Foundation for octets; what is written by hand stays clear of it.
         for path in sources where !path.contains("/Generated/") {
             let target = Checkout.target(of: path)
