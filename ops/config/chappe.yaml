@@ -182,22 +182,227 @@ gate:
 
 # Checks of incoming messages.
 filter:
+  mode: on                         # on, off, or watch: record what the filter would do [example] default: off
+
   # SPF, DKIM, DMARC, ARC and reverse DNS checks for mail from clients that may not relay. The node adds an
-  # Authentication-Results header, and `chappe explain` shows the results. It refuses no mail because of them.
+  # Authentication-Results header, and `chappe explain` shows the results. Unless `mode` is off, they count towards the
+  # score.
   authentication:
-    enabled: false                 # run the checks
+    # Run the checks. Default: true, unless `mode` is off.
+    #enabled: true
 
     # Forwarders and mailing lists whose ARC seals are checked: the exact d= domain of the newest ARC-Seal header. The
     # result appears as arc= and does not change the DMARC result.
     trusted-sealers: []
 
-    timeout: 20s                   # time for all checks of a message, while the client waits; unfinished checks report
-                                   # temperror
+    # Time for these checks, while the client waits; unfinished checks report temperror. Default: 5s, or 20s if `mode`
+    # is off.
+    #timeout: 5s
 
     # Name in the Authentication-Results header. The node always removes incoming headers with this name or its
     # `hostname`. With several nodes, give all the same name and let your mail server trust only that one: otherwise a
     # sender can forge the header of another node. Default: `hostname`.
     #server-name: mail.example.org
+
+  # Rules for the client's names, headers, text and links.
+  rules:
+    mode: on                       # on, off or watch
+
+    # Directory with your own rules in *.yaml files. They apply in addition to the shipped rules.
+    #folder: /etc/chappe/rules
+
+  # Finds outside senders that pose as your people, your domains or a well-known brand.
+  impersonation:
+    mode: on                       # on, off or watch
+    domains: []                    # your domains other than the relay domains
+
+    # Names that outside senders must not use. Add a person's private addresses after the name.
+    #people: [Jane Doe, Max Miller <max@example.com>]
+
+    #people-file: /etc/chappe/people # more people, one on each line
+
+  # A statistical model rates the words, links and structure of a message. It needs no training and no network.
+  model:
+    mode: on                       # on, off, or watch: show the points without counting them
+    #file: /etc/chappe/model.bin   # a model of your own; default: the shipped model
+
+  # Checks on attachments, also inside archives. runbooks/filter-files.md lists the types that count as programs.
+  files:
+    mode: on                       # on, watch or off
+    blocked-types: []              # further extensions that count as programs
+    allowed-types: []              # extensions that do not count as programs
+    processes: 2                   # confined processes that open archives and documents
+    timeout: 5s                    # time for all attachments of a message
+    on-failure: accept             # after a crash or timeout: accept, tempfail or hold
+    on-incomplete: accept          # if a file is encrypted, damaged or over a limit: accept or hold
+
+  # Block lists in DNS and in files. `chappe lists ls -o wide` shows their state and terms of use.
+  lists:
+    mode: on                       # on, watch or off
+
+    # Use the DNS lists zen, dbl, surbl, uribl, mailspike, psbl and sem-fresh. Most are free only for small sites that
+    # do not sell the filtering, and refuse queries from public resolvers.
+    defaults: true
+
+    timeout: 2s                    # time for all queries of a message
+    test-interval: 5m              # time between the health tests of a DNS list
+
+    # Addresses of your own and your partners' mail servers. A DNS list that lists one does not count. If empty, the
+    # public addresses named in `listeners` are used.
+    known-good: []
+
+    skip-domains: []               # domains that are never sent to a DNS list
+
+    # Changes to the shipped DNS lists, and your own; see runbooks/filter-lists.md.
+    #dns:
+    #  spamcop: watch
+    #  uribl: off
+    #  mine: {zone: bl.example.org, type: hosts, weight: 3}
+
+    # Files with one network, domain, mail address or SHA-256 of an attachment per line, or in a format of Spamhaus
+    # DROP. The node reads a file again when it changes. All members use the newest file.
+    #local:
+    #  drop: {path: drop_v4.json, class: criminal, weight: 7}
+
+  # Block hosts that relay spam for strangers; see `chappe relay ls`. A block applies on all nodes once two nodes have
+  # evidence of their own. Hosts in `gate.protected` are never blocked.
+  open-relays:
+    mode: on                       # on, watch or off
+    block-for: 6h                  # duration of a block
+
+    # Spam traps: addresses that no honest sender uses. `relay.domains` must accept them as recipients.
+    traps: []
+
+  # Virus scanners: clamd and ICAP servers. See runbooks/filter-viruses.md.
+  viruses:
+    mode: on                       # on, watch or off
+    check-interval: 10s            # time between health checks
+
+    # Every engine scans every message. Without an engine, no mail is scanned.
+    #engines:
+    #  clamav:
+    #    servers: [/run/clamav/clamd.ctl] # the path of clamd's socket, clamd's `host:port`, or
+    #                                     # `icap://host:port/service`; several servers share the load
+    #    mode: on                  # on, watch or off
+    #    connections: 8            # concurrent scans per server
+    #    timeout: 30s              # time for one scan on one server
+    #    on-failure: tempfail      # if no server gives a result: tempfail, accept or hold
+    #    attempts: 3               # if the scan of one message times out or fails this often, `after-attempts` replaces
+    #                              # tempfail
+    #    after-attempts: hold      # accept or hold
+    #    max-size: 25MiB           # only this much of a message is scanned; at most clamd's StreamMaxLength
+    #    on-too-large: accept      # if a size limit ends the scan: accept or hold
+    #    stale-after: 3d           # age at which the database is stale, or `never`
+    #    on-stale: accept          # if a stale database finds no virus: tempfail, accept or hold
+    #    upgrade-after: 365d       # warn if the scanner's version stays the same this long
+    #    minimum-version: 1.4      # warn if clamd is older
+
+    # The class of signatures whose names begin with the given text: malware, phishing, spam, unwanted, heuristic or
+    # encrypted. Only malware is a virus; the others add points. Default: derived from the name.
+    #signatures:
+    #  Sanesecurity.Foxhole: malware
+
+    # If `directory` is set, one member downloads ClamAV's database and the others copy it.
+    update:
+      #directory: /var/lib/clamav  # clamd's DatabaseDirectory; the node must be able to write to it
+      command: freshclam --stdout --log=/dev/null --datadir="$PWD" # runs in that directory, with /bin/sh
+      interval: 2h                 # time between downloads; with `never`, run `chappe av update`
+      timeout: 10m                 # time for one download or copy
+
+  # A message that reaches the `greylist` threshold gets a temporary refusal until the sender retries, at any node.
+  # Authenticated senders, forwarders and mailing lists are never delayed.
+  greylisting:
+    delay: 4m                      # time until a retry is accepted
+    retry-window: 2d               # how long the first attempt is remembered
+    remember: 35d                  # how long a sender that retried is not delayed again
+
+  # Mail that the filter keeps back; see `chappe quarantine`. If a limit is reached, the node deletes the oldest
+  # messages. It does not notify their senders.
+  quarantine:
+    retention: 14d                 # how long a message is kept
+    size: 2GiB                     # limit for each node
+    messages: 100000               # limit for each node
+
+    # A mail that lists a recipient's new messages. The recipient replies to it to release them.
+    digest:
+      recipients: []               # addresses and domains that get a digest
+      except: []                   # addresses and domains that get none
+
+      # Sender of the digest. Your mail server must send mail for this address to the nodes, which process it and do not
+      # pass it on. Use the address for nothing else.
+      #from: quarantine@mail.example.org
+
+      hour: 6                      # when the digest is sent, in UTC
+      interval: 1d                 # time between two digests
+
+  # The score from which each action applies: points such as 6.5, off, or a rate such as 0.2%, which is the score that
+  # 0.2% of good mail reached when the model was tested. The most severe action wins.
+  thresholds:
+    incoming:                      # mail from clients that may not relay
+      greylist: off                # defer unknown senders once; incoming mail only
+      tag: 0.2%                    # deliver with X-Spam-Flag: YES
+      hold: off                    # keep in the queue until `chappe queue release`
+      quarantine: 0.05%            # keep until `chappe quarantine release`
+      reject: 0.01%                # refuse with 550; see reject-by-score
+      discard: off                 # accept and delete; see reject-by-score
+      reject-means: reject         # or quarantine; also for hard reasons
+    submission:                    # mail from clients that log in
+      greylist: off                # defer unknown senders once; incoming mail only
+      tag: off                     # deliver with X-Spam-Flag: YES
+      hold: 0.01%                  # keep in the queue until `chappe queue release`
+      quarantine: off              # keep until `chappe quarantine release`
+      reject: off                  # refuse with 550; see reject-by-score
+      discard: off                 # accept and delete; see reject-by-score
+      reject-means: reject         # or quarantine; also for hard reasons
+    outgoing:                      # mail from other clients that may relay
+      greylist: off                # defer unknown senders once; incoming mail only
+      tag: off                     # deliver with X-Spam-Flag: YES
+      hold: 0.01%                  # keep in the queue until `chappe queue release`
+      quarantine: off              # keep until `chappe quarantine release`
+      reject: off                  # refuse with 550; see reject-by-score
+      discard: off                 # accept and delete; see reject-by-score
+      reject-means: reject         # or quarantine; also for hard reasons
+
+    # Changes to `incoming` for a domain, its subdomains (.example.org) or an address.
+    #recipients:
+    #  example.org: {reject-means: quarantine}
+    #  sales@example.org: {tag: 8, quarantine: 12}
+
+    # Changes to `submission` and `outgoing` by envelope sender, in the same form.
+    #senders:
+    #  news@example.org: {hold: off}
+
+  # Whether the thresholds reject and discard apply; otherwise they mean quarantine. on, off, or auto: after the cluster
+  # has received 30,000 good messages without a known false positive.
+  reject-by-score: auto
+
+  # Actions that apply whatever the score is, also to allowed senders: tag, hold, quarantine, reject, discard, or score
+  # to only add the finding's points.
+  hard-reasons:
+    virus: reject                  # only quarantine, reject or discard
+    program: quarantine            # an attachment that a computer would run
+    forged-own-domain: reject      # From has a relay domain and fails its DMARC or SPF policy
+    criminal-network: reject       # the client is on a list such as Spamhaus DROP
+    open-relay: reject             # the client relays for strangers
+    test: reject                   # the GTUBE test text
+
+  # Addresses of servers that forward mail to you, such as a backup MX. The filter checks the host that sent the message
+  # to them, and trusts their Authentication-Results.
+  forwarders: []
+
+  # Domains, with their subdomains, for which the result of DMARC weighs more.
+  #well-known-senders: [paypal.com, bank.example]
+
+  # Address that a refusal names. Default: `postmaster`.
+  #contact: help@example.org
+
+  timeout: 5m                      # limit for all checks of a message; each also has its own
+
+  # Changes to findings, by the names that `chappe rules ls` prints: a weight, on, watch or off. `spf.*` stands for all
+  # names that begin with `spf.`.
+  #findings:
+  #  spf.softfail: 1.5
+  #  dkim.*: watch
 
 # Relay permissions. The node refuses mail that neither this section nor a login allows.
 relay:

@@ -167,3 +167,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is leaving, but no member accepts its remaining {{ $value }} messages"
           runbook: ops/runbooks/leave.md
+
+      - alert: ChappeVirusScannerDown
+        expr: chappe_virus_servers_down > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $value }} virus scanners"
+          runbook: ops/runbooks/filter-viruses.md
+
+      - alert: ChappeVirusDatabaseOld
+        expr: chappe_virus_database_age_seconds > 3 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} scans with a virus database that is more than three days old"
+          runbook: ops/runbooks/filter-viruses.md
