@@ -51,8 +51,7 @@ package struct RuleConfiguration: Sendable, Equatable {
     }
 
     private static var person: SettingKind<Person> {
-        SettingKind(
-            "a full name, optionally with private addresses: Jane Doe <jane@example.com>", Person.init)
+        SettingKind(Person.form, Person.init)
     }
 
     private static var impersonationSettings: SettingTable<Self> {
@@ -77,13 +76,13 @@ package struct RuleConfiguration: Sendable, Equatable {
                 "people-file", "cannot be read; check the permissions and the size of \(path)")
         }
         do throws(FileText.Problem) {
-            for line in try FileText(octets).lines {
-                let text = line.text.prefix { $0 != "#" }
-                guard !text.allSatisfy(\.isWhitespace) else { continue }
-                guard let person = Person(String(text)) else {
-                    throw FileText.Problem(line: line.number, message: "write \(Self.person.expectation)")
-                }
-                people.append(person)
+            let file = try PeopleFile(octets)
+            people += file.people
+            if let first = file.skippedLines.first {
+                section.warning(
+                    "people-file",
+                    "has rows without a full name, which are ignored: \(file.skippedLines.count), the first at \(path):\(first)"
+                )
             }
         } catch {
             section.error("people-file", "has an error at \(path):\(error.line): \(error.message)")

@@ -35,7 +35,8 @@ private struct SenderOptions: ParsableArguments {
         guard let scope = AddressScope(text) else {
             throw Complaint(
                 "\"\(Table.harmless(text))\" is not a mail address or a domain. Write anna@example.org, or example.org "
-                    + "for a domain with its subdomains. For IP addresses, see `chappe host`", .usage)
+                    + "for a domain with its subdomains. For IP addresses, see `chappe host`. "
+                    + "For a top-level domain, use a local list (runbooks/filter-lists.md)", .usage)
         }
         return scope
     }

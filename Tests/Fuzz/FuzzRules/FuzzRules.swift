@@ -10,6 +10,7 @@ private let own = OwnNames(domains: ["example.org"], people: [Person("Jane Doe")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let lines = Array(UnsafeBufferPointer(start: data, count: count)).split(separator: 0x0A, maxSplits: 2)
     guard lines.count == 3 else { return 0 }
+    _ = try? OwnNames(people: PeopleFile(Array(lines[2])).people)
     let texts = lines[0].split(separator: 0x09).map {
         RuleEntry.Text(String(decoding: $0, as: UTF8.self), line: 1)
     }
