@@ -6,7 +6,9 @@ struct FeatureHash {
 
     func adding(_ octets: some Sequence<UInt8>) -> FeatureHash { octets.reduce(into: self) { $0.add($1) } }
 
-    func followed(by next: FeatureHash) -> FeatureHash { FeatureHash(value: value &* 0x85EB_CA6B ^ next.value) }
+    func followed(by next: FeatureHash) -> FeatureHash {
+        FeatureHash(value: value &* 0x85EB_CA6B ^ next.value)
+    }
 
     /// The 24 bits under which a model stores the feature's weight.
     func key(in group: FeatureGroup) -> UInt32 {

@@ -9,7 +9,9 @@ package final class ModelPart: FilterPart {
 
     package init(_ environment: FilterEnvironment) {}
 
-    package func adopt(_ configuration: Configuration) { settings.withLock { $0 = configuration.filter.model } }
+    package func adopt(_ configuration: Configuration) {
+        settings.withLock { $0 = configuration.filter.model }
+    }
 
     package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
         let settings = settings.withLock { $0 }

@@ -46,7 +46,8 @@ package struct ModelConfiguration: Sendable, Equatable {
             ? "install Chappe again, or set `filter.model.mode: off`"
             : "copy or train it again, or remove the setting to use the shipped model"
         func report(_ cause: String) {
-            section.problems.error(at: section.place(of: "file"), "\(section.display("file")): \(path) \(cause)")
+            section.problems.error(
+                at: section.place(of: "file"), "\(section.display("file")): \(path) \(cause)")
         }
         guard files.inspect(path) != nil else { return report("does not exist; \(remedy)") }
         guard let octets = files.read(path, Model.fileOctetsLongest) else {
