@@ -159,7 +159,8 @@ extension SharedKnowledge.State {
             ordered: order.map { $0.isLifted ? .for : .against } ?? .nothing,
             isProtected: isProtected, follows: settings.follows)
         return KnownBlock(
-            subject: subject, origins: view.origins.sorted(), since: view.since, evidence: view.evidence,
+            subject: subject, origins: view.origins.sorted(), since: view.since,
+            evidence: view.evidence.reduce(into: []) { if !$0.contains($1) { $0.append($1) } },
             order: order.map(KnownOrder.init), protection: protection,
             consequence: decision == .refuse ? .refuse : decision == .slowDown ? .slowDown : .none)
     }
