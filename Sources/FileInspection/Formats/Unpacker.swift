@@ -38,10 +38,18 @@ package struct Unpacker {
             || EmbeddedFiles.isTNEF(content) || content.has("CD001", at: 0x8001)
     }
 
+    /// Zone files, logs and site settings are often named after a domain. They are not DOS programs.
+    private static func isLinesOfText(_ content: [UInt8]) -> Bool {
+        let start = content.prefix(leadingOctets)
+        return start.dropLast().contains(0x0A)
+            && start.allSatisfy { $0 >= 0x20 || (0x09...0x0D).contains($0) }
+    }
+
     private mutating func add(_ name: String, _ content: [UInt8], depth: Int, isWhole: Bool = true) {
         guard entries.count < entriesMost else { return mark(0, .exceedsLimits) }
         let (index, format) = (entries.count, FileFormat(leading: content))
         entries.append(FileEntry(name: name, depth: depth, type: format?.rawValue ?? lookUp(content) ?? ""))
+        if format == nil, name.hasSuffix(".com"), Self.isLinesOfText(content) { entries[index].type = "txt" }
         if Self.closedTypes.contains(entries[index].type) { entries[index].traits = [.archive, .damaged] }
         guard isWhole, !content.isEmpty, depth == 0 || Self.isContainer(name, content) else { return }
         guard depth < FileLimits.nestingDeepest else { return mark(index, .exceedsLimits) }

@@ -76,6 +76,8 @@ def samples():
         "locked-script.zip": locked("a.pdf.js"),
         "message.zip": zipped({"a.eml": message({"a.exe": b"x"})}),
         "java.zip": zipped({"META-INF/MANIFEST.MF": b"", "A.class": b""}),
+        "zone.zip": zipped({"db.example.com": b"$TTL 300\n@ A 192.0.2.1\n"}),
+        "dos.zip": zipped({"example.com": b"\xb4\x4c\n\xcd\x21\x01"}),
         "report.gz": gzip.compress(b"<feedback/>", mtime=0),
         "button.doc": macros(b"Button1"),
         "automatic.docm": zipped({**office, "word/vbaProject.bin": macros(b"AutoOpen")}),
