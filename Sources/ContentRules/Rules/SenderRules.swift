@@ -13,6 +13,12 @@ enum SenderRules {
             guard let author = $0.author, let domain = $0.authorDomain, author.name.utf8.contains(0x40),
                 !author.name.includes(" via "), !author.name.includes(domain)
             else { return nil }
+            // A calendar or help desk names the person for whom it writes, and replies go to that person.
+            if $0.circumstances.contains(.authenticated), let replyTo = $0.replyTo, replyTo.host != nil,
+                author.name.split(separator: " ").filter({ $0.utf8.contains(0x40) }) == [replyTo.address[...]]
+            {
+                return nil
+            }
             let sides = Array(author.name.utf8).split(separator: 0x40)
             guard sides.count > 1, sides[0].last?.isAlphanumeric == true,
                 sides[1].prefix(while: { $0 > 0x20 }).dropLast(2).contains(0x2E)

@@ -30,3 +30,26 @@ good.signed:
   cause: conversation
   in: part
   words: [application/pgp-signature, pkcs7-signature, multipart/encrypted]
+
+# The model finds too little text in the next two kinds of mail, and gives them points for that.
+
+good.encrypted:
+  summary: An authenticated sender has encrypted the whole message
+  weight: -2
+  cause: conversation
+  header: Content-Type
+  words: [multipart/encrypted, enveloped-data|authenveloped-data]
+  when: authenticated and words + links + images = 0 and files <= 2
+
+_subject.report:
+  header: Subject
+  words: ['report domain:', 'submitter:']
+  at-least: 2
+
+good.report:
+  summary: An authenticated sender delivers a DMARC or TLS report
+  weight: -2.5
+  cause: conversation
+  in: part
+  pattern: '!\d+!\d\S*\.(gz|zip|xml|json)$'
+  when: authenticated and _subject.report and files = 1 and links <= 2 and words < 150

@@ -19,7 +19,13 @@ reply-to.other-free-mailbox:
   weight: 2.5
   cause: reply-to
   silenced-by: [own-client, mailing-list]
-  when: _reply-to.free and _reply-to.other-address and not (_from.via or _thread.reference)
+  when: _reply-to.free and _reply-to.other-address and not (_from.via or _from.notifier or _thread.reference)
+
+# Calendars and booking services send replies to the person for whom they write.
+_from.notifier:
+  in: from
+  words: [notification@|notifications@|noreply@|no-reply@]
+  when: authenticated and not _from.free
 
 _from.via:
   in: from-name
