@@ -37,6 +37,16 @@ struct HeaderEditTests {
         #expect(edited([Array(sample.before.utf8)]) == sample.after)
     }
 
+    @Test("filtered mail loses the spam results of other servers, and keeps the octets that DKIM signs")
+    func removesSpamFields() {
+        var rules = Self.rules
+        rules.removesSpamFields = true
+        let kept = "SUBJECT :  ***SPAM*** é \r\n\tb\r\nX-Spammer: 1\r\n\r\nX-Spam-Flag: YES \r\n\r\n"
+        let message = Array("x-spam-FLAG: YES\r\nX-Spam-Status: Yes,\r\n score=35\r\n\(kept)".utf8)
+        #expect(
+            Array(HeaderEdit([message], rules: rules).content(prepending: []).joined()) == Array(kept.utf8))
+    }
+
     @Test("the result does not depend on how the content is cut into pieces", arguments: edits)
     func joinsPieces(_ sample: Case) {
         let octets = Array(sample.before.utf8)
