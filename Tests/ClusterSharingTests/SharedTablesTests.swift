@@ -69,12 +69,24 @@ struct SharedTablesTests {
         _ = pair.publish([], limiting: kinds)
         #expect(pair.isInStep)
     }
+
+    @Test("a busy node does not report its own facts as those of a stranger")
+    func ownFactsReturn() {
+        var pair = GossipPair(readerKnows: [.greylist])
+        let delayed = pair.members[0].replica.digest()
+        _ = pair.publish([FactUpdate(FactKey(SharedTable.greylist.kind, []), [], lifetime: day)])
+        let (reader, now) = (pair.members[1].replica, pair.now)
+        let deltas = reader.deltas(for: delayed, octets: 1000, turn: 0, now: now.uptime).deltas
+        var actions: [ClusterAction] = []
+        pair.members[0].receive(.deltas(deltas, isCut: false), from: reader.node, now: now, into: &actions)
+        #expect(deltas.count == 1 && actions.isEmpty)
+    }
 }
 
 /// A member that publishes and one that reads.
 private struct GossipPair {
-    private var members: [Gossip] = []
-    private var now = ClockReading(uptime: .start, wall: Timestamp(seconds: 1_800_000_000))
+    var members: [Gossip] = []
+    var now = ClockReading(uptime: .start, wall: Timestamp(seconds: 1_800_000_000))
 
     init(readerKnows known: [SharedTable]) {
         let keys = [1, 2].map { Ed25519PrivateKey(seed: [UInt8](repeating: $0, count: 32))! }

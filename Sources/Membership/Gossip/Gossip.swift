@@ -288,6 +288,8 @@ package struct Gossip: Sendable {
     private mutating func apply(
         _ delta: FactDelta, from peer: NodeID, now: ClockReading, into actions: inout [ClusterAction]
     ) {
+        // The answer to a digest that was delayed can hold facts that this node has published since.
+        if delta.origin == replica.node, verifier.signed(delta.head) != nil { return }
         guard replica.isMember(delta.origin), delta.head.origin == delta.origin else {
             return refuse(.stranger, peer, into: &actions)
         }
