@@ -20,8 +20,7 @@ enum MessageHistory {
             lines += checks(event).map { Table.harmless("              \($0)") }
         }
         lines.append(Table.harmless(endByFilter(explanation) ?? end(explanation.entry, now: now)))
-        let copies = explanation.events.flatMap { $0.list("copies") }
-        return lines + copies.map { Table.harmless("A copy has its own history: chappe explain \($0)") }
+        return lines
     }
 
     /// The fields that `checks` prints on lines of their own.
