@@ -13,14 +13,21 @@ package struct AddedField: Sendable, Equatable {
 
     /// - Parameter value: is folded at each LF. Blank lines are left out.
     package init(_ name: StaticString, _ value: String) {
-        let lines = "\(name): \(value)".utf8.split(separator: 0x0A).filter { !$0.allSatisfy(\.isBlank) }
         var octets: [UInt8] = []
-        for line in lines {
-            let indent = octets.isEmpty ? "" : " "
-            let text = indent + String(decoding: line.drop(while: \.isBlank), as: UTF8.self)
-            octets += text.printable(limit: Self.lineOctetsLongest).utf8
-            octets += [0x0D, 0x0A]
+        octets.reserveCapacity(name.utf8CodeUnitCount + value.utf8.count + 16)
+        octets.append(name)
+        octets.append(": ")
+        var column = octets.count
+        for octet in value.utf8 {
+            if octet == 0x0A {
+                column = 0
+            } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
+                if column == 0 { octets.append("\r\n ") }
+                octets.append(octet >= 0x20 && octet < 0x7F ? octet : 0x3F)
+                column = max(column, 1) + 1
+            }
         }
+        octets.append("\r\n")
         self.octets = octets
     }
 }
