@@ -1,6 +1,7 @@
 import AdminProtocol
 import FilterPolicy
 import FilterValues
+import MailAuthentication
 import MailValues
 import SmallFiles
 import TestSupport
@@ -113,6 +114,16 @@ struct MailFilterTests {
             seen.append(await rejects())
         }
         #expect(seen == [false, true, false])
+    }
+
+    @Test("the list of skipped checks and the results of a forwarder are bounded")
+    func limits() async throws {
+        let scene = DecisionScene((0..<Assessment.skippedRecordedMost + 2).map { "skip c\($0) accept" })
+        #expect(await scene.judged(by: try scene.filter()).contains("not_checked: 2 more checks"))
+        let field = ArraySlice(
+            "f; dmarc=fail\(String(repeating: " ", count: ReportedResults.octetsLongest))".utf8)
+        let values = [field.prefix(ReportedResults.octetsLongest), field]
+        #expect(values.map { ReportedResults([$0]).failsDMARC } == [true, false])
     }
 
     /// Returns when the task is cancelled.
