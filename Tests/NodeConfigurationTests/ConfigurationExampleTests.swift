@@ -15,8 +15,15 @@ struct ConfigurationExampleTests {
         return (parts.dropLast(3) + ["ops", "config", "chappe.yaml"]).joined(separator: "/")
     }()
 
-    private static let files = ConfigurationFixture.files(
-        contents: ["/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n"])
+    private static let files: ConfigurationFiles = {
+        let texts = ConfigurationFixture.files(
+            contents: ["/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n"])
+        return ConfigurationFiles(inspect: texts.inspect) { path, limit in
+            let path = path == "/etc/chappe/model.bin" ? ShippedFiles.folder + "/model.bin" : path
+            let source = path.hasPrefix(ShippedFiles.folder) ? ConfigurationFiles.system : texts
+            return source.read(path, limit)
+        }
+    }()
 
     private static func text() throws -> String {
         let octets = try #require(ConfigurationFiles.system.read(path, 1 << 20))
@@ -36,7 +43,7 @@ struct ConfigurationExampleTests {
     @Test("every setting has help text, and no line is too long")
     func isDocumented() {
         // These are keys of tables, which the help of the table explains.
-        let keys = ["default", "partner", "partner.example"]
+        let keys = ["default", "partner", "partner.example", "clamav", "Sanesecurity.Foxhole"]
         #expect(ExampleFile.entries.names { $0.help.isEmpty && !keys.contains($0.name) } == [])
         #expect(ExampleFile.text.split(separator: "\n").filter { $0.count > ExampleFile.lineWidth } == [])
     }
