@@ -100,7 +100,7 @@ package final class MailFilter: Sendable {
         result.circumstances = message.circumstances
         let sender = await query(message, plan, into: &result)
         if let sender {
-            result.merge(plan.senderRules.result(sender, message.view, forwarding))
+            result.merge(plan.senderRules.result(sender, message, forwarding))
         } else if message.context.direction == .incoming {
             let reason = environment.resolver == nil ? "offline" : "filter.authentication is off"
             result.skipped += ["spf", "dkim", "dmarc"].map { SkippedCheck($0, reason: reason) }

@@ -23,8 +23,8 @@ struct SenderRules: Sendable {
 
     func isOwn(_ domain: Domain) -> Bool { ownDomains.value(for: domain) != nil }
 
-    func result(_ facts: SenderFacts, _ view: MessageView, _ forwarding: Forwarding) -> CheckResult {
-        let results = facts.results
+    func result(_ facts: SenderFacts, _ message: ExaminedMessage, _ forwarding: Forwarding) -> CheckResult {
+        let (results, view) = (facts.results, message.view)
         var result = CheckResult(skipped: results.skipped)
         result.signingDomains = results.dkim.compactMap { $0.outcome.status == .pass ? $0.domain : nil }
         if results.spf.outcome.status == .pass, !results.spf.allowsAll {
@@ -40,10 +40,14 @@ struct SenderRules: Sendable {
         }
         addReported(results, forwarding, to: &result)
         addSPFAndDKIM(results, view, to: &result)
+        // A server's own bounces are seldom signed. Its confirmed name shows that it belongs to the domain.
+        let isBounceOfClient =
+            message.context.reversePath == .null && results.clientName != nil
+            && results.clientName == results.dmarc.domain
         // Without its key, a list's signature cannot excuse the author's failure.
-        if !results.isUnknown(for: list, countsSPF: false), !results.isARCUnknown {
+        if !results.isUnknown(for: list, countsSPF: false), !results.isARCUnknown, !isBounceOfClient {
             addDMARC(results.dmarc, to: &result)
-            addOwnDomain(results, view, mayBeList: isAligned(result.spfDomain, list), to: &result)
+            addOwnDomain(results, view, to: &result)
         }
         if let why = facts.whyNoMailHost { result.add(.noMailHost, why) }
         return result
@@ -108,7 +112,7 @@ struct SenderRules: Sendable {
 
     /// A forgery is proven only by the domain's own records: an enforced DMARC policy, or SPF `-all` without DMARC.
     private func addOwnDomain(
-        _ results: AuthenticationResults, _ view: MessageView, mayBeList: Bool, to result: inout CheckResult
+        _ results: AuthenticationResults, _ view: MessageView, to result: inout CheckResult
     ) {
         guard !result.circumstances.contains(.authenticated),
             let own = view.from.lazy.compactMap(\.host?.name).first(where: { isOwn(Domain($0)) }),
@@ -122,7 +126,7 @@ struct SenderRules: Sendable {
         }
         // A mistake in our own SPF record proves nothing about the sender.
         let isRecordBroken = spf.outcome.status == .permerror && spf.domain == own
-        if let proof, dmarc.domain == own, !mayBeList, !isRecordBroken {
+        if let proof, dmarc.domain == own, !view.namesIntermediary(result), !isRecordBroken {
             result.add(.forgedOwnDomain, "From has our domain, but \(proof.reason)")
         } else {
             result.add(.ownDomain, "From has our domain \(own), but the message is not authenticated")
@@ -142,6 +146,13 @@ extension CheckResult {
 }
 
 extension MessageView {
+    /// Whether an authenticated service, such as a list hoster or a calendar, says that it sends for the author.
+    fileprivate func namesIntermediary(_ result: CheckResult) -> Bool {
+        if listDomain != nil { return result.spfDomain != nil || !result.signingDomains.isEmpty }
+        let sender = addresses(in: "sender").first?.host?.name
+        return result.signingDomains.contains { isAligned($0, sender) }
+    }
+
     /// The identifier in List-Id (RFC 2919 §3).
     fileprivate var listDomain: String? {
         guard let raw = field("list-id")?.raw else { return nil }

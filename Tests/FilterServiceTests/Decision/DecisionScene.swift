@@ -50,6 +50,7 @@ struct DecisionScene {
         case "header": header += "\(first) \(rest)\r\n"
         case "txt": zone.txt[first, default: []].append(Array(rest.utf8))
         case "mx": zone.mx[first] = [MXRecord(preference: 0, exchange: rest)]
+        case "name": (zone.names[context.client!], zone.addresses[first]) = ([first], [context.client!])
         case "down": for name in words { zone.errors[name] = .temporary(detail: "SERVFAIL") }
         case "sign": header += signature("DKIM-Signature:v=1", first, body: rest.isEmpty ? "body" : rest)
         case "seal": seal(first, results: rest)
