@@ -23,16 +23,23 @@ package struct Model: Sendable, Equatable {
         thresholds.domain.contains(rate) ? thresholds[rate] : nil
     }
 
-    package func finding(for features: MessageFeatures) -> Finding {
+    package func finding(for features: MessageFeatures, circumstances: Circumstances = []) -> Finding {
         let sums = zip(features.keys, units).map { keys, unit in
             // The 3 keeps a group of one or two features from deciding alone.
             unit * Double(weights.sum(keys)) / Double(keys.count + 3).squareRoot()
         }
         let sum = sums.reduce(bias, +)
-        let isLimited = pointsOtherLanguage[sum] + 0.001 < points[sum] && features.isOtherLanguage
-        let weight = isLimited ? pointsOtherLanguage[sum] : points[sum]
-        var text = evidence(features, sums: sums, weight: weight)
-        if isLimited { text += "; points are limited because the text is not in English" }
+        var (weight, note) = (points[sum], "")
+        let excess = weight - pointsOtherLanguage[sum]
+        if excess > 0.001, features.isOtherLanguage {
+            weight -= excess
+            note = "; points are limited because the text is not in English"
+        } else if excess > 0.001, !circumstances.isDisjoint(with: [.authenticated, .ownClient]) {
+            // Real invoices and login links read like their forgeries. Spammers authenticate too, so a part remains.
+            weight -= excess * 0.7
+            note = "; points are reduced because the sender is authenticated"
+        }
+        let text = evidence(features, sums: sums, weight: weight) + note
         return Finding(Self.findingKind.name, weight: weight, evidence: text)
     }
 

@@ -111,6 +111,14 @@ struct ModelTests {
         #expect(model.finding(for: features(text)).weight < 5 && !features(Self.fraud).isOtherLanguage)
     }
 
+    @Test("the model alone does not send authenticated mail to the quarantine")
+    func authenticated() throws {
+        let model = try Self.shipped.get()
+        let quarantine = try #require(model.threshold(falsePositiveRate: 0.0005))
+        #expect(model.finding(for: features(Self.fraud)).weight > quarantine)
+        #expect(model.finding(for: features(Self.fraud), circumstances: .authenticated).weight < quarantine)
+    }
+
     @Test("2 false positives in 1,000 are 5 points, and a rate that was not measured has no threshold")
     func thresholds() throws {
         let model = try Self.shipped.get()

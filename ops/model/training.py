@@ -24,6 +24,9 @@ VERSION = 1
 NEVER_TRAINED = "phishing_pot"
 # The influence of each FeatureGroup, in the order of the Swift declaration.
 GROUPS = {"words": 1.0, "pairs": 0.6, "subject": 0.4, "sender": 0.4, "shape": 0.7, "header": 0.5}
+# The highest weight towards spam, about one point. The training mail contains few good messages that scripts wrote, so
+# the Message-ID of a common library, or a body without text, would otherwise count as much as a precise rule.
+WEIGHTS_HIGHEST = {"shape": 0.7, "header": 0.35}
 MESSAGES_FEWEST = 3  # rarer features get no weight
 FOLDS = 5
 # Corpora that are left out together, each set with good mail and spam. They stand for a site that the model has not seen.
@@ -139,7 +142,7 @@ class Classifier:
         machine = LinearSVC(C=1, dual=True, tol=0.02, class_weight="balanced", random_state=0)
         machine.fit(sparse.hstack(blocks, format="csr"), mail.spam[chosen])
         parts = np.split(machine.coef_[0], np.cumsum([len(each) for each in columns])[:-1])
-        weights = [part * scale for part, scale in zip(parts, scales)]
+        weights = [np.minimum(part * scale, WEIGHTS_HIGHEST.get(name, np.inf)) for name, part, scale in zip(GROUPS, parts, scales)]
         self.bias = machine.intercept_[0]
         self.units = [np.abs(each).max(initial=1e-3) / 127 for each in weights]
         self.lay_out(np.concatenate([keys[kept] for keys, kept in zip(mail.keys, columns)]),

@@ -18,7 +18,8 @@ package final class ModelPart: FilterPart {
         guard let model = settings.loaded else { return }
         var context = message.context
         if context.reverseName == .unknown { context.reverseName = result.reverseName }
-        var finding = model.finding(for: MessageFeatures(message.view, context: context))
+        var finding = model.finding(
+            for: MessageFeatures(message.view, context: context), circumstances: result.circumstances)
         finding.isWatched = settings.mode == .watch
         result.findings.append(finding)
     }
