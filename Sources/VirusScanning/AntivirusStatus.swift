@@ -63,7 +63,7 @@ extension ScannerServer {
             problems.append(
                 .init(.degraded, "virus scanner \(settings.name) at \(address): \(what)", advice: advice))
         }
-        if let failure = health.failure {
+        if let failure = recentFailure, health.failure != nil || failure.kind == .unreachable {
             add(failure.description, "check that the scanner runs and that the node's user may connect to it")
         } else if let failure = recentFailure {
             add(
