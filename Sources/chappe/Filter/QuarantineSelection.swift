@@ -99,8 +99,14 @@ struct QuarantineChangeOptions: ParsableArguments {
                 allowDangerous: allowDangerous)
             answer.append(try client.send(change, to: "quarantine/\(action.rawValue)"))
         }
-        for member in answer.unanswered where !page.unanswered.contains(member) {
+        for member in answer.unanswered where !page.unanswered.map(\.node).contains(member.node) {
             screen.warn(member, "check with `chappe quarantine ls`")
+        }
+        let missing = Set(ids).subtracting(answer.results.map(\.id)).count
+        if missing > 0, answer.unanswered.isEmpty {
+            screen.warn(
+                "chappe: \(Wording.count(missing, "message")) changed or moved meanwhile; check with `chappe quarantine ls`"
+            )
         }
         return try report(answer, verb, of: ids.count, on: screen) && isComplete ? .ok : .partial
     }
@@ -130,6 +136,6 @@ struct QuarantineChangeOptions: ParsableArguments {
 
 extension Screen {
     fileprivate func warn(_ member: MemberFailure, _ consequence: String) {
-        warn(Table.harmless("chappe: \(member.node) did not answer (\(member.reason)); \(consequence)"))
+        warn(Table.harmless("chappe: no result from \(member.node) (\(member.reason)); \(consequence)"))
     }
 }
