@@ -46,6 +46,8 @@ package struct NodeStatus: Codable, Hashable, Sendable {
         package var held = 0
         /// Offered to another node because this one leaves, and not taken yet: attempted by nobody meanwhile.
         package var offered: Int?
+        /// Messages in quarantine, which the other figures leave out. Absent if there are none.
+        package var quarantined: Int?
         package var deferred = 0
         package var active = 0
         package var oldest: Moment?

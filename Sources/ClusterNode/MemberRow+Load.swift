@@ -36,6 +36,7 @@ extension MemberRow.Load {
             freeOctets: Int(clamping: load.freeOctets),
             acceptedPerMinute: Int(clamping: load.acceptedPerMinute), isReady: load.isReady,
             set: load.admittedSet)
+        if load.quarantinedMessages > 0 { quarantinedMessages = Int(clamping: load.quarantinedMessages) }
         if load.isDiskFull { isDiskFull = true }
     }
 }

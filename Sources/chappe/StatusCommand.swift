@@ -76,6 +76,7 @@ struct StatusCommand: NodeCommand {
         if let oldest = queue.oldest { parts.append("oldest \(Wording.age(of: oldest, now: now.timestamp))") }
         if let due = queue.dueWithinMinute { parts.append("next 60s: \(Wording.count(due))") }
         if let octets = queue.octets { parts.append(Wording.octets(octets)) }
+        if let count = queue.quarantined { parts.append("also \(Wording.count(count)) in quarantine") }
         return parts.joined(separator: "   ")
     }
 

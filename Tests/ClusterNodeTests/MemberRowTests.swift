@@ -6,6 +6,15 @@ import Testing
 
 @Suite("A member's row in the list of members")
 struct MemberRowTests {
+    @Test("other members get the size of the quarantine, but no report for each message")
+    func quarantine() throws {
+        var (before, sent) = (MemberLoad(), MemberLoad())
+        (before.quarantinedMessages, sent.quarantinedMessages) = (40, 41)
+        #expect(sent.isNews(after: MemberLoad()) && !sent.isNews(after: before))
+        let load = try #require(MemberLoad(octets: sent.octets))
+        #expect(MemberRow.Load(load, hasSections: true).quarantinedMessages == 41)
+    }
+
     @Test("a full disk is shown as a full disk, and only a drained member as draining")
     func fullDisk() throws {
         var sent = MemberLoad()

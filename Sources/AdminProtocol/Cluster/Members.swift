@@ -43,6 +43,8 @@ package struct MemberRow: Codable, Hashable, Sendable {
         package var configuration: String
         package var queuedMessages: Int
         package var queuedOctets: Int
+        /// Absent if there are none.
+        package var quarantinedMessages: Int?
         package var freeOctets: Int
         package var acceptedPerMinute: Int
         package var isReady: Bool

@@ -46,6 +46,8 @@ package struct DepartureAnswer: Codable, Hashable, Sendable {
     /// The cluster that it left; nil: it is not known any more.
     package var cluster: String?
     package var queuedMessages: Int
+    /// Absent if there are none.
+    package var quarantinedMessages: Int?
     /// Why the queue is held from the next start on, and the node has to be restarted; nil: it is delivered as before.
     package var heldBecause: String?
 

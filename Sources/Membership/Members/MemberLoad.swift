@@ -5,6 +5,8 @@ package import MailValues
 package struct MemberLoad: Fact {
     package var queuedMessages: UInt64 = 0
     package var queuedOctets: UInt64 = 0
+    /// Messages that the filter kept back. They are not part of `queuedMessages`.
+    package var quarantinedMessages: UInt64 = 0
     /// Copies held for others.
     package var copies: UInt64 = 0
     package var freeOctets: UInt64 = 0
@@ -68,15 +70,16 @@ package struct MemberLoad: Fact {
                 [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: digest >> UInt32($0)) }
             })
         writer.number(16, isDiskFull ? 1 : 0)
+        writer.number(17, quarantinedMessages)
         return writer.octets
     }
 
     package init?(octets: [UInt8]) {
-        var numbers = [UInt64](repeating: 0, count: 17)
+        var numbers = [UInt64](repeating: 0, count: 18)
         var reader = FieldReader(octets)
         while let (field, value) = reader.next() {
             switch value {
-            case .number(let number): if (1...16).contains(field) { numbers[Int(field)] = number }
+            case .number(let number): if (1...17).contains(field) { numbers[Int(field)] = number }
             case .bytes(let digests) where field == 15: sections = Self.sections(digests)
             case .bytes(let text):
                 guard field == 11 else { continue }
@@ -88,13 +91,14 @@ package struct MemberLoad: Fact {
             }
         }
         if reader.isBroken { return nil }
-        for index in [1, 5] { numbers[index] = min(numbers[index], Self.messagesHighest) }
+        for index in [1, 5, 17] { numbers[index] = min(numbers[index], Self.messagesHighest) }
         (queuedMessages, queuedOctets, copies) = (numbers[1], numbers[2], numbers[3])
         (freeOctets, acceptedPerMinute) = (numbers[4], numbers[5])
         (wireVersion, storeVersion, configuration) = (numbers[6], numbers[7], numbers[8])
         (admittedSet, isReady) = (numbers[9], numbers[10] != 0)
         (isLeaving, isSick, isQuarantined) = (numbers[12] != 0, numbers[13] != 0, numbers[14] != 0)
         isDiskFull = numbers[16] != 0
+        quarantinedMessages = numbers[17]
     }
 
     private static func sections(_ octets: ArraySlice<UInt8>) -> [UInt32] {
@@ -121,10 +125,12 @@ package struct MemberLoad: Fact {
         (measured.queuedMessages, measured.queuedOctets) = (said.queuedMessages, said.queuedOctets)
         (measured.copies, measured.freeOctets) = (said.copies, said.freeOctets)
         measured.acceptedPerMinute = said.acceptedPerMinute
+        measured.quarantinedMessages = said.quarantinedMessages
         guard measured == said else { return true }
         let pairs = [
             (queuedMessages, said.queuedMessages), (queuedOctets, said.queuedOctets), (copies, said.copies),
             (freeOctets, said.freeOctets), (acceptedPerMinute, said.acceptedPerMinute),
+            (quarantinedMessages, said.quarantinedMessages),
         ]
         return pairs.contains { now, before in
             max(now, before) - min(now, before) > max(now, before) / Self.part

@@ -15,8 +15,11 @@ enum ClusterLines {
             let words = counts.map { counts.count == 1 ? $0.value : "\($0.value) (\($0.count))" }
             first += "   \(title) \(words.joined(separator: " "))"
         }
+        let quarantined = members.filter { $0.state != .left }.compactMap { $0.load?.quarantinedMessages }
+            .reduce(0, +)
+        let quarantine = quarantined > 0 ? "\(Wording.count(quarantined)) in quarantine   " : ""
         let sums =
-            "\(Wording.count(cluster.queuedMessages, "message")) queued   "
+            "\(Wording.count(cluster.queuedMessages, "message")) queued   \(quarantine)"
             + "\(Wording.count(cluster.acceptedPerMinute)) accepted a minute"
         let threats =
             "\(Wording.count(cluster.blocks, "block"))   \(Wording.count(cluster.verdicts, "campaign"))   "

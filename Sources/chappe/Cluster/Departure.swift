@@ -20,6 +20,9 @@ enum Departure {
             "\(name) has left cluster \(answer.cluster ?? "-"), and keeps the "
                 + "\(Wording.count(answer.queuedMessages, "message")) of its queue."
         ]
+        if let count = answer.quarantinedMessages {
+            lines.append("It also keeps \(Wording.count(count, "message")) in quarantine.")
+        }
         if let why = answer.heldBecause {
             lines.append("Restart this node: \(why), so it will hold all queued messages.")
             lines.append("Review them (`chappe queue ls --state held`), then release or delete them.")

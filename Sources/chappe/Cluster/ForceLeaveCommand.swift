@@ -71,8 +71,12 @@ struct ForceLeaveCommand: NodeCommand {
             lines.append(
                 "all mail queued on \(row.name) will be lost: it had \(Wording.count(load.queuedMessages, "message")) "
                     + "\(when), and may have accepted more since")
+            if let count = load.quarantinedMessages {
+                lines.append("its quarantine will be lost too: it had \(Wording.count(count, "message"))")
+            }
         } else {
-            lines.append("how many messages are queued there is not known: they will be lost")
+            lines.append(
+                "how many messages are queued or in quarantine there is not known: they will be lost")
         }
         return lines
     }
