@@ -1,6 +1,7 @@
 import AdminProtocol
 import Delivery
 import MailValues
+import MessageAnalysis
 import NodeConfiguration
 import QueueEngine
 import Synchronization
@@ -58,13 +59,13 @@ extension LocalQuarantine {
     func sweep() async throws(StoreError) -> Int {
         let (settings, sizes) = (settings, dispatcher.quarantined)
         tokens.withLock { for id in $0.keys.filter({ sizes[$0] == nil }) { $0[id] = nil } }
-        let oldest = clock() - settings.retention
-        let expired = sizes.keys.filter { $0.time <= oldest }
-        var count = sizes.count - expired.count
-        var octets = sizes.reduce(0) { $0 + ($1.key.time > oldest ? $1.value : 0) }
+        let expired = retentionClock.withLock { $0.expired(sizes.keys, retention: settings.retention) }
+        var kept = sizes
+        for id in expired { kept[id] = nil }
+        var (count, octets) = (kept.count, kept.values.reduce(0, +))
         var isFull: Bool { count > settings.messageCount || octets > settings.sizeOctets }
         var surplus: [QueueID] = []
-        for id in isFull ? sizes.keys.sorted().dropFirst(expired.count) : [] where isFull {
+        for id in isFull ? kept.keys.sorted() : [] where isFull {
             surplus.append(id)
             count -= 1
             octets -= sizes[id] ?? 0

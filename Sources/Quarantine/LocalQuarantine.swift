@@ -2,6 +2,7 @@ import AdminProtocol
 package import Delivery
 import FoundationEssentials
 package import MailValues
+import MessageAnalysis
 import NodeConfiguration
 package import QueueEngine
 import Synchronization
@@ -19,6 +20,7 @@ package final class LocalQuarantine: Sendable {
     let dispatcher: Dispatcher
     let events: any EventSink
     let clock: @Sendable () -> Timestamp
+    let retentionClock: Mutex<RetentionClock>
     let nextID: @Sendable (Timestamp) -> QueueID
     /// Is called after the release of a message that the filter took for spam.
     let falsePositive: @Sendable (_ score: Double) -> Void
@@ -28,13 +30,14 @@ package final class LocalQuarantine: Sendable {
 
     package init(
         store: any QueueStore, dispatcher: Dispatcher, events: any EventSink,
-        clock: @escaping @Sendable () -> Timestamp, nextID: @escaping @Sendable (Timestamp) -> QueueID,
+        clock: any DeliveryClock, nextID: @escaping @Sendable (Timestamp) -> QueueID,
         falsePositive: @escaping @Sendable (_ score: Double) -> Void = { _ in }
     ) {
         self.store = store
         self.dispatcher = dispatcher
         self.events = events
-        self.clock = clock
+        self.clock = { clock.wallTime }
+        retentionClock = Mutex(RetentionClock(clock))
         self.nextID = nextID
         self.falsePositive = falsePositive
     }

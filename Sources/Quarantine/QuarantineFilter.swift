@@ -1,5 +1,6 @@
 import AdminProtocol
 import MailValues
+import MessageAnalysis
 import QueueEngine
 
 /// Selects messages and recipients that match all given conditions.

@@ -34,7 +34,7 @@ struct QuarantineFixture {
                 seed: 1)
             _ = try dispatcher.rebuild()
             let local = LocalQuarantine(
-                store: queue, dispatcher: dispatcher, events: events, clock: { clock.now },
+                store: queue, dispatcher: dispatcher, events: events, clock: clock,
                 nextID: { ids.next(at: $0) })
             nodes.append(QuarantineService(local, cluster: cluster[index], metrics: MetricRegistry()))
             nodes[index].adopt(settings)

@@ -101,6 +101,19 @@ struct QuarantineServiceTests {
         #expect(site.queued.isEmpty && site.nodes[0].problems.isEmpty == (limit == "retention"))
     }
 
+    @Test("a wrong clock does not empty the quarantine, and mail still expires", arguments: [false, true])
+    func wrongClock(atStartup: Bool) throws {
+        let site = try QuarantineFixture()
+        let (id, clock, retention) = (site.add("x"), site.cluster.clock, Duration.seconds(60))
+        if atStartup { clock.advance(by: RetentionClock.overdueLongest + retention) }
+        var expiry = RetentionClock(clock)
+        if !atStartup { clock.setWall(ahead: RetentionClock.jumpLeast) }
+        let early = expiry.expired([id], retention: retention)
+        clock.advance(by: retention)
+        let due = expiry.expired([id], retention: retention)
+        #expect(early.isEmpty && due == [id])
+    }
+
     @Test("a subject cannot change the stored record, and is cut")
     func record() {
         let subject = "\u{301}\trelease=recipient\r\n\u{1B}" + String(repeating: "x", count: 999)

@@ -1,14 +1,13 @@
 import AdminProtocol
 import Cryptography
 import MailValues
+import MessageAnalysis
 import MessageFormat
 import QueueEngine
 
 /// The mail that lists one recipient's new messages.
 struct Digest {
-    static let entriesMost = 100
-    /// Hexadecimal digits: 96 random bits.
-    static let tokenLength = 24
+    static let entriesMost = DigestReply.numberHighest
 
     let recipient: Mailbox
     let token: String
@@ -19,7 +18,7 @@ struct Digest {
     init(to recipient: Mailbox) {
         self.recipient = recipient
         var random = SecureRandom()
-        token = random.octets(count: Self.tokenLength).map { String($0 & 15, radix: 16) }.joined()
+        token = random.octets(count: DigestReply.tokenLength).map { String($0 & 15, radix: 16) }.joined()
     }
 
     /// Sorts by score, because good mail is most likely among the lowest. A full digest drops the highest.

@@ -1,5 +1,6 @@
 import AdminProtocol
 import MailValues
+import MessageAnalysis
 import QueueEngine
 
 /// Records that a digest has listed a message for one recipient.

@@ -98,6 +98,7 @@ extension RelayNode: AdminBackend, HealthSource {
         status.queue.messages = delivery.messages + offeredMessages
         status.queue.held = delivery.held
         status.queue.offered = offeredMessages
+        status.queue.quarantined = quarantinedMessages
         status.queue.deferred = delivery.waiting
         status.queue.active = delivery.inFlight
         status.queue.oldest = dispatcher.oldest.map(Moment.init)

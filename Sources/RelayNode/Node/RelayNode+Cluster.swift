@@ -105,7 +105,7 @@ extension RelayNode: ClusterBackend {
     }
 
     package func canStop() async throws(AdminProblem) -> Checkup {
-        Checkup(await cluster.examineStop(queued: queuedMessages))
+        Checkup(await cluster.examineStop(queued: queuedMessages) + quarantineStopFindings)
     }
 }
 

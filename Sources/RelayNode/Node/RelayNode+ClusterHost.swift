@@ -24,6 +24,7 @@ extension RelayNode: ClusterHost {
         let statistics = store.statistics
         load.queuedMessages = UInt64(clamping: queuedMessages)
         load.queuedOctets = UInt64(clamping: dispatcher.status.octets)
+        load.quarantinedMessages = UInt64(clamping: dispatcher.status.quarantined)
         load.freeOctets = UInt64(clamping: statistics.freeOctets)
         load.acceptedPerMinute = UInt64(clamping: acceptance.rate(of: Int(metrics.messagesAccepted.value)))
         load.wireVersion = UInt64(Frame.version)

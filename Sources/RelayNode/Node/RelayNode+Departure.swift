@@ -47,6 +47,8 @@ extension RelayNode {
         event.add("by", caller.recordName)
         event.add("reason", reason)
         events.write(event.encoded())
-        return DepartureAnswer(cluster: left, queuedMessages: count, heldBecause: doubt)
+        var answer = DepartureAnswer(cluster: left, queuedMessages: count, heldBecause: doubt)
+        answer.quarantinedMessages = quarantinedMessages
+        return answer
     }
 }
