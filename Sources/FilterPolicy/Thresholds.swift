@@ -122,6 +122,27 @@ package struct ThresholdTable: Sendable, Equatable {
         ([incoming] + recipients.values).flatMap { [.reject, .discard].compactMap($0.points) }.min()
     }
 
+    /// The thresholds of directions and recipients that never apply, because a more severe action begins at or below them.
+    package var unreachable: [(name: String, other: FilterAction, points: Double)] {
+        var scopes = [("incoming", incoming), ("submission", submission), ("outgoing", outgoing)]
+        for key in recipients.keys.sorted() {
+            let mailbox = Mailbox(localPart: "", domain: Domain(key.split(separator: "@").last ?? ""))
+            var thresholds = incoming
+            for each in Self.domainKeys(mailbox) + [key] { thresholds.override(with: recipients[each]) }
+            scopes.append(("recipients.\(key)", thresholds))
+        }
+        return scopes.flatMap { scope, thresholds in
+            Thresholds.actions.compactMap { action in
+                guard let own = thresholds.points(for: action) else { return nil }
+                for other in Thresholds.actions where other.severity > action.severity && other != .greylist {
+                    guard let points = thresholds.points(for: other), points <= own else { continue }
+                    return ("\(scope).\(action.rawValue)", other, points)
+                }
+                return nil
+            }
+        }
+    }
+
     /// An address overrides a domain, and an alias overrides the mailbox that it leads to.
     ///
     /// - Parameter names: the recipient, and then the alias that led to it.

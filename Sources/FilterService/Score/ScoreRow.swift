@@ -12,6 +12,7 @@ package struct ScoreRow: Sendable {
     }
 
     package static let fileOctetsLongest = 256 << 20
+    private static let outlookSignature: [UInt8] = [0xD0, 0xCF, 0x11, 0xE0]
 
     package var id: String
     /// `-` is standard input.
@@ -56,7 +57,11 @@ package struct ScoreRow: Sendable {
     /// Reads the file. Without `date`, the time of receipt comes from the header, so that old mail scores as it did then.
     package func message(now: Timestamp) throws(Problem) -> ExaminedMessage {
         var context = try context(now: now)
-        let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(try Self.read(file))))
+        let saved = try Self.read(file)
+        guard !saved.starts(with: Self.outlookSignature) else {
+            throw Problem(description: "\(file): this is an Outlook or Office file; save the message as .eml")
+        }
+        let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(saved)))
         let view = MessageView(octets)
         if date == nil { context.receivedAt = min(view.hops.first?.date ?? view.date ?? now, now) }
         return ExaminedMessage(context: context, octets: octets, view: view)

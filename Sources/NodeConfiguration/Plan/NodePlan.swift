@@ -39,6 +39,7 @@ package struct NodePlan: Sendable {
         reader.judgeUser()
         reader.judgeAdminGroup()
         RuleConfiguration.check(reader)
+        FilterConfiguration.checkThresholds(reader)
         let accounts = Self.accounts(reader)
         let listeners = Self.listeners(reader)
         let delivery = Self.delivery(reader)

@@ -30,7 +30,11 @@ struct ScoreCommand: ScreenCommand {
     @Option(help: "Reverse DNS name of the client; '' if it has none. Default: look it up.") var rdns: String?
     @Option(help: "Envelope sender; '' for a bounce.") var from: String?
     @Option(help: "Envelope recipient. May be repeated.") var to: [String] = []
-    @Option(help: "Which checks and thresholds apply.") var direction = MailDirection.incoming
+    @Option(
+        help:
+            "Which checks and thresholds apply. Default: outgoing if --ip is in relay.networks, otherwise incoming."
+    )
+    var direction: MailDirection?
     @Flag(help: "Use neither DNS nor virus scanners.") var offline = false
     @OptionGroup var source: FilterSource
     @OptionGroup var form: OutputOptions
@@ -108,7 +112,9 @@ struct ScoreCommand: ScreenCommand {
     ) -> [Answer] {
         let answers = Answers()
         let finished = DispatchSemaphore(value: 0)
-        Task.detached { [direction] in
+        let isOwn = ip.flatMap { IPAddress($0) }.map(filter.isInRelayNetworks) == true
+        let direction = direction ?? (isOwn ? .outgoing : .incoming)
+        Task.detached {
             for row in rows {
                 do throws(ScoreRow.Problem) {
                     let (row, start) = (try row.get(), ContinuousClock.now)
