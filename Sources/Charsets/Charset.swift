@@ -103,7 +103,8 @@ package enum Charset {
             cp874 windows-874 tis-620 iso-8859-11
             macintosh x-mac-roman
             gb18030 gb2312 gbk x-gbk cp936 euc-cn
-            big5-hkscs big5 cp950
+            big5 cp950
+            big5-hkscs
             cp932 shift_jis shift-jis sjis x-sjis windows-31j
             euc-jp x-euc-jp
             iso-2022-jp-2 iso-2022-jp

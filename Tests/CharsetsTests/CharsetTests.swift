@@ -19,6 +19,7 @@ struct CharsetTests {
         check("iso-2022-jp", "plain", "plain")
         check("utf-7", "+AGE-b", "ab")
         check("big5", "", "")
+        check("big5", "£á¡þ¤¤", "€／中")
         check(nil, "ÿþa\0", "\u{FEFF}a")
     }
 
@@ -26,6 +27,11 @@ struct CharsetTests {
     func wrong() {
         check("utf-8", "Ã¼ ü", "ü ü", .invalidOctets)
         check("euc-jp", "aÿb¤", "ab", .invalidOctets)
+        check("utf-16", "\0Øa\0b\0", "ab", .invalidOctets)
+        check("utf-7", "C+a buy ünow", "C buy now", .invalidOctets)
+        check("utf-7", "+2AA buy", " buy", .invalidOctets)
+        check("iso-2022-jp", "\u{1B}$B-!F|K\\", "日本", .invalidOctets)
+        check("euc-kr", "É¡ÇÑ", "한", .invalidOctets)
         check("iso-2022-cn-ext", "ü", "ü", .unknownCharset)
     }
 }
