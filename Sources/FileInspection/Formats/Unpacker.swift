@@ -94,7 +94,10 @@ package struct Unpacker {
         guard entries.count < entriesMost else { return mark(0, .exceedsLimits) }
         var isRead = false
         Archive.open(content) { isRead = readMembers(of: $0, index) }
-        guard isRead || format?.isArchive == true else { return }
+        if format == .zip || !isRead && FileName(entries[index].name).fileExtension == "zip" {
+            addMissedNames(inZip: content, index)
+        }
+        guard isRead || format?.isArchive == true || entries[index].traits.contains(.damaged) else { return }
         if !isRead { mark(index, .damaged) }
         let names = Set(entries[index...].filter { $0.depth == entries[index].depth + 1 }.map(\.name))
         let isDocument =
@@ -111,6 +114,19 @@ package struct Unpacker {
         }
         if names.contains(where: { $0.hasPrefix("Basic/") && !$0.contains("/script-l") }) {
             mark(index, .macros)
+        }
+    }
+
+    /// Compares only ASCII extensions, because libarchive converts the charset and the separators of names.
+    private mutating func addMissedNames(inZip content: [UInt8], _ index: Int) {
+        let depth = entries[index].depth + 1
+        var seen = Set(entries[index...].filter { $0.depth == depth }.map { FileName($0.name).fileExtension })
+        for name in ZipDirectory.names(in: content) where entries.count < entriesMost {
+            guard let ending = FileName(name).fileExtension, ending.allSatisfy(\.isASCII),
+                seen.insert(ending).inserted
+            else { continue }
+            mark(index, .damaged)
+            add(name, [], depth: depth)
         }
     }
 
