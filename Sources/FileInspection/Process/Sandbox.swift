@@ -18,6 +18,8 @@ enum Sandbox {
             _ = write(file, "1000", 4)
         }
         closefrom(3)
+        // systemd and terminals signal all processes, but a stopping node still needs its workers.
+        for number in [SIGTERM, SIGINT, SIGHUP, SIGUSR1] { signal(number, SIG_IGN) }
         // In a user namespace this can fail. The system call filter confines root too.
         if geteuid() == 0 { _ = (setgroups(0, nil), setgid(nobody), setuid(nobody)) }
         let limits = [

@@ -68,8 +68,10 @@ struct DownloadCommand {
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
 
-        // With the node's umask, clamd could not read the new files.
-        let words: [String] = ["sh", "-c", "umask 022; cd \"$1\" || exit; \(line)", "sh", directory]
+        // With the node's umask, clamd could not read the new files. With the node's protection from the
+        // out-of-memory killer, freshclam's test of a new database would get clamd killed.
+        let setup = "umask 022; echo 1000 2>/dev/null >/proc/self/oom_score_adj"
+        let words: [String] = ["sh", "-c", "\(setup); cd \"$1\" || exit; \(line)", "sh", directory]
         let arguments = words.map { strdup($0) }
         let variables = ProcessInfo.processInfo.environment.map { strdup("\($0.key)=\($0.value)") }
         defer { for text in arguments + variables { free(text) } }
