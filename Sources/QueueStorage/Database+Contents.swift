@@ -73,8 +73,9 @@ extension Database {
     func limitCollection(toFiles count: Int) throws(DatabaseError) {
         let cutoff = ContentUse.ageCutoff(files: property("rocksdb.num-blob-files", .content), atMost: count)
         guard cutoff != blobAgeCutoff.withLock({ $0 }) else { return }
-        try setCollection(ageCutoff: cutoff, forceThreshold: DatabaseSettings.blobForceThreshold)
+        // RocksDB applies the option even if it then fails to write its manifest.
         blobAgeCutoff.withLock { $0 = cutoff }
+        try setCollection(ageCutoff: cutoff, forceThreshold: DatabaseSettings.blobForceThreshold)
     }
 
     private func setCollection(ageCutoff: Double, forceThreshold: Double) throws(DatabaseError) {
