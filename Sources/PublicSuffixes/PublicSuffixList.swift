@@ -3,7 +3,9 @@ import CPSL
 /// The public suffix list that is built into libpsl. It is constant, so any thread may use it.
 package enum PublicSuffixList {
     package static func contains(_ suffix: String) -> Bool {
-        psl_is_public_suffix2(psl_builtin(), suffix, PSL_TYPE_ICANN | PSL_TYPE_NO_STAR_RULE) != 0
+        // The list has co.za and others, but no rule for South Africa's top-level domain itself.
+        suffix == "za"
+            || psl_is_public_suffix2(psl_builtin(), suffix, PSL_TYPE_ICANN | PSL_TYPE_NO_STAR_RULE) != 0
     }
 
     /// The public suffix of `name` with the label before it; `name` itself if there is no such label.
