@@ -30,19 +30,23 @@ struct HTMLScanner {
     /// The white space to write before the next visible word.
     private var gap: UInt8?
     /// Elements whose end tag was not found. Searching again would take quadratic time.
-    private var unterminated: [HTMLTag.Kind] = []
+    private var unterminated: [UInt128] = []
 
     /// - Parameter text: valid UTF-8.
     init(_ text: [UInt8]) {
         visible.reserveCapacity(text.count / 4)
+        scan(text)
+        closeAnchor()
+        if !hidden.isASCII { hidden = Self.withoutFiller(hidden) }
+    }
+
+    private mutating func scan(_ text: [UInt8]) {
         var index = 0
         while index < text.count {
             let open = text.find("<", from: index)
             if open > index { write(text, index..<open) }
             index = open < text.count ? readMarkup(text, at: open) : open
         }
-        closeAnchor()
-        if !hidden.isASCII { hidden = Self.withoutFiller(hidden) }
     }
 
     static func declaredCharset(_ text: [UInt8]) -> String? {
@@ -138,7 +142,9 @@ struct HTMLScanner {
         if text.has("<!--", at: open) {
             facts.commentCount += 1
             let first = close
-            while close < text.count, !text.has("--", at: close - 2), !text.has("--!", at: close - 3) {
+            while close < text.count, !text.has("--", at: close - 2),
+                close < open + 7 || !text.has("--!", at: close - 3)
+            {
                 close = text.find(">", from: close + 1)
             }
             if text.has("[if", at: open + 4) { readConditionalComment(text, first..<close) }
@@ -169,6 +175,7 @@ struct HTMLScanner {
     /// Returns the index where scanning continues.
     private mutating func start(_ tag: HTMLTag, _ text: [UInt8]) -> Int {
         if tag.hasEventHandler { facts.scriptCount += 1 }
+        refer(to: tag.formAction, text, as: .form)
         switch tag.kind {
         case .inline, .font: push(tag, text)
         case .unknown:
@@ -176,23 +183,32 @@ struct HTMLScanner {
             push(tag, text)
         case .block, .item:
             if tag.kind == .item, elements.last?.key == tag.key { end(tag) }
+            if style.hidesText { endHiddenBlock(before: tag) }
             push(tag, text)
             breakLine()
+        case .literal:
+            push(tag, text)
+            breakLine()
+            return readLiteral(after: tag, text)
         case .lineBreak: breakLine()
         case .anchor:
             if anchor != nil { end(tag) }
             push(tag, text)
-            if refer(to: tag.href, text, as: .anchor) { anchor = (references.count - 1, visible.count) }
+            if refer(to: tag.href ?? tag.svgHref, text, as: .anchor) {
+                anchor = (references.count - 1, visible.count)
+            }
         case .area: refer(to: tag.href, text, as: .anchor)
         case .image: readImage(tag, text)
         case .form:
             facts.formCount += 1
-            refer(to: tag.source, text, as: .form)
+            refer(to: tag.action, text, as: .form)
             push(tag, text)
         case .input: if let type = tag.type, text[type].spells("password") { facts.passwordFieldCount += 1 }
         case .frame:
             facts.frameCount += 1
             refer(to: tag.source, text, as: .resource)
+            refer(to: tag.data, text, as: .resource)
+            return readLiteral(after: tag, text)
         case .link: refer(to: tag.href, text, as: .resource)
         case .meta: readMeta(tag, text)
         case .base:
@@ -207,11 +223,26 @@ struct HTMLScanner {
 
     private mutating func end(_ tag: HTMLTag) {
         if tag.kind == .anchor { closeAnchor() }
-        if tag.kind == .block || tag.kind == .item || tag.kind == .lineBreak { breakLine() }
-        guard
-            let index = elements.indices.suffix(Self.unclosedMost).last(where: { elements[$0].key == tag.key }
-            )
+        let index = elements.indices.suffix(Self.unclosedMost).last { elements[$0].key == tag.key }
+        if let index, index + 1 < elements.count { close(from: index + 1) }
+        if tag.kind == .block || tag.kind == .item || tag.kind == .lineBreak || tag.kind == .literal {
+            breakLine()
+        }
+        if let index { close(from: index) }
+    }
+
+    /// In `<p hidden><div>text`, the text is visible.
+    private mutating func endHiddenBlock(before tag: HTMLTag) {
+        let recent = elements.indices.suffix(Self.unclosedMost)
+        guard let index = recent.last(where: { HTMLTag.isBlock(elements[$0].key) }),
+            tag.ends(elements[index].key)
         else { return }
+        // Browsers carry an unclosed `font` over to the next paragraph.
+        let ownStyle = index + 1 < elements.count ? elements[index + 1].outerStyle : style
+        if ownStyle.hidesText || style.isRemoved { close(from: index) }
+    }
+
+    private mutating func close(from index: Int) {
         style = elements[index].outerStyle
         elements.removeLast(elements.count - index)
     }
@@ -221,18 +252,22 @@ struct HTMLScanner {
     private mutating func push(_ tag: HTMLTag, _ text: [UInt8]) {
         if elements.count == Self.elementsDeepest { elements.removeFirst(Self.elementsDeepest / 2) }
         elements.append((tag.key, style))
+        var isUndisplayed = tag.isHidden
         if let classes = tag.classes {
             if sheet.setsColours { (style.colour, style.background, style.isTiny) = (nil, nil, false) }
-            if sheet.hides(classes: text[classes]) { style.isRemoved = true }
+            if sheet.hides(classes: text[classes]) { isUndisplayed = true }
         }
-        if tag.isHidden { style.isRemoved = true }
         if tag.kind == .anchor { style.colour = nil }
         if tag.kind == .font, tag.size != nil { style.isTiny = false }
         if tag.kind == .font || tag.kind == .block, let colour = tag.colour {
             style.colour = Colour(text[colour])
         }
         if let colour = tag.backgroundColour { style.setBackground(text[colour]) }
-        if let declarations = tag.style { style.apply(HTMLEntities.attribute(text, declarations)) }
+        if let declarations = tag.style {
+            style.apply(HTMLEntities.attribute(text, declarations), isUndisplayed: isUndisplayed)
+        } else if isUndisplayed {
+            style.isRemoved = true
+        }
         if tag.hasBackgroundImage { style.background = nil }
     }
 
@@ -251,7 +286,8 @@ struct HTMLScanner {
     private mutating func readImage(_ tag: HTMLTag, _ text: [UInt8]) {
         facts.imageCount += 1
         if anchor != nil { facts.linkedImageCount += 1 }
-        if refer(to: tag.source ?? tag.href, text, as: .image), let url = references.last?.url.trimmed,
+        if refer(to: tag.source ?? tag.href ?? tag.svgHref, text, as: .image),
+            let url = references.last?.url.trimmed,
             url.begins("http") || url.begins("//")
         {
             facts.remoteImageCount += 1
@@ -272,24 +308,40 @@ struct HTMLScanner {
         references.append(Reference(url: url.prefix { $0 != "'" && $0 != "\"" }, source: .refresh))
     }
 
+    private mutating func endTag(of tag: HTMLTag, _ text: [UInt8]) -> Int? {
+        guard !unterminated.contains(tag.key) else { return nil }
+        var index = tag.end
+        while case let open = text.find("<", from: index), open < text.count {
+            index = open + 1
+            guard text.at(index) == "/" else { continue }
+            let name = index + 1..<text.skip(from: index + 1) { $0.isLetter }
+            if text.key(name) == tag.key, HTMLTag.endsName(text.at(name.upperBound)) { return open }
+        }
+        unterminated.append(tag.key)
+        return nil
+    }
+
+    /// Reads the content separately, so that a comment or an element that starts in it cannot hide what follows.
+    ///
+    /// The content has no end tag of the same name, so the recursion is at most as deep as there are such names.
+    private mutating func readLiteral(after tag: HTMLTag, _ text: [UInt8]) -> Int {
+        guard let end = endTag(of: tag, text) else { return tag.end }
+        let outer = (style, elements, unterminated)
+        elements = []
+        scan(Array(text[tag.end..<end]))
+        (style, elements, unterminated) = outer
+        return end
+    }
+
     /// Skips content that is not markup. If the end tag is missing, some mail programs show the rest, so it is read.
     private mutating func readRawText(after tag: HTMLTag, _ text: [UInt8]) -> Int {
         if tag.kind == .script, tag.type.map({ text[$0].spells("application/ld+json") }) != true {
             facts.scriptCount += 1
-            refer(to: tag.source ?? tag.href, text, as: .resource)
+            refer(to: tag.source ?? tag.href ?? tag.svgHref, text, as: .resource)
         }
-        guard !unterminated.contains(tag.kind) else { return tag.end }
-        let closing: StaticString =
-            tag.kind == .script ? "</script" : tag.kind == .style ? "</style" : "</title"
-        var end = text.find("<", from: tag.end)
-        while !text.has(closing, at: end) || !HTMLTag.endsName(text.at(end + closing.utf8CodeUnitCount)) {
-            guard end < text.count else {
-                unterminated.append(tag.kind)
-                return tag.end
-            }
-            end = text.find("<", from: end + 1)
-        }
-        if tag.kind == .style {
+        guard let end = endTag(of: tag, text) else { return tag.end }
+        if tag.kind == .style, tag.media.map({ text[$0].spells("all") || text[$0].spells("screen") }) ?? true
+        {
             sheet.add(text[tag.end..<end])
             if sheet.setsColours {
                 // The sheet may colour the whole page.

@@ -5,13 +5,17 @@ struct HTMLTag {
         /// A block that the next one of its name closes.
         case item
         case lineBreak, empty, anchor, area, image, font, form, input, frame, link, meta, base, html
+        /// For a browser its content is not markup, but some mail programs show it.
+        case literal
         case script, style, title, unknown
     }
 
     private enum Attribute {
         case href, source, style, classes, colour, backgroundColour, backgroundImage, size, width, height
-        case type, content, hidden
+        case type, content, hidden, svgHref, action, formAction, data, media
     }
+
+    private enum OptionalEnd { case anyBlock, cell, row, definition }
 
     let key: UInt128
     let kind: Kind
@@ -19,6 +23,9 @@ struct HTMLTag {
     private(set) var end = 0
     private(set) var href, source, style, classes, colour, backgroundColour, size, width, height, type,
         content: Range<Int>?
+    /// The URLs of a form, of its submit button, and of an object.
+    private(set) var action, formAction, data: Range<Int>?
+    private(set) var svgHref, media: Range<Int>?
     private(set) var hasBackgroundImage = false
     private(set) var hasEventHandler = false
     private(set) var isHidden = false
@@ -44,6 +51,18 @@ struct HTMLTag {
         end = min(index + 1, text.count)
     }
 
+    /// Whether this start tag of a block ends the open block with that key, whose end tag is optional.
+    func ends(_ open: UInt128) -> Bool {
+        switch Self.optionalEnds[open] {
+        case .anyBlock: true
+        case .cell: Self.optionalEnds[key] == .cell || Self.optionalEnds[key] == .row
+        case .definition: Self.optionalEnds[key] == .definition
+        case .row, nil: kind == .item && key == open
+        }
+    }
+
+    static func isBlock(_ key: UInt128) -> Bool { kinds[key] == .block || kinds[key] == .item }
+
     @inline(__always) static func endsName(_ octet: UInt8) -> Bool {
         octet == ">" || octet == "/" || octet.isSpace
     }
@@ -64,6 +83,11 @@ struct HTMLTag {
         switch attribute {
         case .href: href = href ?? value
         case .source: source = source ?? value
+        case .svgHref: svgHref = svgHref ?? value
+        case .action: action = action ?? value
+        case .formAction: formAction = formAction ?? value
+        case .data: data = data ?? value
+        case .media: media = media ?? value
         case .style: style = style ?? value
         case .classes: classes = classes ?? value
         case .colour: colour = colour ?? value
@@ -78,8 +102,14 @@ struct HTMLTag {
         }
     }
 
+    private static let optionalEnds = Keywords<OptionalEnd>([
+        ("p head", .anyBlock), ("td th", .cell), ("tr", .row), ("dd dt", .definition),
+    ])
+
     private static let attributes = Keywords<Attribute>([
-        ("href xlink:href", .href), ("src action data", .source), ("style", .style), ("class", .classes),
+        ("href", .href), ("xlink:href", .svgHref), ("src", .source), ("action", .action),
+        ("formaction", .formAction), ("data", .data), ("media", .media), ("style", .style),
+        ("class", .classes),
         ("color text", .colour), ("bgcolor", .backgroundColour), ("background", .backgroundImage),
         ("size", .size),
         ("width", .width), ("height", .height), ("type http-equiv", .type), ("content", .content),
@@ -100,9 +130,10 @@ struct HTMLTag {
             "figcaption figure footer h1 h2 h3 h4 h5 h6 head header legend main marquee menu nav noscript ol pre",
             .block
         ),
-        ("section select summary svg table tbody textarea tfoot thead ul video xml", .block),
+        ("section select summary svg table tbody tfoot thead ul video xml", .block),
         ("p li dd dt td th tr option", .item), ("br hr", .lineBreak),
-        ("wbr col param source basefont path", .empty),
+        ("wbr col param source basefont path track bgsound keygen", .empty),
+        ("textarea xmp noembed noframes", .literal),
         ("a v:roundrect", .anchor), ("area", .area), ("img image", .image), ("font", .font), ("form", .form),
         ("input", .input), ("iframe frame object embed", .frame), ("link", .link), ("meta", .meta),
         ("base", .base),

@@ -6,10 +6,13 @@ struct StyleSheet {
     private(set) var setsColours = false
     private var hidingClasses: Set<String> = []
 
-    mutating func add(_ text: ArraySlice<UInt8>) {
+    mutating func add(_ rules: ArraySlice<UInt8>) {
+        let text = rules.withoutCSSComments
         var index = text.startIndex
         while case let open = text.find("{", from: index), open < text.endIndex {
-            let selectors = text[index..<open]
+            // A statement such as `@import` ends with a semicolon.
+            var selectors = text[text[index...].skipBack(from: open) { $0 != ";" }..<open].trimmed
+            if selectors.begins("<!--") { selectors = selectors.dropFirst(4) }
             var depth = 0
             let close = text.skip(from: open) {
                 if $0 == "{" { depth += 1 } else if $0 == "}" { depth -= 1 }
@@ -23,9 +26,11 @@ struct StyleSheet {
             if style.background != TextStyle().background || style.colour != TextStyle().colour {
                 setsColours = true
             }
-            guard style.isRemoved || style.isInvisible else { continue }
+            let hides = style.isRemoved || style.isInvisible
+            guard hides || !hidingClasses.isEmpty && text[open..<close].mentions("display") else { continue }
             for selector in selectors.split(separator: 0x2C).map(\.trimmed) where selector.first == 0x2E {
-                hidingClasses.insert(String(lowering: selector.dropFirst()))
+                let name = String(lowering: selector.dropFirst())
+                if hides { hidingClasses.insert(name) } else { hidingClasses.remove(name) }
             }
         }
     }

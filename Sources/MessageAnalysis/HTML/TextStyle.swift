@@ -1,7 +1,11 @@
 /// The inherited CSS properties that decide whether text can be read.
 struct TextStyle {
-    private enum Property {
-        case display, visibility, opacity, fontSize, colour, background, extent, overflow, offset
+    private enum Property: UInt16 {
+        case display, visibility, opacity, fontSize, colour, background, extent, overflow, offset, indent,
+            position
+
+        /// Stands for several CSS properties, which do not override each other.
+        var isGroup: Bool { self == .background || self == .extent || self == .offset || self == .indent }
     }
 
     /// No descendant can undo this.
@@ -15,20 +19,34 @@ struct TextStyle {
     var hidesText: Bool { isRemoved || isInvisible || isTiny || colour?.vanishes(on: background) == true }
 
     /// Applies declarations such as `color: red; display: none`.
-    mutating func apply(_ text: ArraySlice<UInt8>) {
-        var (isUndisplayed, isFlat, clips) = (false, false, false)
+    ///
+    /// - Parameter isUndisplayed: a class or the attribute `hidden` hides the element, unless `display` overrides it.
+    mutating func apply(_ declarations: ArraySlice<UInt8>, isUndisplayed: Bool = false) {
+        let text = declarations.withoutCSSComments
+        var (isUndisplayed, isClear, isFlat, clips) = (isUndisplayed, false, false, false)
+        var (isPositioned, isOffset, isIndented) = (false, false, false)
+        var important: UInt16 = 0
         var index = text.startIndex
         while index < text.endIndex {
             let start = text.skip(from: index) { $0.isSpace }
             let nameEnd = text.skip(from: start) { $0.isLetter || $0 == "-" }
-            let end = text.find(";", from: nameEnd)
+            let end = text.declarationEnd(from: nameEnd)
             index = end + 1
-            guard let property = Self.properties[text.key(start..<nameEnd)] else { continue }
-            let value = text[text.skip(from: nameEnd) { $0.isSpace || $0 == ":" }..<end]
+            guard let property = Self.properties[text.key(start..<nameEnd)],
+                case let colon = text.skip(from: nameEnd, while: { $0.isSpace }), text.at(colon) == ":"
+            else { continue }
+            let valueEnd = text[..<end].find("!", from: colon)
+            let bit: UInt16 = 1 << property.rawValue
+            if valueEnd < end {
+                important |= bit
+            } else if important & bit != 0, !property.isGroup {
+                continue
+            }
+            let value = text[colon + 1..<valueEnd].trimmed
             switch property {
-            case .display: isUndisplayed = value.begins("none")
-            case .visibility: isInvisible = value.begins("hidden") || value.begins("collapse")
-            case .opacity: if let (amount, _) = value.quantity, amount < 0.1 { isRemoved = true }
+            case .display: isUndisplayed = value.spells("none")
+            case .visibility: isInvisible = value.spells("hidden") || value.spells("collapse")
+            case .opacity: isClear = value.quantity?.amount ?? 1 < 0.1
             case .fontSize: setFontSize(value)
             case .colour: if !value.begins("inherit") { colour = Colour(value) }
             case .background: setBackground(value)
@@ -39,10 +57,14 @@ struct TextStyle {
                     isFlat = true
                 }
             case .overflow: clips = value.begins("hidden")
-            case .offset: if let (amount, _) = value.quantity, amount <= -900 { isRemoved = true }
+            case .offset: if let (amount, _) = value.quantity, amount <= -900 { isOffset = true }
+            case .indent: if let (amount, _) = value.quantity, amount <= -900 { isIndented = true }
+            case .position: isPositioned = !value.spells("static")
             }
         }
-        if isUndisplayed || isFlat && clips { isRemoved = true }
+        if isUndisplayed || isClear || isIndented || isFlat && clips || isPositioned && isOffset {
+            isRemoved = true
+        }
     }
 
     mutating func setBackground(_ value: ArraySlice<UInt8>) {
@@ -55,6 +77,7 @@ struct TextStyle {
             isTiny = isTiny && value.begins("inherit")
             return
         }
+        guard amount >= 0 else { return }
         if value.at(unit) == "%" {
             isTiny = isTiny || amount <= 15
         } else if value.has("em", at: unit) {
@@ -69,7 +92,7 @@ struct TextStyle {
         ("font-size font", .fontSize),
         ("color", .colour), ("background background-color background-image", .background),
         ("height max-height width max-width", .extent), ("overflow", .overflow),
-        ("left top text-indent margin-left margin-top", .offset),
+        ("left top", .offset), ("text-indent margin-left margin-top", .indent), ("position", .position),
     ])
 }
 
@@ -114,6 +137,27 @@ enum Colour: Equatable {
 }
 
 extension ArraySlice<UInt8> {
+    var withoutCSSComments: Self {
+        guard find("*", from: startIndex) < endIndex else { return self }
+        var (kept, rest) = (Self(), self)
+        while let open = rest.position(of: "/*") {
+            kept += rest[..<open]
+            kept.append(0x20)
+            rest = rest[(rest[(open + 2)...].position(of: "*/") ?? endIndex)...].dropFirst(2)
+        }
+        return kept + rest
+    }
+
+    /// The next semicolon outside quotes and parentheses, or the end.
+    fileprivate func declarationEnd(from start: Int) -> Int {
+        var index = start
+        while true {
+            index = skip(from: index) { $0 != ";" && $0 != "'" && $0 != "\"" && $0 != "(" }
+            guard index < endIndex, self[index] != ";" else { return index }
+            index = find(self[index] == "(" ? ")" : Unicode.Scalar(self[index]), from: index + 1) + 1
+        }
+    }
+
     /// The decimal number at the start, and the index of its unit.
     var quantity: (amount: Double, unit: Int)? {
         let start = first == 0x2D ? startIndex + 1 : startIndex

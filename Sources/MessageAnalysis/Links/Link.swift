@@ -46,7 +46,7 @@ extension Link {
         if url.reduce(0xFF, min) < 0x20 { url.removeAll { $0 == "\t" || $0 == "\n" || $0 == "\r" } }
         var start = 0
         var scheme = "http"
-        if !url.begins("www."), !url.begins("//") {
+        if !url.begins("www."), url.prefix(2).count(where: { $0 == "/" || $0 == "\\" }) < 2 {
             let colon = url.skip(from: 0) { $0.isLetterOrDigit || $0 == "-" || $0 == "+" }
             guard url.at(0).isLetter, url.at(colon) == ":", colon <= Self.schemeOctetsLongest else {
                 return nil
