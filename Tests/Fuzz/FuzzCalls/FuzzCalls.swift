@@ -2,7 +2,7 @@ import Membership
 
 /// Any octets as a call between members: refused, or the same after it is written and read again.
 @_cdecl("LLVMFuzzerTestOneInput")
-public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
+func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     guard let frame = CallFrame(octets: Array(UnsafeBufferPointer(start: data, count: count))) else {
         return 0
     }
