@@ -58,6 +58,15 @@ package struct DecisionPolicy: Sendable, Equatable {
             return recipient
         }
         var verdict = Verdict(sheet: sheet, recipients: recipients)
+        // An allow entry would not override a hard reason, so a retry would not help then.
+        if result.possiblyAllowed.contains(where: { !recipients[$0].isDelivered }),
+            hard.allSatisfy({ $0.action.severity <= FilterAction.tag.severity })
+        {
+            verdict.change(
+                where: { _ in true }, to: .tempfail, "an allow entry may apply, but DNS failed",
+                reason: .notChecked)
+            return verdict
+        }
         guard recipients.contains(where: { $0.action != .reject }) else { return verdict }
         verdict.change(
             where: { $0 == .reject }, to: .quarantine, "the message is not refused for all recipients")

@@ -172,11 +172,12 @@ extension Assessment {
             "\($0.finding.name): \($0.finding.evidence)"
         }
         let others: [String] = lines.filter { $0.hardReason == nil && $0.points > 0 }.map(\.finding.name)
-        let isUnchecked = result.skipped.contains { $0.action == .hold }
+        let unchecked = result.skipped.first { $0.action == .hold }
+        let reason = recipient.reason.text + (unchecked.map { ", and \($0.check) gave no result" } ?? "")
         return QuarantineRecord(
-            reason: harmful?.finding.evidence ?? recipient.reason.text, score: verdict.sheet.score,
+            reason: harmful?.finding.evidence ?? reason, score: verdict.sheet.score,
             subject: message.view.subject ?? "", author: message.view.field("from")?.text ?? "",
             findings: hard + others,
-            isAdministratorOnly: harmful != nil || isUnchecked || message.context.direction != .incoming)
+            isAdministratorOnly: harmful != nil || unchecked != nil || message.context.direction != .incoming)
     }
 }

@@ -51,6 +51,10 @@ package struct CheckResult: Sendable, Equatable {
     /// `unknown`, unless a check looked the name up.
     package var reverseName = ReverseName.unknown
     package var entries: [SenderEntryMatch] = []
+    /// A DNS failure may be the only reason why the message is not authenticated.
+    package var isAuthenticationUnknown = false
+    /// The recipients whose allow entry could not be applied because of that failure.
+    package var possiblyAllowed: [Int] = []
 
     package init(findings: [Finding] = [], skipped: [SkippedCheck] = []) {
         self.findings = findings
@@ -65,5 +69,7 @@ package struct CheckResult: Sendable, Equatable {
         spfDomain = spfDomain ?? other.spfDomain
         if reverseName == .unknown { reverseName = other.reverseName }
         entries += other.entries
+        isAuthenticationUnknown = isAuthenticationUnknown || other.isAuthenticationUnknown
+        possiblyAllowed += other.possiblyAllowed
     }
 }

@@ -39,6 +39,10 @@ struct SenderRules: Sendable {
             result.circumstances.insert(.mailingList)
         }
         addReported(results, forwarding, to: &result)
+        if !result.circumstances.contains(.authenticated) {
+            result.isAuthenticationUnknown =
+                results.isUnknown(for: results.dmarc.domain, countsSPF: true) || results.isARCUnknown
+        }
         addSPFAndDKIM(results, view, to: &result)
         // A server's own bounces are seldom signed. Its confirmed name shows that it belongs to the domain.
         let isBounceOfClient =

@@ -31,6 +31,9 @@ package final class SenderPart: FilterPart {
         }
         let isAuthenticated = result.circumstances.contains(.authenticated)
         result.merge(entries.matches(authors: authors, isAuthenticated: isAuthenticated, message.context))
+        guard result.isAuthenticationUnknown else { return }
+        result.possiblyAllowed = entries.matches(authors: authors, isAuthenticated: true, message.context)
+            .entries.filter(\.isAllowed).map(\.recipient)
     }
 
     /// Records an attempt whose score calls for greylisting. Returns the time until a retry passes; nil if this one does.

@@ -57,6 +57,7 @@ struct DecisionScene {
         case "find": found.findings.append(Self.finding(words))
         case "skip":
             found.skipped.append(SkippedCheck(first, reason: "down", action: FilterAction(rawValue: rest)!))
+        case "entry": cluster.add("\(first) \(rest)", to: .senderEntries)
         case "allow", "block":
             found.entries.append(
                 SenderEntryMatch(recipient: Int(first)!, isAllowed: verb == "allow", evidence: "an entry"))
@@ -108,7 +109,8 @@ struct DecisionScene {
         var environment = FilterEnvironment { [cluster] in cluster.clock.now }
         environment.resolver = resolver ?? ZoneResolver({ $0 = zone })
         environment.cluster = cluster[member]
-        let filter = MailFilter(environment, parts: [FixedPart(found)], senders: SenderPart(environment))
+        let senders = SenderPart(environment)
+        let filter = MailFilter(environment, parts: [FixedPart(found), senders], senders: senders)
         filter.adopt(try ConfigurationFixture.parse(ConfigurationFixture.text(text)))
         return filter
     }
