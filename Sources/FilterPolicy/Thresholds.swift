@@ -80,7 +80,7 @@ package struct Thresholds: Sendable, Equatable {
 /// All thresholds of a configuration.
 package struct ThresholdTable: Sendable, Equatable {
     package var incoming = Thresholds([
-        .tag: .percent(0.2), .quarantine: .percent(0.05), .reject: .percent(0.01),
+        .tag: .percent(0.2), .quarantine: .percent(0.02), .reject: .percent(0.01),
     ])
     package var submission = Thresholds([.hold: .percent(0.01)])
     package var outgoing = Thresholds([.hold: .percent(0.01)])

@@ -342,7 +342,7 @@ filter:
       greylist: off                # defer unknown senders once; incoming mail only
       tag: 0.2%                    # deliver with X-Spam-Flag: YES
       hold: off                    # keep in the queue until `chappe queue release`
-      quarantine: 0.05%            # keep until `chappe quarantine release`
+      quarantine: 0.02%            # keep until `chappe quarantine release`
       reject: 0.01%                # refuse with 550; see reject-by-score
       discard: off                 # accept and delete; see reject-by-score
       reject-means: reject         # or quarantine; also for hard reasons
