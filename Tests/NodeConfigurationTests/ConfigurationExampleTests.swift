@@ -17,7 +17,10 @@ struct ConfigurationExampleTests {
 
     private static let files: ConfigurationFiles = {
         let texts = ConfigurationFixture.files(
-            contents: ["/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n"])
+            contents: [
+                "/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n",
+                "/etc/chappe/secrets/dqs": "k3yk3yk3yk3yk3yk3yk3yk3yk3\n",
+            ])
         return ConfigurationFiles(inspect: texts.inspect) { path, limit in
             let path = path == "/etc/chappe/model.bin" ? ShippedFiles.folder + "/model.bin" : path
             let source = path.hasPrefix(ShippedFiles.folder) ? ConfigurationFiles.system : texts

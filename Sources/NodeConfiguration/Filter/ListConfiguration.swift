@@ -59,7 +59,13 @@ package struct ListConfiguration: Sendable, Equatable {
                 .example(),
                 showing: [
                     .yaml("spamcop: watch"), .yaml("uribl: off"),
-                    .yaml("mine: {zone: bl.example.org, type: hosts, weight: 3}"),
+                    .yaml("zen: {key-file: secrets/dqs, key-zone: zen.dq.spamhaus.net}"),
+                    .yaml("mine: {zone: bl.example.org, type: hosts, ipv6: true, weight: 3}"),
+                    .yaml("links:"), .yaml("  zone: uri.example.org"), .yaml("  type: domains"),
+                    .yaml("  test-listed: test.example.org"), .yaml("  test-unlisted: invalid.example.org"),
+                    .yaml("  refused: 127.0.0.255"), .yaml("  daily-limit: 50000"),
+                    .yaml("  terms: by contract"),
+                    .yaml("  answers: {phishing: {codes: 127.0.0.4-7, weight: 5, meaning: phishing domain}}"),
                 ]
             ) { $2.readDNSLists($0.section($1)) }
             Setting<Self>(
@@ -67,7 +73,8 @@ package struct ListConfiguration: Sendable, Equatable {
                 """
                 Files with one network, domain, mail address or SHA-256 of an attachment per line, or in a format \
                 of Spamhaus DROP. The node reads a file again when it changes. All members use the newest file.
-                """, .example(), showing: [.yaml("drop: {path: drop_v4.json, class: criminal, weight: 7}")]
+                """, .example(),
+                showing: [.yaml("drop: {path: drop_v4.json, class: criminal, weight: 7, shared: true}")]
             ) { $2.readLocalLists($0.section($1)) }
         }
     }
