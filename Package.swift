@@ -72,10 +72,7 @@ let engines: [Target] = [
     // DNS lists and local lists
     library(
         2, "BlockLists",
-        on: [
-            "COpenSSL", "MailValues", "DNSRecords", "Convergence", "Cryptography", "FilterValues",
-            "AdminProtocol",
-        ]),
+        on: ["MailValues", "DNSRecords", "Convergence", "Cryptography", "FilterValues", "AdminProtocol"]),
     // Allow and block entries, greylisting
     library(2, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues"]),
     // The clamd and ICAP protocols
@@ -304,6 +301,8 @@ let suites: [Target] = [
     tests("DNSRecordsTests", on: ["DNSRecords"]),
     tests("ConvergenceTests", on: ["Convergence"]),
     tests("CryptographyTests", on: ["Cryptography"]),
+    tests("FilterValuesTests", on: ["FilterValues"]),
+    tests("PatternMatchingTests", on: ["PatternMatching"]),
     tests("CharsetsTests", on: ["Charsets"]),
     tests("PublicSuffixesTests", on: ["PublicSuffixes"]),
     tests("TelemetryTests", on: ["Telemetry"]),
@@ -319,6 +318,7 @@ let suites: [Target] = [
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("QueueEngineTests", on: ["QueueEngine"]),
+    tests("ContentRulesTests", on: ["ContentRules"]),
     tests("SpamModelTests", on: ["SpamModel", "SmallFiles"]),
     tests("OpenRelaysTests", on: ["OpenRelays"]),
     tests("FilterPolicyTests", on: ["FilterPolicy"]),
@@ -393,9 +393,12 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
         swiftSettings: strict + optimisation(of: name))
 }
 
-/// Simulations and damage tests spend most of their time in these targets, so debug builds optimise them too.
-/// Assertions stay on.
+/// Simulations and damage tests spend most of their time in the busy targets, so debug builds optimise them too.
+/// Assertions stay on. Targets that handle no mail are optimised for size, which compiles faster.
 func optimisation(of name: String) -> [SwiftSetting] {
+    if ["NodeConfiguration", "RelayNode", "AdminProtocol", "AdminServer", "chappe"].contains(name) {
+        return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+    }
     let busy = ["MailValues", "Convergence", "Membership", "ClusterSimulation", "StoreFiles"]
     guard busy.contains(name) else { return [] }
     return [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
@@ -403,7 +406,8 @@ func optimisation(of name: String) -> [SwiftSetting] {
 
 func program(_ name: String, on lower: [Target.Dependency]) -> Target {
     .executableTarget(
-        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name), swiftSettings: strict)
+        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name),
+        swiftSettings: strict + optimisation(of: name))
 }
 
 func tests(_ name: String, on lower: [Target.Dependency] = []) -> Target {
