@@ -6,6 +6,8 @@ package enum SenderFinding: String, Sendable, CaseIterable {
     case ownDomain = "auth.own-domain"
     case wellKnownPass = "auth.well-known-pass"
     case wellKnownFail = "auth.well-known-fail"
+    case failsOnList = "auth.fail-on-list"
+    case ambiguousAuthor = "auth.ambiguous-from"
     case nothingPasses = "auth.none"
     case dmarcReject = "dmarc.reject"
     case dmarcQuarantine = "dmarc.quarantine"
@@ -43,7 +45,8 @@ package enum SenderFinding: String, Sendable, CaseIterable {
     private var silencedBy: Circumstances {
         switch self {
         case .wellKnownPass, .dmarcPass, .arcPass: []
-        case .noMailHost: .authenticated
+        case .noMailHost, .ambiguousAuthor: .authenticated
+        case .failsOnList: [.authenticated, .forwarded]
         case .dmarcFailAtForwarder: [.authenticated, .mailingList]
         default: [.authenticated, .mailingList, .forwarded]
         }
@@ -56,11 +59,15 @@ package enum SenderFinding: String, Sendable, CaseIterable {
         case .ownDomain: (2.5, "From has one of our domains, and nothing authenticates it")
         case .wellKnownPass: (-3, "A well-known sender passes DMARC")
         case .wellKnownFail: (5, "A well-known sender fails DMARC")
+        case .failsOnList:
+            (2.5, "List mail from our domain or a well-known one fails an enforced DMARC policy")
+        case .ambiguousAuthor:
+            (5, "From shows our domain or a well-known one in a form that DMARC cannot check")
         case .nothingPasses: (0.5, "Neither SPF nor DKIM passes for any domain")
         case .dmarcReject: (3.5, "DMARC fails, and the domain asks for reject")
         case .dmarcQuarantine: (2.5, "DMARC fails, and the domain asks for quarantine")
         case .dmarcFail: (0.7, "DMARC fails, and the domain asks for no action")
-        case .dmarcFailAtForwarder: (2, "A trusted forwarder reports that DMARC failed")
+        case .dmarcFailAtForwarder: (2, "DMARC failed when a trusted forwarder received the message")
         case .dmarcPass: (-0.5, "DMARC passes")
         case .spfFail: (1.5, "The SPF record of the envelope sender does not allow the client")
         case .spfFailDirect: (2.5, "SPF fails, and the message has passed no other server")

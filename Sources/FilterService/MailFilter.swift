@@ -149,9 +149,12 @@ extension ExaminedMessage {
         if context.forwarder != nil { circumstances.insert(.forwarded) }
         guard context.reversePath == .null else { return circumstances }
         let author = view.from.first?.localPart
-        let isReport =
-            view.parts.first?.type == "multipart/report" || author == "mailer-daemon"
-            || author == "postmaster"
+        // RFC 6522 §3 requires a status part. Servers that do not follow it write plain text.
+        let hasStatus =
+            view.parts.first?.type == "multipart/report"
+            && view.parts.contains { $0.parent == 0 && $0.type.hasPrefix("message/") }
+        let hasHTML = view.parts.contains { $0.type == "text/html" && !$0.isEnclosed }
+        let isReport = hasStatus || !hasHTML && (author == "mailer-daemon" || author == "postmaster")
         return isReport ? circumstances.union(.bounce) : circumstances
     }
 }

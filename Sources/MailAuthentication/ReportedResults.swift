@@ -12,14 +12,18 @@ package struct ReportedResults: Sendable, Equatable {
     package init(_ values: [ArraySlice<UInt8>]) {
         for value in values where value.count <= Self.octetsLongest {
             for result in Self.plain(value).split(separator: 0x3B) {
-                add(result.split(whereSeparator: \.isFoldingSpace).map(\.text))
+                add(result)
             }
         }
     }
 
-    private mutating func add(_ words: [String]) {
+    private mutating func add(_ result: ArraySlice<UInt8>) {
+        // The method may have a version, and white space may surround "/" and "=".
+        guard let equals = result.firstIndex(of: 0x3D) else { return }
+        let method = ArraySlice(result[..<equals].prefix { $0 != 0x2F }.filter { !$0.isFoldingSpace }).text
+        let words = result[(equals + 1)...].split(whereSeparator: \.isFoldingSpace).map(\.text)
         let properties: [String]
-        switch words.first {
+        switch "\(method)=\(words.first ?? "")" {
         case "spf=pass": properties = ["smtp.mailfrom="]
         case "dkim=pass": properties = ["header.d=", "header.i="]
         case "dmarc=pass": properties = ["header.from="]

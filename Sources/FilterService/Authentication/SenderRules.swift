@@ -53,8 +53,36 @@ struct SenderRules: Sendable {
             addDMARC(results.dmarc, to: &result)
             addOwnDomain(results, view, to: &result)
         }
+        let mayBeList =
+            result.circumstances.contains(.mailingList) || results.isUnknown(for: list, countsSPF: false)
+        addProtected(results, view, mayBeList: mayBeList, to: &result)
+        // A backup MX seldom reports results. Ours are about the host before it.
+        if message.context.forwarder != nil, forwarding.results.isEmpty, results.failsEnforcedPolicy,
+            !mayBeList, !isBounceOfClient, !result.circumstances.contains(.forwarded)
+        {
+            result.add(.dmarcFailAtForwarder, results.dmarc.outcome.reason)
+        }
         if let why = facts.whyNoMailHost { result.add(.noMailHost, why) }
         return result
+    }
+
+    /// For the domains that forgers prefer, avoiding the DMARC check must not be free.
+    private func addProtected(
+        _ results: AuthenticationResults, _ view: MessageView, mayBeList: Bool, to result: inout CheckResult
+    ) {
+        let isAmbiguous = results.dmarc.domain == nil
+        guard isAmbiguous || mayBeList && results.failsEnforcedPolicy else { return }
+        let passed = result.signingDomains + [result.spfDomain].compactMap { $0 }
+        let unproven = view.from.compactMap(\.host?.name).filter { name in
+            !passed.contains { isAligned($0, name) } && !results.isUnknown(for: name, countsSPF: true)
+        }
+        guard
+            let name = unproven.first(where: { isOwn(Domain($0)) || wellKnown.value(for: Domain($0)) != nil })
+        else { return }
+        // RFC 9989 §11.5. Anybody can sign as a list, and most real lists rewrite From under an enforced policy.
+        result.add(
+            isAmbiguous ? .ambiguousAuthor : .failsOnList,
+            "From has \(name), but \(results.dmarc.outcome.reason)")
     }
 
     private func addReported(
@@ -178,6 +206,10 @@ extension AuthenticationResults {
     fileprivate func isUnknown(for domain: String?, countsSPF: Bool) -> Bool {
         countsSPF && spf.outcome.status == .temperror && isAligned(spf.domain, domain)
             || dkim.contains { $0.outcome.status == .temperror && isAligned($0.domain, domain) }
+    }
+
+    fileprivate var failsEnforcedPolicy: Bool {
+        dmarc.outcome.status == .fail && dmarc.policy != .monitor && !isARCUnknown
     }
 
     fileprivate var isARCUnknown: Bool {

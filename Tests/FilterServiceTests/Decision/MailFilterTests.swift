@@ -128,6 +128,8 @@ struct MailFilterTests {
 
     /// Returns when the task is cancelled.
     private static func cancellation() async {
-        try? await Task.sleep(for: .seconds(86_400))
+        let (stream, continuation) = AsyncStream<Void>.makeStream()
+        for await _ in stream {}
+        continuation.finish()
     }
 }
