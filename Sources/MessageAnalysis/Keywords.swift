@@ -29,8 +29,28 @@ extension RandomAccessCollection<UInt8> where Index == Int {
     /// A word as a key for `Keywords`; 0 if it is too long.
     @inline(__always) func key(_ range: Range<Int>, keepsCase: Bool = false) -> UInt128 {
         guard range.count <= 16 else { return 0 }
+        // A short word is read without a loop, whose end the processor would mispredict.
+        if (1...8).contains(range.count), range.lowerBound >= startIndex, range.lowerBound + 8 <= endIndex,
+            let block = withContiguousStorageIfAvailable({
+                UnsafeRawBufferPointer($0).loadUnaligned(
+                    fromByteOffset: range.lowerBound - startIndex, as: UInt64.self)
+            })
+        {
+            let word = block.bigEndian &>> (64 - 8 * range.count)
+            return UInt128(keepsCase ? word : word.loweredASCII)
+        }
         var key: UInt128 = 0
         for index in range { key = key &<< 8 | UInt128(keepsCase ? self[index] : self[index].loweredASCII) }
         return key
+    }
+}
+
+extension UInt64 {
+    /// Eight octets with their ASCII letters in lower case.
+    fileprivate var loweredASCII: UInt64 {
+        let ascii = self & 0x7F7F_7F7F_7F7F_7F7F
+        let (fromA, afterZ) = (ascii &+ 0x3F3F_3F3F_3F3F_3F3F, ascii &+ 0x2525_2525_2525_2525)
+        let capitals: UInt64 = fromA & ~(afterZ | self) & 0x8080_8080_8080_8080
+        return self | capitals >> 2
     }
 }

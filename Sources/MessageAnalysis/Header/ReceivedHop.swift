@@ -16,7 +16,10 @@ package struct ReceivedHop: Sendable, Equatable {
     package var recipient: String?
     package var isAuthenticated = false
     package var isEncrypted = false
-    package var date: Timestamp?
+    private var dateText: ArraySlice<UInt8> = []
+
+    /// Parsed on each access.
+    package var date: Timestamp? { MailDate.parse(dateText) }
 }
 
 extension ReceivedHop {
@@ -30,7 +33,7 @@ extension ReceivedHop {
     init(parsing field: ArraySlice<UInt8>) {
         self.init()
         let text = field[..<(field.lastIndex(of: 0x3B) ?? field.endIndex)]
-        date = MailDate.parse(field[text.endIndex...])
+        dateText = field[text.endIndex...]
         var (clause, expectsValue) = (Clause.other, false)
         var index = text.startIndex
         while index < text.endIndex {

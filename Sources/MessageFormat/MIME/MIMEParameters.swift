@@ -23,6 +23,11 @@ struct MIMEParameters {
 
     /// Nil if the parameter is missing or empty. What `convert` returns is read as UTF-8, or else as ISO 8859-1.
     func text(_ name: String, convert: EncodedWords.Conversion = { octets, _ in octets }) -> String? {
+        if !hasExtended {
+            guard let value = values[name], !value.isEmpty else { return nil }
+            let isPlain = value.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != 0x3D }
+            if isPlain { return String(decoding: value, as: UTF8.self) }
+        }
         var octets = extended(name)
         if !octets.isEmpty, let first = values["\(name)*"] ?? values["\(name)*0*"] {
             octets = convert(octets, String(lowering: first.prefix { $0 != 0x27 }))

@@ -1,11 +1,11 @@
 /// Looks for one octet eight at a step.
+@usableFromInline
 package enum OctetSearch {
-    private static let ones: UInt64 = 0x0101_0101_0101_0101
-    private static let highs: UInt64 = 0x8080_8080_8080_8080
-
     /// The first such octet at or after `start`, or the end.
-    @inline(__always)
+    @inlinable @inline(__always)
     package static func next(_ octet: UInt8, in octets: UnsafeRawBufferPointer, from start: Int) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let highs: UInt64 = 0x8080_8080_8080_8080
         let wanted = ones &* UInt64(octet)
         var index = start
         let end = octets.count
@@ -30,7 +30,9 @@ extension String {
     /// UTF-8 text with its ASCII letters in lower case.
     package init(lowering octets: ArraySlice<UInt8>) {
         self.init(unsafeUninitializedCapacity: octets.count) { buffer in
-            for (index, octet) in octets.enumerated() { buffer[index] = octet.loweredASCII }
+            octets.withUnsafeBufferPointer {
+                for index in $0.indices { buffer[index] = $0[index].loweredASCII }
+            }
             return octets.count
         }
     }

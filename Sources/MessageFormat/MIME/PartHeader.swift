@@ -59,7 +59,7 @@ struct PartHeader {
         self.typeValue = typeValue
         self.otherValues = otherValues
         self.isAmbiguous = isAmbiguous
-        isMessage = ["message/rfc822", "message/global"].contains(name)
+        isMessage = name == "message/rfc822" || name == "message/global"
         // RFC 2045 §6.4 forbids encoding a multipart. Mail programs ignore the field and show the parts.
         if name.hasPrefix("multipart/"),
             let boundary = typeValue.map({ MIMEParameters($0).boundary }),
@@ -78,7 +78,7 @@ struct PartHeader {
         while start < fields.count {
             var end = start
             repeat {
-                end = fields[end...].firstIndex(of: 0x0A).map { $0 + 1 } ?? fields.count
+                end = fields.withUnsafeBytes { min(OctetSearch.next(0x0A, in: $0, from: end) + 1, $0.count) }
             } while end < fields.count && fields[end].isBlank
             let field = fields[start..<end]
             if let colon = field.firstIndex(of: 0x3A) {

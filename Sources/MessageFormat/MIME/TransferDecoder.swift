@@ -80,24 +80,37 @@ struct TransferDecoder: Sendable {
             var index = 0
             while index < octets.count {
                 if count &+ 3 > out.count { flush(out, take) }
-                if groupCount == 0, index &+ 4 <= octets.count {
-                    let first = values[Int(octets[index])]
-                    let second = values[Int(octets[index &+ 1])]
-                    let third = values[Int(octets[index &+ 2])]
-                    let fourth = values[Int(octets[index &+ 3])]
-                    if (first | second | third | fourth) & 0x80 == 0 {
-                        out[count] = first << 2 | second >> 4
-                        out[count &+ 1] = second << 4 | third >> 2
-                        out[count &+ 2] = third << 6 | fourth
-                        count &+= 3
-                        index &+= 4
-                        continue
-                    }
+                if groupCount == 0 {
+                    let groups = Self.decodeGroups(
+                        octets.part(index..<octets.count), values, .init(rebasing: out[count...]))
+                    count += groups * 3
+                    index += groups * 4
+                    if index == octets.count || count + 3 > out.count { continue }
                 }
                 takeLetter(octets[index], values, out)
                 index &+= 1
             }
         }
+    }
+
+    /// Decodes groups of four letters until another octet comes or `out` is full. Returns their number.
+    @inline(never)
+    private static func decodeGroups(
+        _ octets: UnsafeRawBufferPointer, _ values: UnsafeBufferPointer<UInt8>,
+        _ out: UnsafeMutableRawBufferPointer
+    ) -> Int {
+        // Each group is stored as four octets, and the next one overwrites the fourth.
+        let groupsMost = min(octets.count / 4, (out.count - 1) / 3)
+        for group in 0..<groupsMost {
+            func value(_ offset: Int) -> Int32 {
+                Int32(Int8(bitPattern: values[Int(octets[group &* 4 &+ offset])]))
+            }
+            let (high, low): (Int32, Int32) = (value(0) << 6 | value(1), value(2) << 6 | value(3))
+            let bits = high << 12 | low
+            guard bits >= 0 else { return group }
+            out.storeBytes(of: (bits << 8).bigEndian, toByteOffset: group &* 3, as: Int32.self)
+        }
+        return groupsMost
     }
 
     private mutating func takeLetter(
