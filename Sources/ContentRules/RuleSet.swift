@@ -1,6 +1,7 @@
 package import FilterValues
 package import MessageAnalysis
 import PatternMatching
+import Synchronization
 
 /// All rules, compiled. Threads may share it.
 package final class RuleSet: Sendable {
@@ -12,17 +13,23 @@ package final class RuleSet: Sendable {
         var matchesLeast = 0
         var condition: Int?
         var hasCheck = false
+        /// The number of searches in all earlier rules.
+        var firstSearch = 0
     }
+
+    /// The rules with their conditions parsed. `uses` lists the rules in the condition of each.
+    typealias Links = (steps: [Step], uses: [[Int]], parser: ConditionParser)
 
     let rules: [Rule]
     let steps: [Step]
-    let reported: [Int]
     let conditions: [Condition]
-    let areaScanners: [(area: RuleInput.Area, scanner: InputScanner)]
-    /// For each header that rules use: its searches, and its number in `Condition.has`.
-    let headers: [String: (scanner: InputScanner?, number: Int?)]
+    let searchCount: Int
     let brands: Brands
-    private let scanners: [RuleInput: InputScanner]
+    private let schedule: Schedule
+    /// Without the rules that never count for our own clients.
+    private let ownClientSchedule: Schedule
+    private let scanners: [(input: RuleInput, scanner: InputScanner)]
+    private let idleScratch = Mutex<[PatternSet.Scratch]>([])
 
     /// - Parameter previous: its compiled patterns are used again for each input whose patterns are unchanged.
     package init(
@@ -31,35 +38,39 @@ package final class RuleSet: Sendable {
         let rules = definitions.map(\.rule) + RuleCatalog.rules
         self.rules = rules
         self.brands = brands
-        reported = rules.indices.filter { rules[$0].isReported }
-        let (steps, parser) = try Self.link(definitions, rules)
-        (self.steps, conditions) = (steps, parser.nodes)
-        var scanners: [RuleInput: InputScanner] = [:]
-        var areas: [(area: RuleInput.Area, scanner: InputScanner)] = []
-        var headers: [String: (scanner: InputScanner?, number: Int?)] = [:]
-        for (number, name) in parser.headerNames.enumerated() { headers[name] = (nil, number) }
-        for input in definitions.flatMap(\.inputs) where scanners[input] == nil {
-            let scanner = try InputScanner(input, definitions, previous: previous?.scanners[input]?.patterns)
-            scanners[input] = scanner
-            switch input {
-            case .area(let area): areas.append((area, scanner))
-            case .header(let name): headers[name, default: (nil, nil)].scanner = scanner
-            }
+        let links = try Self.link(definitions, rules)
+        (steps, conditions) = (links.steps, links.parser.nodes)
+        searchCount = definitions.reduce(0) { $0 + $1.searches.count }
+        var scanners: [(input: RuleInput, scanner: InputScanner)] = []
+        for input in definitions.flatMap(\.inputs) where !scanners.contains(where: { $0.input == input }) {
+            let compiled = previous?.scanners.first { $0.input == input }?.scanner.patterns
+            scanners.append((input, try InputScanner(input, definitions, previous: compiled)))
         }
-        (self.scanners, areaScanners, self.headers) = (scanners, areas, headers)
+        self.scanners = scanners
+        let reported = rules.indices.filter { rules[$0].isReported }
+        schedule = Schedule(reporting: reported, links, scanners: scanners)
+        ownClientSchedule = Schedule(
+            reporting: reported.filter { !rules[$0].silencedBy.contains(.ownClient) }, links,
+            scanners: scanners)
     }
 
     package func examine(
         _ view: MessageView, context: MailContext, circumstances: Circumstances, own: OwnNames
     ) -> CheckResult {
+        let scratch =
+            idleScratch.withLock { $0.popLast() }
+            ?? PatternSet.Scratch(for: scanners.compactMap { $0.scanner.patterns })
+        defer { if let scratch { idleScratch.withLock { $0.append(scratch) } } }
         var evaluation = Evaluation(
-            self, RuleMessage(view, context: context, circumstances: circumstances, own: own, brands: brands))
+            self, circumstances.contains(.ownClient) ? ownClientSchedule : schedule,
+            RuleMessage(view, context: context, circumstances: circumstances, own: own, brands: brands),
+            scratch: scratch)
         return evaluation.run()
     }
 
     private static func link(
         _ definitions: [RuleDefinition], _ rules: [Rule]
-    ) throws(RuleProblem) -> ([Step], ConditionParser) {
+    ) throws(RuleProblem) -> Links {
         var indices: [String: Int] = [:]
         for (index, rule) in rules.enumerated() {
             guard let first = indices.updateValue(index, forKey: rule.kind.name) else { continue }
@@ -70,7 +81,10 @@ package final class RuleSet: Sendable {
         var parser = ConditionParser(ruleIndices: indices)
         var steps = rules.map { Step(hasCheck: $0.check != nil) }
         var uses = [[Int]](repeating: [], count: rules.count)
+        var searchCount = 0
         for (index, definition) in definitions.enumerated() {
+            steps[index].firstSearch = searchCount
+            searchCount += definition.searches.count
             if !definition.searches.isEmpty { steps[index].matchesLeast = definition.matchesLeast }
             if definition.rule.mode == .off { steps[index].matchesLeast = .max }
             guard let condition = definition.condition else { continue }
@@ -90,6 +104,6 @@ package final class RuleSet: Sendable {
                 at: definitions[index].condition,
                 "`when` leads to a loop or through more than \(nestingDeepest) rules; remove a reference")
         }
-        return (steps, parser)
+        return (steps, uses, parser)
     }
 }

@@ -1,19 +1,35 @@
 internal import CHyperscan
-import Synchronization
+
+/// The number of a pattern, and the offset after the text that it matched.
+package typealias PatternMatch = (pattern: Int, end: Int)
 
 /// Patterns that Hyperscan searches in one pass. It never backtracks, so the time is linear in the input.
 ///
 /// A compiled database is immutable, and threads may share it if each scan has its own scratch space.
 package final class PatternSet: @unchecked Sendable {
-    package typealias Handler = (_ pattern: Int, _ end: Int) -> Void
+    /// Working memory for one scan at a time. Sets that share it keep it in the processor's cache.
+    package final class Scratch: @unchecked Sendable {
+        fileprivate var raw: OpaquePointer?
 
-    private struct Scratch: @unchecked Sendable { let raw: OpaquePointer }
+        /// Nil if there is not enough memory.
+        package init?(for sets: [PatternSet]) {
+            for set in sets where hs_alloc_scratch(set.database, &raw) != HS_SUCCESS { return nil }
+        }
+
+        deinit { hs_free_scratch(raw) }
+    }
 
     package let patterns: [Pattern]
     private let database: OpaquePointer
-    private let idleScratch = Mutex<[Scratch]>([])
 
     package init(_ patterns: [Pattern]) throws(PatternError) {
+        guard hs_valid_platform() == HS_SUCCESS else {
+            throw PatternError(
+                index: nil,
+                description:
+                    "Hyperscan needs a processor with SSSE3; give a virtual machine the type x86-64-v2 or host"
+            )
+        }
         var sources: [UInt8] = []
         var starts: [Int] = []
         for (index, pattern) in patterns.enumerated() {
@@ -47,35 +63,24 @@ package final class PatternSet: @unchecked Sendable {
         self.database = database
     }
 
-    deinit {
-        idleScratch.withLock { for scratch in $0 { hs_free_scratch(scratch.raw) } }
-        hs_free_database(database)
-    }
+    deinit { hs_free_database(database) }
 
-    /// Reports the matches in `text`, which must be valid UTF-8. Returns false if there is no memory for the scan.
-    package func scan(_ text: ArraySlice<UInt8>, found: Handler) -> Bool {
+    /// Appends the matches in `text`, which must be valid UTF-8. Returns false if the scan failed.
+    package func scan(
+        _ text: UnsafeRawBufferPointer, using scratch: Scratch?, into matches: inout [PatternMatch]
+    ) -> Bool {
         guard !text.isEmpty else { return true }
-        guard let scratch = idleScratch.withLock({ $0.popLast() }) ?? newScratch() else { return false }
-        defer { idleScratch.withLock { $0.append(scratch) } }
-        return withoutActuallyEscaping(found) { found in
-            var handler: Handler = found
-            return withUnsafeMutablePointer(to: &handler) { handler in
-                text.withUnsafeBytes { octets in
-                    hs_scan(
-                        database, octets.baseAddress?.assumingMemoryBound(to: CChar.self),
-                        UInt32(clamping: octets.count), 0, scratch.raw,
-                        { pattern, _, end, _, handler in
-                            handler?.assumingMemoryBound(to: Handler.self).pointee(Int(pattern), Int(end))
-                            return 0
-                        }, handler) == HS_SUCCESS
-                }
-            }
+        return withUnsafeMutablePointer(to: &matches) { matches in
+            hs_scan(
+                database, text.baseAddress?.assumingMemoryBound(to: CChar.self), UInt32(clamping: text.count),
+                0,
+                scratch?.raw,
+                { pattern, _, end, _, matches in
+                    matches?.assumingMemoryBound(to: [PatternMatch].self).pointee.append(
+                        (Int(pattern), Int(end)))
+                    return 0
+                }, matches) == HS_SUCCESS
         }
-    }
-
-    private func newScratch() -> Scratch? {
-        var raw: OpaquePointer?
-        return hs_alloc_scratch(database, &raw) == HS_SUCCESS ? raw.map(Scratch.init) : nil
     }
 
     private static func explained(_ message: String) -> String {

@@ -7,74 +7,81 @@ struct Evaluation {
     /// The most pieces of evidence in one finding.
     static let quotesMost = 4
 
-    private struct State {
-        var matchCount: Int32 = 0
-        var matches: Bool?
-    }
+    private enum Outcome: UInt8 { case unknown, matches, fails }
 
     private let set: RuleSet
+    private let schedule: Schedule
     private let message: RuleMessage
-    private var states: [State]
+    private let scratch: PatternSet.Scratch?
+    private var matchCounts: [Int32]
+    private var outcomes: [Outcome]
     private var hasHeader: [Bool]
-    /// The rule and the number of each search that was found, so that it counts once.
-    private var found: Set<Int> = []
+    /// For each search, so that it counts once.
+    private var isFound: [Bool]
+    private var triggers: Schedule.Triggers = 0
+    /// Empty between scans.
+    private var occurrences: [PatternMatch] = []
     private var matched: [(rule: Int, text: ArraySlice<UInt8>, range: Range<Int>)] = []
     private var seen: [(rule: Int, text: String)] = []
     private var result = CheckResult()
 
-    init(_ set: RuleSet, _ message: RuleMessage) {
-        self.set = set
-        self.message = message
-        states = Array(repeating: State(), count: set.steps.count)
-        hasHeader = Array(repeating: false, count: set.headers.count)
-        found.reserveCapacity(16)
+    init(_ set: RuleSet, _ schedule: Schedule, _ message: RuleMessage, scratch: PatternSet.Scratch?) {
+        (self.set, self.schedule, self.message, self.scratch) = (set, schedule, message, scratch)
+        matchCounts = Array(repeating: 0, count: set.steps.count)
+        outcomes = Array(repeating: .unknown, count: set.steps.count)
+        hasHeader = Array(repeating: false, count: schedule.headers.count)
+        isFound = Array(repeating: false, count: set.searchCount)
+        occurrences.reserveCapacity(16)
         matched.reserveCapacity(16)
     }
 
     mutating func run() -> CheckResult {
-        for (area, scanner) in set.areaScanners { area.read(message) { scan($0, with: scanner) } }
+        for (area, scanner) in schedule.areas { area.read(message) { scan($0, with: scanner) } }
         let fields = message.view.fields
         for index in fields.indices {
-            guard let use = set.headers[fields[index].name] else { continue }
+            guard let use = schedule.headers[fields[index].name] else { continue }
             if let number = use.number, !fields[index].raw.isEmpty { hasHeader[number] = true }
             if let scanner = use.scanner { scan(fields[index].decoded, with: scanner) }
         }
-        for rule in set.reported where matches(rule) {
+        for (rule, needed) in schedule.reported where (needed == 0 || needed & triggers != 0) && matches(rule)
+        {
             var quotes: [String] = []
-            var visited: Set<Int> = []
+            var visited = Array(repeating: false, count: outcomes.count)
             quote(rule: rule, into: &quotes, visited: &visited)
-            result.findings.append(set.rules[rule].finding(seen: quotes.joined(separator: ", ")))
+            let seen = quotes.count == 1 ? quotes[0] : quotes.joined(separator: ", ")
+            result.findings.append(set.rules[rule].finding(seen: seen))
         }
         return result
     }
 
     private mutating func scan(_ text: ArraySlice<UInt8>, with scanner: InputScanner) {
-        let isComplete = scanner.patterns.scan(text) { pattern, offset in
-            guard pattern < scanner.targets.count else { return }
+        if !text.withUnsafeBytes({ scanner.scan($0, using: scratch, into: &occurrences) }) {
+            result.skipped = [SkippedCheck("rules", reason: "not enough memory to search for patterns")]
+        }
+        guard !occurrences.isEmpty else { return }
+        for (pattern, offset) in occurrences where pattern < scanner.targets.count {
             let target = scanner.targets[pattern]
+            let search = set.steps[target.rule].firstSearch + target.search
             let end = text.startIndex + offset
             let range = end - target.lengthOctets..<end
-            guard target.kind.accepts(range, in: text),
-                found.insert(target.rule << 32 | target.search).inserted
-            else { return }
-            states[target.rule].matchCount += 1
-            if states[target.rule].matchCount <= Self.quotesMost {
+            guard !isFound[search], target.kind.accepts(range, in: text) else { continue }
+            isFound[search] = true
+            triggers |= Schedule.trigger(target.rule)
+            matchCounts[target.rule] += 1
+            if matchCounts[target.rule] <= Self.quotesMost {
                 matched.append((target.rule, text, target.kind == .domains ? text.indices : range))
             }
         }
-        if !isComplete {
-            result.skipped = [SkippedCheck("rules", reason: "not enough memory to search for patterns")]
-        }
+        occurrences.removeAll(keepingCapacity: true)
     }
 
     @inline(__always)
     private mutating func matches(_ rule: Int) -> Bool {
-        let state = states[rule]
-        guard Int(state.matchCount) >= set.steps[rule].matchesLeast else { return false }
-        if let known = state.matches { return known }
-        return evaluate(rule)
+        guard Int(matchCounts[rule]) >= set.steps[rule].matchesLeast else { return false }
+        return outcomes[rule] == .unknown ? evaluate(rule) : outcomes[rule] == .matches
     }
 
+    @inline(never)
     private mutating func evaluate(_ rule: Int) -> Bool {
         let step = set.steps[rule]
         var matches = !step.hasCheck
@@ -83,15 +90,22 @@ struct Evaluation {
             matches = true
             if !text.isEmpty { seen.append((rule, text)) }
         }
-        states[rule].matches = matches
+        outcomes[rule] = matches ? .matches : .fails
         return matches
     }
 
+    /// Most operands are rules, and need no call.
+    @inline(__always)
     private mutating func value(_ node: Int) -> Int {
+        if case .rule(let rule) = set.conditions[node] { matches(rule) ? 1 : 0 } else { compute(node) }
+    }
+
+    @inline(never)
+    private mutating func compute(_ node: Int) -> Int {
         let isTrue: Bool
         switch set.conditions[node] {
         case .number(let number): return number
-        case .count(let rule): return matches(rule) ? max(Int(states[rule].matchCount), 1) : 0
+        case .count(let rule): return matches(rule) ? max(Int(matchCounts[rule]), 1) : 0
         case .measure(let measure): return measure.value(in: message)
         case .rule(let rule): isTrue = matches(rule)
         case .circumstance(let circumstance): isTrue = message.circumstances.contains(circumstance)
@@ -116,25 +130,32 @@ struct Evaluation {
     // MARK: Evidence
 
     /// Collects what a matching rule saw, and what the rules in its condition saw.
-    private func quote(rule: Int, into quotes: inout [String], visited: inout Set<Int>) {
-        guard states[rule].matches == true, visited.insert(rule).inserted else { return }
+    private func quote(rule: Int, into quotes: inout [String], visited: inout [Bool]) {
+        guard outcomes[rule] == .matches, !visited[rule] else { return }
+        visited[rule] = true
         func add(_ text: String) {
-            let core = String(text.drop { $0 == "\"" }.dropLast())
-            if quotes.count < Self.quotesMost, !quotes.contains(where: { $0.includes(core) }) {
-                quotes.append(text)
+            guard quotes.count < Self.quotesMost else { return }
+            if !quotes.isEmpty {
+                var core = text.drop { $0 == "\"" }
+                _ = core.popLast()
+                if quotes.contains(where: { [core = String(core)] in $0.includes(core) }) { return }
             }
+            quotes.append(text)
         }
-        for item in seen where item.rule == rule { add(item.text.excerpt) }
-        for item in matched where item.rule == rule {
-            add("\"\(item.text.context(of: item.range).excerpt)\"")
+        for index in seen.indices where seen[index].rule == rule { add(seen[index].text.excerpt) }
+        for index in matched.indices where matched[index].rule == rule {
+            add("\"\(matched[index].text.context(of: matched[index].range).excerpt)\"")
         }
-        var pending = set.steps[rule].condition.map { [$0] } ?? []
-        while let node = pending.popLast() {
-            switch set.conditions[node] {
-            case .rule(let used), .count(let used): quote(rule: used, into: &quotes, visited: &visited)
-            case .binary(_, let left, let right): pending += [right, left]
-            case .number, .has, .measure, .circumstance, .not: break
-            }
+        if let node = set.steps[rule].condition { quote(node: node, into: &quotes, visited: &visited) }
+    }
+
+    private func quote(node: Int, into quotes: inout [String], visited: inout [Bool]) {
+        switch set.conditions[node] {
+        case .rule(let used), .count(let used): quote(rule: used, into: &quotes, visited: &visited)
+        case .binary(_, let left, let right):
+            quote(node: left, into: &quotes, visited: &visited)
+            quote(node: right, into: &quotes, visited: &visited)
+        case .number, .has, .measure, .circumstance, .not: break
         }
     }
 }

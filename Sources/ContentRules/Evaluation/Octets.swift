@@ -22,7 +22,7 @@ extension String {
 
     /// The start of the text, on one line.
     var excerpt: String {
-        if utf8.count <= Self.excerptLongest, utf8.allSatisfy({ $0 >= 0x20 }) { return self }
+        if utf8.count <= Self.excerptLongest, withOctets({ $0.allSatisfy { $0 >= 0x20 } }) { return self }
         return String(
             UnicodeScalarView(unicodeScalars.prefix(Self.excerptLongest).map { $0 < " " ? " " : $0 }))
     }
@@ -65,52 +65,55 @@ extension [UInt8] {
     mutating func appendSearchable(_ text: [UInt8]) -> Int {
         let start = count
         self += text
-        let (end, words) = withUnsafeMutableBufferPointer { buffer in
-            let (octets, raw) = (buffer, UnsafeMutableRawBufferPointer(buffer))
-            var (read, write, words, wasSpace) = (start, start, 0, 1)
-            while read < octets.count {
-                if read &+ 8 <= octets.count,
-                    case let block = raw.loadUnaligned(fromByteOffset: read, as: UInt64.self),
-                    let starts = Self.wordStarts(inPlain: block.littleEndian, wasSpace: wasSpace)
-                {
-                    wasSpace = octets[read &+ 7] == 0x20 ? 1 : 0
-                    raw.storeBytes(of: block, toByteOffset: write, as: UInt64.self)
-                    (read, write, words) = (read &+ 8, write &+ 8, words &+ starts)
+        let (length, words) = withUnsafeMutableBytes { all in
+            text.withUnsafeBytes { Self.copySearchable($0, to: .init(rebasing: all[start...])) }
+        }
+        removeLast(text.count - length)
+        return words
+    }
+
+    /// `output` has the size of `text`.
+    private static func copySearchable(
+        _ text: UnsafeRawBufferPointer, to output: UnsafeMutableRawBufferPointer
+    ) -> (length: Int, words: Int) {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let highBits = ones << 7
+        var (read, write, spaceCount, wasSpace) = (0, 0, 0, 1)
+        while read < text.count {
+            // Printable ASCII with single spaces is copied eight octets at a time.
+            if read &+ 8 <= text.count {
+                let block = text.loadUnaligned(fromByteOffset: read, as: UInt64.self).littleEndian
+                let spaces: UInt64 = ~(block &+ ones &* 0x5F) & highBits
+                let afterSpace: UInt64 = spaces << 8 | UInt64(truncatingIfNeeded: wasSpace) << 7
+                let unprintable: UInt64 = (block | (block &- ones << 5)) & highBits
+                if unprintable | spaces & afterSpace == 0 {
+                    output.storeBytes(of: block.littleEndian, toByteOffset: write, as: UInt64.self)
+                    spaceCount &+= Int((spaces >> 7 &* ones) >> 56)
+                    (read, write, wasSpace) = (read &+ 8, write &+ 8, Int(spaces >> 63))
                     continue
                 }
-                var octet = octets[read]
+            }
+            let blockEnd = Swift.min(read &+ 8, text.count)
+            while read < blockEnd {
+                var octet = text[read]
                 read &+= 1
-                if octet >= 0xC2, let (plain, length) = Self.replacement(octets[(read - 1)...]) {
+                if octet >= 0xC2, let (plain, length) = replacement(text[(read - 1)...]) {
                     read &+= length - 1
                     guard let plain else { continue }
                     octet = plain
                 }
                 // No branch depends on the spaces, because the processor cannot predict them.
                 let isSpace = octet <= 0x20 ? 1 : 0
-                octets[write] = Swift.max(octet, 0x20)
+                output[write] = Swift.max(octet, 0x20)
                 write &+= 1 &- (isSpace & wasSpace)
-                words &+= wasSpace & ~isSpace
+                spaceCount &+= isSpace & ~wasSpace
                 wasSpace = isSpace
             }
-            return (write > start ? write - wasSpace : write, words)
         }
-        removeLast(count - end)
-        return words
+        return (Swift.max(write - wasSpace, 0), spaceCount + 1 - wasSpace)
     }
 
-    /// The number of words that start in eight octets. Nil unless they are printable ASCII with single spaces.
-    private static func wordStarts(inPlain block: UInt64, wasSpace: Int) -> Int? {
-        let ones: UInt64 = 0x0101_0101_0101_0101
-        let highBits = ones << 7
-        let unusual: UInt64 = (block | (block &- ones << 5)) & highBits
-        let spaces: UInt64 = ~(block &+ ones &* 0x5F) & highBits
-        let afterSpace: UInt64 = spaces << 8 | UInt64(wasSpace) << 7
-        return unusual == 0 && spaces & afterSpace == 0 ? afterSpace.nonzeroBitCount : nil
-    }
-
-    private static func replacement(
-        _ rest: Slice<UnsafeMutableBufferPointer<UInt8>>
-    ) -> (UInt8?, length: Int)? {
+    private static func replacement(_ rest: Slice<UnsafeRawBufferPointer>) -> (UInt8?, length: Int)? {
         switch rest.prefix(rest[rest.startIndex] < 0xE0 ? 2 : 3).reduce(0, { $0 << 8 | Int($1) }) {
         case 0xC2A0: (0x20, 2)
         case 0xC2AD, 0xCD8F: (nil, 2)

@@ -38,9 +38,11 @@ extension RuleInput.Area {
             let end = message.text.dropFirst(RuleInput.openingOctets).drop(while: \.isContinuation).startIndex
             scan(message.text[..<end])
         case .html: for text in message.view.texts where text.html != nil { scan(text.source[...]) }
-        case .url: for link in message.view.links where link.source != .image { scan(link.url[...]) }
+        case .url:
+            let links = message.view.links
+            for index in links.indices where links[index].source != .image { scan(links[index].url[...]) }
         case .linkHost: for host in message.linkHosts { scanText(host.name) }
-        case .linkText: for link in message.links { scan(link.shownText[...]) }
+        case .linkText: for index in message.links.indices { scan(message.links[index].shownText[...]) }
         case .part:
             for part in message.view.parts where !part.isEnclosed {
                 scanText("\(part.type); \(part.encoding ?? "7bit"); \(part.fileName ?? "")")

@@ -81,7 +81,7 @@ final class RuleMessage {
             return inner.lastIndex(of: 0x40).map { (inner[..<$0], inner[($0 + 1)...]) }
         }
 
-    lazy var receivedCount = view.fields.count { $0.name == "received" }
+    lazy var receivedCount = view.fields.indices.count { view.fields[$0].name == "received" }
 
     /// The Received fields that the client sent, newest first. Nil if the client is unknown or the chain is long.
     lazy var earlierHops: ArraySlice<ReceivedHop>? = {

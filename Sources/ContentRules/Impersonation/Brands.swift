@@ -5,6 +5,8 @@ package struct Brands: Sendable {
     static let nameWordsMost = 3
 
     private var bySkeleton: [String: (name: String, domains: Set<String>)] = [:]
+    /// By `startKey`: whether a brand begins so. Most words need no lookup.
+    private var hasStart = [Bool](repeating: false, count: 1024)
     private var domains: Set<String> = []
     private var lookalikes = LookalikeIndex(typoLengthLeast: 9)
 
@@ -19,6 +21,7 @@ package struct Brands: Sendable {
                     at: field.key,
                     "write a name of up to three words and its domains: `Example Bank: [example.com]`")
             }
+            if let key = Self.startKey(words.joined()) { hasStart[key] = true }
             for value in field.values {
                 let isWorldwide = value.text.hasSuffix(".*")
                 let name = isWorldwide ? value.text.dropLast() + "com" : value.text
@@ -45,6 +48,7 @@ package struct Brands: Sendable {
     func foreignBrand(in words: [String], host: HostName?) -> String? {
         var foreign: String?
         for start in words.indices {
+            if let key = Self.startKey(words[start]), !hasStart[key] { continue }
             var joined = ""
             for word in words[start...].prefix(Self.nameWordsMost) {
                 joined += word
@@ -54,6 +58,14 @@ package struct Brands: Sendable {
             }
         }
         return foreign
+    }
+
+    /// A hash of the first two characters; nil unless both are ASCII.
+    private static func startKey(_ word: String) -> Int? {
+        word.withOctets { octets in
+            guard octets.count >= 2, octets[0] | octets[1] < 0x80 else { return nil }
+            return Int(octets[0] & 31) << 5 | Int(octets[1] & 31)
+        }
     }
 
     private static func contains(_ host: HostName, in domains: Set<String>) -> Bool {

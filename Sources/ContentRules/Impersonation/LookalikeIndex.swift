@@ -11,8 +11,8 @@ struct LookalikeIndex: Sendable {
 
     /// Shorter names are too often one letter away from an unrelated name.
     private let typoLengthLeast: Int
-    /// By the first and by the last two octets of the skeleton. One typing error leaves one of these unchanged.
-    private var candidates: [Int: [Protected]] = [:]
+    /// By hashes of the first and of the last two octets of the skeleton. One typing error leaves one unchanged.
+    private var candidates = [[Protected]](repeating: [], count: 2048)
     private var domains: Set<String> = []
 
     init(typoLengthLeast: Int) { self.typoLengthLeast = typoLengthLeast }
@@ -21,18 +21,20 @@ struct LookalikeIndex: Sendable {
         guard domains.insert(host.registrableDomain).inserted else { return }
         let entry = Protected(
             domain: host.registrableDomain, label: host.mainLabel, skeleton: Self.skeleton(host.mainLabel))
-        for key in Self.keys(entry.skeleton) { candidates[key, default: []].append(entry) }
+        for key in Self.keys(entry.skeleton) { candidates[key].append(entry) }
     }
 
     /// The same name under another top-level domain is no imitation: it often has the same owner.
     func imitation(_ host: HostName) -> String? {
-        guard !domains.isEmpty, host.address == nil, !domains.contains(host.registrableDomain) else {
-            return nil
-        }
+        guard !domains.isEmpty, host.address == nil, let found = resemblance(host) else { return nil }
+        return domains.contains(host.registrableDomain) ? nil : found
+    }
+
+    private func resemblance(_ host: HostName) -> String? {
         let label = host.mainLabel
         let skeleton = Self.skeleton(label)
         for key in Self.keys(skeleton) {
-            for entry in candidates[key] ?? [] where entry.label != label {
+            for entry in candidates[key] where entry.label != label {
                 let isTypo =
                     entry.skeleton.count >= typoLengthLeast && Self.differByOneEdit(entry.skeleton, skeleton)
                 if isTypo || entry.skeleton == skeleton { return "\(host.name) resembles \(entry.domain)" }
@@ -61,8 +63,8 @@ struct LookalikeIndex: Sendable {
     private static func keys(_ skeleton: [UInt8]) -> [Int] {
         guard skeleton.count >= 4 else { return [] }
         return [
-            skeleton.prefix(2).reduce(0) { $0 << 8 | Int($1) },
-            skeleton.suffix(2).reduce(1) { $0 << 8 | Int($1) },
+            skeleton.prefix(2).reduce(0) { $0 << 5 | Int($1 & 31) },
+            skeleton.suffix(2).reduce(1) { $0 << 5 | Int($1 & 31) },
         ]
     }
 

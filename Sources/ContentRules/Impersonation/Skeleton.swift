@@ -31,7 +31,7 @@ enum Skeleton {
         var word: [UInt8] = []
         word.reserveCapacity(32)
         for scalar in text.unicodeScalars.prefix(charactersMost) {
-            if let octet = plain(scalar), octet.isAlphanumeric {
+            if let octet = scalar.isASCII ? UInt8(scalar.value) : plain(scalar), octet.isAlphanumeric {
                 append(octet.lowercased, to: &word)
             } else if isInvisible(scalar) || (0x300...0x36F).contains(scalar.value) {
                 continue
@@ -81,9 +81,9 @@ enum Skeleton {
 
     private static let mathematicalLetters: ClosedRange<UInt32> = 0x1D400...0x1D6A3
 
+    /// The ASCII character that looks like one outside ASCII.
     private static func plain(_ scalar: Unicode.Scalar) -> UInt8? {
         switch scalar.value {
-        case ..<0x80: UInt8(scalar.value)
         case 0xFF01...0xFF5E: UInt8(scalar.value - 0xFEE0)
         case mathematicalLetters: 0x61 + UInt8((scalar.value - mathematicalLetters.lowerBound) % 26)
         default:
@@ -96,6 +96,7 @@ enum Skeleton {
         !scalar.isASCII && scalar.properties.isDefaultIgnorableCodePoint
     }
 
+    @inline(__always)
     private static func append(_ octet: UInt8, to word: inout [UInt8]) {
         switch (Unicode.Scalar(word.last ?? 0), Unicode.Scalar(octet)) {
         case ("r", "n"): word[word.count - 1] = UInt8(ascii: "m")
