@@ -15,7 +15,7 @@ final class FilterStatistics: Sendable {
     private let counts = Mutex(Counts())
     private let actions: CounterTable<FilterAction>
     private let incomplete: Counter
-    private let duration: Histogram
+    private let duration: Counter
 
     init(_ metrics: MetricRegistry, _ goodMail: GoodMail) {
         actions = metrics.counters(
@@ -23,8 +23,8 @@ final class FilterStatistics: Sendable {
             "Filtered messages by their most severe action, also in watch mode.", label: "action")
         incomplete = metrics.counter(
             "chappe_filter_incomplete_total", "Filtered messages for which a check gave no result.")
-        duration = metrics.histogram(
-            "chappe_filter_duration_seconds", "Time for all checks of a message.", .latency())
+        duration = metrics.counter(
+            "chappe_filter_microseconds_total", "Time that messages spent in the filter.")
         metrics.gauge(
             "chappe_filter_good_messages", "Good messages of the cluster that count for reject-by-score."
         ) {
@@ -38,7 +38,7 @@ final class FilterStatistics: Sendable {
     func add(_ assessment: Assessment, took time: Duration) {
         actions[assessment.verdict.action].increment()
         if !assessment.result.skipped.isEmpty { incomplete.increment() }
-        duration.observe(time)
+        duration.increment(by: Int(time / .microseconds(1)))
         counts.withLock { counts in
             counts.messages += 1
             for line in assessment.verdict.sheet.lines { counts.hits[line.finding.name, default: 0] += 1 }
