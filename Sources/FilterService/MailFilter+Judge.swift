@@ -70,6 +70,7 @@ extension MailFilter: MessageJudge {
 
 extension Assessment {
     static let skippedRecordedMost = 24
+    private static let passedOn: Circumstances = [.forwarded, .mailingList]
 
     /// The checks that gave no result, as `checks: reason`. Checks with the same reason share a line.
     var notChecked: [String] {
@@ -124,7 +125,7 @@ extension Assessment {
 
     /// Lists and forwarders pass on what others sent, and a test or a block entry says nothing about the host.
     private var offence: Counters.Kind? {
-        guard result.circumstances.isDisjoint(with: [.forwarded, .mailingList]) else { return nil }
+        guard result.circumstances.isDisjoint(with: Self.passedOn) else { return nil }
         if verdict.hasVirus { return .virus }
         let isSpam = verdict.recipients.allSatisfy {
             $0.action.severity >= FilterAction.reject.severity && $0.reason == .score

@@ -68,6 +68,9 @@ package struct RecipientGroup: Sendable, Equatable {
 
     /// At most `countMost` groups that contain each recipient exactly once, mildest first.
     static func partition(_ groups: [Self], recipientCount: Int) -> [Self] {
+        if groups.count == 1, recipientCount > 0, groups[0].recipients.elementsEqual(0..<recipientCount) {
+            return groups
+        }
         var remaining = Set(0..<recipientCount)
         var all = groups + [Self(recipients: Array(0..<recipientCount))]
         for index in all.indices {
