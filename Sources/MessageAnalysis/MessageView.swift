@@ -51,6 +51,11 @@ package struct MessageView: Sendable {
     /// Nil if the Date field is missing or malformed.
     package var date: Timestamp? { field("date").flatMap { MailDate.parse($0.raw) } }
 
+    /// The first of `hops`, without parsing the others.
+    package var newestHop: ReceivedHop? {
+        field("received").map { ReceivedHop(parsing: $0.raw.prefix(ViewLimits.fieldOctetsLongest)) }
+    }
+
     /// The Received fields, newest first.
     package var hops: [ReceivedHop] {
         fields.indices.filter { fields[$0].name == "received" }.prefix(ViewLimits.hopsMost).map {

@@ -22,7 +22,7 @@ package struct RelayedHop: Sendable {
             !view.fields.prefix(while: { $0.name != "received" }).contains(where: {
                 Self.forwardingFields.contains($0.name)
             }),
-            let hop = view.hops.first, !hop.isAuthenticated, hop.protocolName?.contains("smtp") != false,
+            let hop = view.newestHop, !hop.isAuthenticated,
             let source = hop.address, source.isPubliclyDialable,
             !Network(client, prefixLength: client.isV4 ? 24 : 48).contains(source)
         else { return nil }
@@ -30,7 +30,7 @@ package struct RelayedHop: Sendable {
         isForRecipient = hop.recipient.map { recipients.contains($0.lowercased()) } ?? false
         // Servers name no recipient if there are several.
         let isAddressed = hop.recipient == nil && view.to.contains { recipients.contains($0.address) }
-        guard isForRecipient || isAddressed else { return nil }
+        guard isForRecipient || isAddressed, hop.protocolName?.contains("smtp") != false else { return nil }
 
         var clientNames = [context.helloName, hop.by]
         if case .confirmed(let name) = context.reverseName { clientNames.append(name) }

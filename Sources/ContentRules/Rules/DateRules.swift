@@ -49,7 +49,7 @@ enum DateRules {
         }
         // A saved message arrived when its newest Received field says, not when it is scored.
         if message.context.id == nil {
-            age = hours(from: message.date, to: message.view.hops.first?.date) ?? 0
+            age = hours(from: message.date, to: message.view.newestHop?.date) ?? 0
         }
         return age >= hoursLeast ? "\(age) hours old" : nil
     }

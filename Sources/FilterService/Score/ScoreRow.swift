@@ -63,7 +63,7 @@ package struct ScoreRow: Sendable {
         }
         let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(saved)))
         let view = MessageView(octets)
-        if date == nil { context.receivedAt = min(view.hops.first?.date ?? view.date ?? now, now) }
+        if date == nil { context.receivedAt = min(view.newestHop?.date ?? view.date ?? now, now) }
         return ExaminedMessage(context: context, octets: octets, view: view)
     }
 
