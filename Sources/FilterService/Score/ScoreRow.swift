@@ -61,10 +61,26 @@ package struct ScoreRow: Sendable {
         guard !saved.starts(with: Self.outlookSignature) else {
             throw Problem(description: "\(file): this is an Outlook or Office file; save the message as .eml")
         }
+        guard !Self.hasSeveralMessages(saved) else {
+            throw Problem(
+                description:
+                    "\(file): this mbox has several messages; split it, for example with `git mailsplit`")
+        }
         let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(saved)))
         let view = MessageView(octets)
         if date == nil { context.receivedAt = min(view.newestHop?.date ?? view.date ?? now, now) }
         return ExaminedMessage(context: context, octets: octets, view: view)
+    }
+
+    /// In an mbox, each message begins with a line such as `From anna@example.org Mon Jan  5 10:00:00 2026`.
+    static func hasSeveralMessages(_ octets: [UInt8]) -> Bool {
+        func isTime(_ word: ArraySlice<UInt8>) -> Bool {
+            word.count == 8 && word.split(separator: 0x3A).count == 3
+        }
+        guard octets.starts(with: "From ".utf8) else { return false }
+        return octets.split(separator: 0x0A).dropFirst().contains { line in
+            line.starts(with: "From ".utf8) && line.split(separator: 0x20).contains(where: isTime)
+        }
     }
 
     private func context(now: Timestamp) throws(Problem) -> MailContext {
