@@ -257,12 +257,22 @@ filter:
     #dns:
     #  spamcop: watch
     #  uribl: off
-    #  mine: {zone: bl.example.org, type: hosts, weight: 3}
+    #  zen: {key-file: secrets/dqs, key-zone: zen.dq.spamhaus.net}
+    #  mine: {zone: bl.example.org, type: hosts, ipv6: true, weight: 3}
+    #  links:
+    #    zone: uri.example.org
+    #    type: domains
+    #    test-listed: test.example.org
+    #    test-unlisted: invalid.example.org
+    #    refused: 127.0.0.255
+    #    daily-limit: 50000
+    #    terms: by contract
+    #    answers: {phishing: {codes: 127.0.0.4-7, weight: 5, meaning: phishing domain}}
 
     # Files with one network, domain, mail address or SHA-256 of an attachment per line, or in a format of Spamhaus
     # DROP. The node reads a file again when it changes. All members use the newest file.
     #local:
-    #  drop: {path: drop_v4.json, class: criminal, weight: 7}
+    #  drop: {path: drop_v4.json, class: criminal, weight: 7, shared: true}
 
   # Block hosts that relay spam for strangers; see `chappe relay ls`. A block applies on all nodes once two nodes have
   # evidence of their own. Hosts in `gate.protected` are never blocked.

@@ -43,7 +43,7 @@ package struct ModelConfiguration: Sendable, Equatable {
         let files = file == nil ? ConfigurationFiles.system : section.paths.files
         let remedy =
             file == nil
-            ? "install Chappe again, or set `filter.model.mode: off`"
+            ? "install Chappe again, set CHAPPE_SHARE to the folder with its data files, or set `filter.model.mode: off`"
             : "copy or train it again, or remove the setting to use the shipped model"
         func report(_ cause: String) {
             section.problems.error(
