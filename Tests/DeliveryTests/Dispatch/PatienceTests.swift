@@ -1,6 +1,7 @@
 import MailValues
 import QueueEngine
 import SMTPProtocol
+import Synchronization
 import TestSupport
 import Testing
 
@@ -12,21 +13,30 @@ struct PatienceTests {
     func growingPatience() async {
         let clock = ManualClock()
         let wasAsked = Flag()
+        let greetsAt = Mutex(clock.now)
         let dialer = ScriptedDialer(greeting: { _ throws(DialError) in
+            let due = clock.now + .seconds(80)
+            greetsAt.withLock { $0 = due }
             guard wasAsked.isRaised else {
                 wasAsked.raise()
                 await Cancellation.wait()
                 throw .timedOut(detail: "no greeting, our own time limit")
             }
-            let begun = clock.now
-            while clock.now - begun < .seconds(80), !Task.isCancelled { await Task.yield() }
+            while clock.now < due, !Task.isCancelled { await Task.yield() }
             if Task.isCancelled { throw .timedOut(detail: "no greeting, our own time limit") }
             return .everything
         })
         let fixture = DeliveryFixture(dialer: dialer, clock: clock)
         func pass(_ condition: () -> Bool) async {
             while !condition() {
-                await fixture.pass(.seconds(1))
+                // On a busy machine, the clock would otherwise run past the time limit before the host can greet.
+                let hasWorker = fixture.dispatcher.state.withLock { state in
+                    for number in state.workers.places where state.workers.holds(number) { return true }
+                    return false
+                }
+                if !hasWorker || clock.now < greetsAt.withLock({ $0 }) {
+                    await fixture.pass(.seconds(1))
+                }
                 await Task.yield()
             }
         }
