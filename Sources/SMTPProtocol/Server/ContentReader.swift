@@ -30,13 +30,19 @@ struct ContentReader: Sendable, Equatable {
         }
     }
 
-    private enum Position: UInt8, Sendable { case lineStart, dot, dotCR, middle, carriageReturn }
+    private enum Position: UInt8, Sendable {
+        case lineStart, dot, dotCR, middle, carriageReturn
+        /// In DATA, behind a bare LF, and behind a dot that follows one. The message cannot end there.
+        case lineFeed, lineFeedDot
+    }
 
     private var framing = Framing.dots
     private var position = Position.lineStart
     private var piece: [UInt8] = []
     private var expectedOctets = 0
     private var lineOctets = 0
+    /// Octets of the header line in hand up to its last bare CR.
+    private var bareReturnOffset = 0
     private var headerOctets = 0
     private var isInHeader = true
     private var seen: UInt64 = 0
@@ -105,7 +111,18 @@ struct ContentReader: Sendable, Equatable {
                     flush(into: &actions)
                     return (index + 1, true)
                 }
-                repairLineEnd(settings, &actions)
+                repairReturn(before: octets[index], settings, &actions)
+            case .lineFeed:
+                position = .middle
+                if octets[index] == 0x2E {
+                    index += 1
+                    run = index
+                    position = .lineFeedDot
+                }
+            case .lineFeedDot:
+                // Clients such as Python's smtplib double a dot behind LF too. A single dot is text.
+                if octets[index] != 0x2E { keepText(0x2E, settings, &actions) }
+                position = .middle
             case .carriageReturn:
                 if octets[index] == 0x0A {
                     index += 1
@@ -114,7 +131,7 @@ struct ContentReader: Sendable, Equatable {
                     endLine(settings)
                     position = .lineStart
                 } else {
-                    repairLineEnd(settings, &actions)
+                    repairReturn(before: octets[index], settings, &actions)
                 }
             case .middle:
                 let found = LineEnds.next(in: octets, from: index, seen: &seen)
@@ -135,14 +152,16 @@ struct ContentReader: Sendable, Equatable {
                     position = .lineStart
                 } else {
                     // A bare CR or LF. What follows is not the start of a line as the sender sees it, so a
-                    // dot there is text.
+                    // dot there ends no message.
                     keep(octets, run..<found, settings, &actions)
                     index = found + 1
                     run = index
-                    repairLineEnd(settings, &actions)
                     if octets[found] == 0x0A {
+                        repairLineEnd(settings, &actions)
                         followsBareReturn = false
-                        if framing == .dotsAndLineFeeds { position = .lineStart }
+                        position = framing == .dots ? .lineFeed : .lineStart
+                    } else {
+                        repairReturn(before: octets[index], settings, &actions)
                     }
                 }
             }
@@ -159,6 +178,27 @@ struct ContentReader: Sendable, Equatable {
             keepLineEnd(settings, &actions)
         }
         flush(into: &actions)
+    }
+
+    /// In the header a bare CR ends no line (RFC 5322 §2.2): it would add a field, or turn Bcc into text of the
+    /// body. It becomes a space, as in Postfix. Before another CR it is dropped, so CR CR LF is one line end.
+    private mutating func repairReturn(
+        before next: UInt8, _ settings: SessionSettings, _ actions: inout [ServerAction]
+    ) {
+        guard isInHeader else { return repairLineEnd(settings, &actions) }
+        if settings.options.lineEnds == .refuse { fail(.bareLineEnd) }
+        repaired = true
+        if next != 0x0D { keepText(0x20, settings, &actions) }
+        bareReturnOffset = lineOctets
+        position = .middle
+        followsBareReturn = true
+    }
+
+    private mutating func keepText(
+        _ octet: UInt8, _ settings: SessionSettings, _ actions: inout [ServerAction]
+    ) {
+        withUnsafeBytes(of: octet) { keep($0, 0..<1, settings, &actions) }
+        lineOctets += 1
     }
 
     private mutating func repairLineEnd(_ settings: SessionSettings, _ actions: inout [ServerAction]) {
@@ -184,7 +224,8 @@ struct ContentReader: Sendable, Equatable {
                 fail(isTooLarge ? .messageTooLarge : .headerTooLarge)
             }
         }
-        if lineOctets > 0 { followsBareReturn = false }
+        if lineOctets > bareReturnOffset { followsBareReturn = false }
+        bareReturnOffset = 0
         lineOctets = 0
     }
 

@@ -26,11 +26,18 @@ struct ContentReaderTests {
             Case("..\r\n", ".\r\n"),
             Case(".a\r\n..b\r\nc.\r\n", "a\r\n.b\r\nc.\r\n"),
             Case("a\nb\r\n", "a\r\nb\r\n", repaired: true),
-            Case("a\rb\r\n", "a\r\nb\r\n", repaired: true),
-            Case("a\r\r\n", "a\r\n\r\n", repaired: true),
-            Case("a\n..b\r\n", "a\r\n..b\r\n", repaired: true),
+            Case("\r\na\rb\r\n", "\r\na\r\nb\r\n", repaired: true),
+            Case("\r\na\r\r\n", "\r\na\r\n\r\n", repaired: true),
+            // In the header a bare CR neither begins a field nor ends the header.
+            Case("A: a\rB: b\r\n", "A: a B: b\r\n", repaired: true),
+            Case("A: a\r\rb\r\n\rc\r\n", "A: a b\r\n c\r\n", repaired: true),
+            Case("A: a\r\r\nBcc: b\r\r\n\r\r\nc\rd\r\n", "A: a\r\nBcc: b\r\n\r\nc\r\nd\r\n", repaired: true),
+            // Python's smtplib doubles a dot behind LF.
+            Case("a\n..b\n..\n...\r\n", "a\r\n.b\r\n.\r\n..\r\n", repaired: true),
+            Case("a\n.b\n.\n.\r\n", "a\r\n.b\r\n.\r\n.\r\n", repaired: true),
             Case(".\n\r\n", "\r\n\r\n", repaired: true),
-            Case(".\r.\r\n", "\r\n.\r\n", repaired: true),
+            Case("\r\n.\r.\r\n", "\r\n\r\n.\r\n", repaired: true),
+            Case(".\r.\r\n", " .\r\n", repaired: true),
             Case("ä\r\n", "ä\r\n", eightBit: true),
             Case(
                 "\tlong enough for a step, a tab\tand an ö at the end\r\n",
@@ -139,8 +146,8 @@ struct ContentReaderTests {
                 octets +=
                     [
                         [0x0D, 0x0A], [0x0D, 0x0A], [0x0D, 0x0A, 0x0D, 0x0A], [0x0A],
-                        [0x0D, 0x0A, 0x2E, 0x2E],
-                    ][chance(5)]
+                        [0x0D, 0x0A, 0x2E, 0x2E], [0x0D], [0x0A, 0x2E],
+                    ][chance(7)]
             }
             octets += [0x0D, 0x0A, 0x2E, 0x0D, 0x0A]
             let failures = [octets.count, 1, 2, 7, 33].map { step in

@@ -52,7 +52,10 @@ struct SmugglingTests {
 
     @Test(
         "a CRLF.CRLF behind a bare CR ends the message and the session, wherever it is cut",
-        arguments: ["\r\r\n.\r\n", "\r\n\r\r\n.\r\n", "\r\r\n\r\n.\r\n", "\r\r\r\n.\r\n"])
+        arguments: [
+            "\r\r\n.\r\n", "\r\n\r\r\n.\r\n", "\r\r\n\r\n.\r\n", "\r\r\r\n.\r\n", "\r\n\r\ntext\r\r\n.\r\n",
+            "\rx\r\r\n.\r\n",
+        ])
     func oddEnd(_ end: String) {
         let octets = Array(("one" + end + Self.smuggled + ".\r\nQUIT\r\n").utf8)
         for settings in [Self.repairing, Self.refusing] {
