@@ -24,7 +24,10 @@ enum XclientExtension: ServiceExtension {
             any = true
             guard let equals = word.firstIndex(of: 0x3D) else { throw .syntax }
             let name = word.part(0..<equals)
-            guard let value = Xtext.decodeText(word.part(from: equals + 1)) else { throw .syntax }
+            let text = word.part(from: equals + 1)
+            // nginx sends the login without encoding it.
+            guard let value = Xtext.decodeText(text) ?? (name.isKeyword("LOGIN") ? text.cleanText : nil)
+            else { throw .syntax }
             let known = !["[UNAVAILABLE]", "[TEMPUNAVAIL]", ""].contains(value.uppercased())
             if name.isKeyword("ADDR") {
                 facts.client = known ? try address(value) : ConnectionFacts.unknownClient

@@ -64,6 +64,28 @@ package struct PathParser {
         return try parser.path(direction)
     }
 
+    /// A path that `parse` refuses, as devices write it: `<Anna <a@b>>`, `<<a@b>>`, `< a@b >`. Nil for anything else.
+    static func parseWrapped(_ octets: Octets, from start: Int, _ direction: Direction) -> Path? {
+        func skippingSpaces(from index: Int) -> Int {
+            octets[index...].firstIndex { $0 != 0x20 } ?? octets.count
+        }
+        guard start < octets.count, octets[start] == 0x3C else { return nil }
+        var isQuoted = false
+        let bracket = octets[(start + 1)...].firstIndex { octet in
+            if octet == 0x22 { isQuoted.toggle() }
+            return !isQuoted && (octet == 0x3C || octet == 0x3E)
+        }
+        guard let bracket else { return nil }
+        let path =
+            octets[bracket] == 0x3C
+            ? try? parse(octets, from: bracket, direction)
+            : try? parse(octets.part(0..<bracket), from: skippingSpaces(from: start + 1), direction)
+        guard let path else { return nil }
+        let close = skippingSpaces(from: path.end)
+        guard close < octets.count, octets[close] == 0x3E else { return nil }
+        return Path(mailbox: path.mailbox, needsUTF8: path.needsUTF8, inner: path.inner, end: close + 1)
+    }
+
     private init(octets: Octets, index: Int) {
         self.octets = octets
         self.index = index

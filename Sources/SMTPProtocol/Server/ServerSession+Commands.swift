@@ -54,7 +54,14 @@ extension ServerSession {
         if verb == .bdat { return chunk(arguments, now, &actions) }
         if line.hasKeywordPrefix("BDAT") { return end(.badChunkSize, &actions) }
         guard line.count + 2 <= lineLimit(verb) else { return refuse(lineTooLong(verb), &actions) }
-        guard !line.hasControl else { return refuse(.malformedLine, &actions) }
+        guard !line.hasControl else {
+            // Some devices send a tab for a space. Within quotes that would change an address.
+            guard settings.options.takesBareNames, line.contains(0x09), !line.contains(0x22) else {
+                return refuse(.malformedLine, &actions)
+            }
+            let spaced = line.map { $0 == 0x09 ? 0x20 : $0 }
+            return spaced.withUnsafeBytes { takeLine($0, isLastHeld: isLastHeld, now, &actions) }
+        }
         if facts.isHealthCheck && ![.ehlo, .helo, .quit].contains(verb) {
             return refuse(.healthCheckOnly, &actions)
         }
@@ -242,8 +249,11 @@ extension ServerSession {
         var words = Words(parameters)
         while let word = words.next() {
             let parameter = try parseParameter(word)
-            // RFC 5321 §4.1.1.11: what was not offered is not guessed at.
-            guard try takeMail(parameter, into: &command) else { throw .unknownParameter }
+            // RFC 5321 §4.1.1.11: what was not offered is not guessed at. AUTH= changes nothing, and
+            // some clients always send it.
+            guard try takeMail(parameter, into: &command) || parameter.name.isKeyword("AUTH") else {
+                throw .unknownParameter
+            }
         }
         guard !path.needsUTF8 || command.smtpUTF8 else { throw .utf8NotAnnounced }
         return command
@@ -296,7 +306,10 @@ extension ServerSession {
             path = try PathParser.parse(
                 arguments, from: start, direction, takesBareNames: settings.options.takesBareNames)
         } catch {
-            throw direction == .reverse ? .reversePath(error) : .forwardPath(error)
+            guard settings.options.takesBareNames,
+                let wrapped = PathParser.parseWrapped(arguments, from: start, direction)
+            else { throw direction == .reverse ? .reversePath(error) : .forwardPath(error) }
+            path = wrapped
         }
         guard path.end == arguments.count || arguments[path.end] == 0x20 else { throw .syntax }
         return (path, arguments.part(from: path.end))

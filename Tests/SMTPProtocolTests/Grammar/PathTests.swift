@@ -124,6 +124,27 @@ struct PathTests {
                 || sample.text == "<a@b.example")
     }
 
+    @Test(
+        "a device may wrap its address in a name, brackets or spaces, where names without a domain are taken",
+        arguments: [
+            (" <Anna <a@b.example>>", true), ("<<a@b.example>>", true), ("< a@b.example >", true),
+            ("<a@b.example >", true), ("< a@b.example>", true), ("<\"A <b>\" <a@b.example> >", true),
+            ("\t<a@b.example>", true), ("<<a@b.example>", false), ("<<a@b.example> c@d.example>", false),
+            ("<a@b.example c@d.example>", false), ("<<<a@b.example>>>", false),
+            ("<\"a\tb\"@b.example>", false),
+        ], [true, false])
+    func wrapped(_ sample: (text: String, isTaken: Bool), takesBareNames: Bool) {
+        var options = SessionOptions.testing
+        options.takesBareNames = takesBareNames
+        var talk = ServerConversation(options)
+        talk.receive("EHLO client.example\r\nMAIL FROM:\(sample.text) AUTH=<>\r\n")
+        var senders: [String?] = []
+        for case .mail(let command) in talk.questions {
+            senders.append(command.reversePath.mailbox?.description)
+        }
+        #expect(senders == (sample.isTaken && takesBareNames ? ["a@b.example"] : []))
+    }
+
     @Test("no beginning of a path is a path", arguments: taken)
     func cut(_ sample: Case) {
         let octets = Array(sample.text.utf8)
