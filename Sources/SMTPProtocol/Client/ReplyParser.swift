@@ -5,10 +5,9 @@ package struct ReplyLimits: Sendable, Equatable {
     /// Octets kept of a line; RFC 5321 §4.5.3.1.5 allows 512, but peers explain at length. What comes beyond
     /// is dropped.
     package var lineOctetsKept = 2_048
-    /// Octets of a line, kept or not, after which we hang up.
-    package var lineOctets = 65_536
-    /// Lines of one reply.
-    package var lineCount = 100
+    /// Octets of one reply, kept or not, after which we hang up. It is generous, because a host whose acceptance
+    /// is not read to its end gets the message again.
+    package var replyOctets = 1_048_576
     /// Octets of text kept of one reply, all lines together.
     package var textOctets = 8_192
     package init() {}
@@ -18,8 +17,7 @@ package struct ReplyLimits: Sendable, Equatable {
 package enum ReplyError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The last line bears a code that SMTP does not know: not from 200 to 599.
     case malformed
-    case lineTooLong
-    case tooManyLines
+    case tooLong
 
     package var description: String { detail }
 
@@ -27,8 +25,7 @@ package enum ReplyError: Error, Sendable, Equatable, CustomStringConvertible {
     package var detail: String {
         switch self {
         case .malformed: "the peer sent something that is not an SMTP reply"
-        case .lineTooLong: "a line of a reply does not end"
-        case .tooManyLines: "a reply does not end"
+        case .tooLong: "a reply does not end"
         }
     }
 }
@@ -50,6 +47,7 @@ package struct ReplyParser: Sendable {
     private var lineOctets = 0
     private var lastWasCR = false
     private var lineCount = 0
+    private var replyOctets = 0
     private var isComplete = false
 
     /// The code of the reply that `consume` has just found whole.
@@ -74,6 +72,7 @@ package struct ReplyParser: Sendable {
         if isComplete {
             isComplete = false
             lineCount = 0
+            replyOctets = 0
             beginsWithoutCode = false
             text.removeAll(keepingCapacity: true)
         }
@@ -89,12 +88,14 @@ package struct ReplyParser: Sendable {
             if !lastWasCR { sawBareLineFeed = true }
             let ending = lastWasCR ? 2 : 1
             lastWasCR = false
+            try count(index - start)
             try take(UnsafeRawBufferPointer(rebasing: octets[start..<index]), ending: ending)
             start = index
             offset = index
             if isComplete { return true }
         }
-        try keep(UnsafeRawBufferPointer(rebasing: octets[start...]))
+        try count(octets.count - start)
+        keep(UnsafeRawBufferPointer(rebasing: octets[start...]))
         offset = octets.count
         return false
     }
@@ -107,7 +108,7 @@ package struct ReplyParser: Sendable {
             try finish(UnsafeRawBufferPointer(rebasing: rest.dropLast(ending)))
             return
         }
-        try keep(rest)
+        keep(rest)
         var whole: [UInt8] = []
         swap(&whole, &line)
         // The line's end is among what was kept, or was dropped with the end of an overlong line, in whole or in
@@ -121,14 +122,17 @@ package struct ReplyParser: Sendable {
         swap(&whole, &line)
     }
 
-    private mutating func keep(_ octets: UnsafeRawBufferPointer) throws(ReplyError) {
+    private mutating func count(_ octets: Int) throws(ReplyError) {
+        replyOctets += octets
+        guard replyOctets <= limits.replyOctets else { throw .tooLong }
+    }
+
+    private mutating func keep(_ octets: UnsafeRawBufferPointer) {
         lineOctets += octets.count
-        guard lineOctets <= limits.lineOctets else { throw .lineTooLong }
         line.append(contentsOf: octets.prefix(limits.lineOctetsKept - line.count))
     }
 
     private mutating func finish(_ line: UnsafeRawBufferPointer) throws(ReplyError) {
-        guard lineCount < limits.lineCount else { throw .tooManyLines }
         lineCount += 1
         if lineCount > 1 && text.count < limits.textOctets { text.append(0x0A) }
         guard let code = Self.code(of: line) else {

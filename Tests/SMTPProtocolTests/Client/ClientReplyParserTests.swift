@@ -60,7 +60,6 @@ struct ClientReplyParserTests {
         ReplyCase("250\n", .reply(Reply(250, nil, ""))),
         ReplyCase("250-one\n250-two\r\n250 three\n", .reply(Reply(250, nil, "one\ntwo\nthree"))),
         ReplyCase("\n", .incomplete),
-        ReplyCase(String(repeating: "250-x\n", count: 101), .error(.tooManyLines)),
         ReplyCase(
             "250 " + String(repeating: "x", count: 3_000) + "\n",
             .reply(Reply(250, nil, String(repeating: "x", count: 2_044)))),
@@ -85,9 +84,13 @@ struct ClientReplyParserTests {
         ReplyCase(
             "220-mx ESMTP\r\n521 5.7.1 blocked using list.example\r\n",
             .reply(Reply(521, EnhancedStatus(5, 7, 1), "mx ESMTP\nblocked using list.example"))),
-        ReplyCase(String(repeating: "250-x\r\n", count: 101), .error(.tooManyLines)),
-        ReplyCase(String(repeating: "x\r\n", count: 101), .error(.tooManyLines)),
-        ReplyCase("250 " + String(repeating: "x", count: 70_000), .error(.lineTooLong)),
+        // A long acceptance is an acceptance.
+        ReplyCase(
+            String(repeating: "250-x\r\n", count: 300) + "250 ok\r\n",
+            .reply(Reply(250, nil, String(repeating: "x\n", count: 300) + "ok"))),
+        ReplyCase(
+            "250 " + String(repeating: "x", count: 70_000) + "\r\n",
+            .reply(Reply(250, nil, String(repeating: "x", count: 2_044)))),
         ReplyCase(
             "250 " + String(repeating: "x", count: 3_000) + "\r\n",
             .reply(Reply(250, nil, String(repeating: "x", count: 2_044)))),
@@ -102,6 +105,13 @@ struct ClientReplyParserTests {
     func anyCut(_ sample: ReplyCase) {
         for cut in 0...min(sample.octets.count, 300) { #expect(sample.parse(cutAt: [cut]) == sample.outcome) }
         #expect(sample.parse(cutAt: Array(stride(from: 1, to: sample.octets.count, by: 1))) == sample.outcome)
+    }
+
+    @Test("that does not end is given up", arguments: ["250-x\r\n", "250-x\n", "x\r\n", "x"])
+    func endless(_ part: String) {
+        let count = ReplyLimits().replyOctets / part.utf8.count + 1
+        let sample = ReplyCase(String(repeating: part, count: count), .error(.tooLong))
+        #expect(sample.parse(cutAt: [70_000]) == sample.outcome)
     }
 
     @Test("of many lines is kept in bounds")
