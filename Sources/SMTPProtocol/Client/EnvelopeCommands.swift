@@ -11,7 +11,7 @@ struct EnvelopeCommands: Sendable {
     func appendMail(_ transaction: OutboundTransaction, to octets: inout [UInt8]) -> Bool {
         let start = octets.count
         octets.append("MAIL FROM:<")
-        guard append(transaction.reversePath.mailbox, to: &octets) else {
+        guard append(transaction.reversePath.mailbox, smtpUTF8: transaction.smtpUTF8, to: &octets) else {
             octets.removeSubrange(start...)
             return false
         }
@@ -43,7 +43,7 @@ struct EnvelopeCommands: Sendable {
     ) -> Bool {
         let start = octets.count
         octets.append("RCPT TO:<")
-        guard append(recipient.mailbox, to: &octets), octets.last != 0x3C else {
+        guard append(recipient.mailbox, smtpUTF8: smtpUTF8, to: &octets), octets.last != 0x3C else {
             octets.removeSubrange(start...)
             return false
         }
@@ -58,13 +58,13 @@ struct EnvelopeCommands: Sendable {
         return true
     }
 
-    private func append(_ mailbox: Mailbox?, to octets: inout [UInt8]) -> Bool {
+    private func append(_ mailbox: Mailbox?, smtpUTF8: Bool, to octets: inout [UInt8]) -> Bool {
         guard let mailbox else { return true }
-        guard octets.appendPathText(mailbox.localPart) else { return false }
+        guard octets.appendLocalPart(mailbox.localPart) else { return false }
         guard !mailbox.domain.name.isEmpty else { return true }
         octets.append(0x40)
-        // RFC 6531 §3.2
-        let domain = peer.smtpUTF8 ? mailbox.domain : mailbox.domain.aLabel ?? mailbox.domain
+        // RFC 6531 §3.2, §3.4
+        let domain = peer.smtpUTF8 && smtpUTF8 ? mailbox.domain : mailbox.domain.aLabel ?? mailbox.domain
         return octets.appendPathText(domain.name)
     }
 
@@ -89,6 +89,25 @@ struct EnvelopeCommands: Sendable {
 }
 
 extension [UInt8] {
+    /// As `appendPathText`. `aki..mori` and `hanako.` are valid only in quotes (RFC 5321 §4.1.2).
+    fileprivate mutating func appendLocalPart(_ text: String) -> Bool {
+        let start = count
+        append(contentsOf: text.utf8)
+        var previous: UInt8 = 0x2E
+        var hasStrayDot = false
+        for index in start..<count {
+            let octet = self[index]
+            guard octet >= 0x20, octet != 0x7F else { return false }
+            if octet == 0x2E, previous == 0x2E { hasStrayDot = true }
+            previous = octet
+        }
+        if hasStrayDot || previous == 0x2E, count > start, self[start] != 0x22 {
+            insert(0x22, at: start)
+            append(0x22)
+        }
+        return true
+    }
+
     /// False where a control character stands in the text: it could end the command and begin another.
     fileprivate mutating func appendPathText(_ text: String) -> Bool {
         let start = count

@@ -93,6 +93,27 @@ struct ClientEnvelopeCommandsTests {
             recipient(Self.full, original: "utf-8;é@x") == "RCPT TO:<b@x.example> ORCPT=utf-8;\\x{E9}@x\r\n")
     }
 
+    @Test(
+        "a local part with stray dots is sent in quotes",
+        arguments: [
+            ("aki..mori", "\"aki..mori\""), ("hanako.", "\"hanako.\""), (".a", "\".a\""), ("a.b", "a.b"),
+            ("\"a..b\"", "\"a..b\""),
+        ])
+    func strayDots(_ localPart: String, _ sent: String) {
+        let sender = Mailbox(localPart: localPart, domain: Domain("x.example"))
+        #expect(
+            mail(PeerCapabilities()) { $0.reversePath = .mailbox(sender) }
+                == "MAIL FROM:<\(sent)@x.example>\r\n")
+    }
+
+    @Test("a transaction without SMTPUTF8 has A-labels, whatever the host offers")
+    func undeclaredDomain() {
+        let sender = Mailbox(localPart: "a", domain: Domain("bücher.example"))
+        #expect(
+            mail(Self.full) { $0.reversePath = .mailbox(sender) }
+                == "MAIL FROM:<a@xn--bcher-kva.example> SIZE=42\r\n")
+    }
+
     @Test("a host without SMTPUTF8 gets an international domain as A-labels")
     func internationalDomain() {
         let sender = Mailbox(localPart: "a", domain: Domain("bücher.example"))
