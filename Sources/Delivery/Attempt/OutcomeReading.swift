@@ -29,7 +29,7 @@ struct OutcomeReading: Equatable {
     enum Encryption: Equatable {
         case on
         case off
-        /// The handshake failed, so the host was asked in clear.
+        /// STARTTLS or the handshake failed, so the host was asked in clear.
         case failed(detail: String)
 
         /// What keeps the message from this host, if it is no more than the missing encryption.
@@ -80,6 +80,9 @@ struct OutcomeReading: Equatable {
                 next =
                     isReused
                     ? .newConnection : .nextHost(HostFailure(reply: reply, host: host, isLocalReply: false))
+            case .refused(let reply, _) where isReused && reply.namesSessionLimit:
+                unsettled.append(index)
+                next = .newConnection
             case .refused where recipient.isTooMany(besideAccepted: someoneWasAccepted) && someoneWasTaken:
                 again.append(index)
             case .refused(let reply, _) where recipient.isAboutHost:
@@ -222,6 +225,13 @@ extension Reply {
         if [523, 538].contains(code) { return true }
         if let enhanced, enhanced.subject == 7, [10, 11].contains(enhanced.detail) { return true }
         return text.uppercased().contains("STARTTLS")
+    }
+
+    /// The host accepts no more over this connection. No code is set aside for that, so the text decides.
+    fileprivate var namesSessionLimit: Bool {
+        let text = text.uppercased()
+        return ["SESSION", "CONNECTION"].contains { text.contains($0) }
+            && ["MESSAGES", "MAILS", "TRANSACTIONS", "MESSAGE LIMIT"].contains { text.contains($0) }
     }
 
     fileprivate var mentionsEncryption: Bool {

@@ -53,7 +53,9 @@ extension Dispatcher {
         guard !pending.isEmpty else { return nil }
         let batch = Array(pending.prefix(max(1, min(limit, peer.recipientMaximum ?? limit))))
         pending.removeFirst(batch.count)
-        let transaction = envelope.transaction(for: batch, preflight, peer: peer)
+        var transaction = envelope.transaction(for: batch, preflight, peer: peer)
+        // Otherwise a host that closes at MAIL may always have the message, and no other host is ever tried.
+        transaction.waitsForRecipients = envelope.recipients[batch[0]].progress.attempts > 0
         content.rewind()
         let outcome = await connection.send(transaction, content: content)
         if let failure = (content as? StoredContent)?.failure {
@@ -61,6 +63,9 @@ extension Dispatcher {
             pending.removeAll()
             if !outcome.connectionUsable { leave(&session) }
             return nil
+        }
+        if let code = peer.startTLSRefusal {
+            session.encryption = .failed(detail: "the host answers STARTTLS with \(code)")
         }
         let reading = OutcomeReading(
             outcome, indices: batch, host: session.hostText, isReused: session.messageCount > 0,

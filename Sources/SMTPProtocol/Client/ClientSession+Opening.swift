@@ -89,6 +89,7 @@ extension ClientSession {
         } else if parser.code == 421 {
             fail(.refused(parser.reply, during: "STARTTLS"), &actions)
         } else if target.tls == .may && parser.code >= 400 {
+            offer.capabilities.startTLSRefusal = parser.code
             authenticateOrFinish(now: now, &actions)
         } else {
             refuse(during: "STARTTLS", &actions)
@@ -140,9 +141,11 @@ extension ClientSession {
             actions.append(.authenticate(challenge: nil))
         } else if usable.contains(.plain) {
             state = .authenticating(.plain)
-            sendLine(
-                "AUTH PLAIN ", base64: plainMessage(credentials.user, credentials.password), now: now,
-                &actions)
+            let message = plainMessage(credentials.user, credentials.password)
+            guard message.count <= Self.initialResponseOctets else {
+                return send("AUTH PLAIN\r\n", now: now, &actions)
+            }
+            sendLine("AUTH PLAIN ", base64: message, now: now, &actions)
         } else if usable.contains(.login) {
             state = .authenticating(.loginUser)
             send("AUTH LOGIN\r\n", now: now, &actions)
@@ -167,7 +170,7 @@ extension ClientSession {
             preconditionFailure("AUTH was begun without credentials")
         }
         switch exchange {
-        case .plain where code == 334:  // The host has ignored the initial response.
+        case .plain where code == 334:  // There was no initial response, or the host has ignored it.
             state = .authenticating(.last)
             sendLine(base64: plainMessage(credentials.user, credentials.password), now: now, &actions)
         case .loginUser where code == 334:
@@ -190,6 +193,9 @@ extension ClientSession {
             breakOff(detail: "unexpected reply to AUTH: \(parser.reply)", &actions)
         }
     }
+
+    /// The longest message that fits into `AUTH PLAIN` of 512 octets; a longer one follows the 334 (RFC 4954 §4).
+    private static let initialResponseOctets = 372
 
     /// RFC 4616 §2.
     private func plainMessage(_ user: String, _ password: String) -> [UInt8] {

@@ -54,7 +54,7 @@ struct ClientTransaction: Sendable {
     private var held: [[UInt8]]
     private var isWhole: Bool
     private var encoder = DataEncoder()
-    private var sendsContentWithEnvelope = false
+    private(set) var sendsContentWithEnvelope = false
     /// Chunks, other than the last one, whose reply is owed.
     private var chunksOwed = 0
     /// The final dot or the last chunk has been handed to the shell: the peer may have the message.
@@ -136,6 +136,7 @@ struct ClientTransaction: Sendable {
         }
         // LMTP owes a reply for each accepted recipient, whose number must be known first (RFC 2033 §4.2).
         guard isWhole, !isLMTP, heldOctets <= Self.pipelinedContentOctets else { return }
+        guard !envelope.waitsForRecipients else { return }
         appendChunkCommand(isLast: true, to: &octets)
         owed += 1
         sendsContentWithEnvelope = true
@@ -389,6 +390,9 @@ struct ClientTransaction: Sendable {
     private var heldOctets: Int { held.reduce(0) { $0 + $1.count } }
 
     // MARK: Outcomes
+
+    /// The last chunk was taken back before the shell sent it.
+    mutating func withdrawEnd() { isEndSent = false }
 
     /// Nothing more will be heard: whoever has no answer yet is lost.
     mutating func lose(detail: String) {

@@ -93,6 +93,8 @@ package struct PeerCapabilities: Sendable, Equatable {
     /// LIMITS RCPTMAX and MAILMAX (RFC 9422).
     package var recipientMaximum: Int?
     package var mailMaximum: Int?
+    /// The code with which the peer refused the STARTTLS that it had offered; the session went on in clear.
+    package var startTLSRefusal: UInt16?
     package init() {}
 }
 
@@ -112,6 +114,9 @@ package struct OutboundTransaction: Sendable, Equatable {
 
     package var reversePath: ReversePath
     package var recipients: [Recipient]
+    /// No content is sent before the recipients are answered. That costs a round trip with CHUNKING, and shows
+    /// whether a connection was lost before the peer could have the message.
+    package var waitsForRecipients = false
     package var sizeOctets: Int
     package var body: MailCommand.Body?
     package var smtpUTF8: Bool

@@ -23,6 +23,7 @@ struct OutcomeReadingTests {
         isLocalReply: true)
     static let closing = said(Reply(421, nil, "closing"))
 
+    static let spent = Reply(452, EnhancedStatus(4, 4, 5), "Maximum number of messages per session exceeded.")
     static let full = Reply(452, nil, "full")
     static let starttls = Reply(530, EnhancedStatus(5, 7, 0), "Must issue a STARTTLS command first")
 
@@ -125,6 +126,14 @@ struct OutcomeReadingTests {
                 outcome: .refused(closing.reply, command: "MAIL"),
                 isReused: true,
                 next: .newConnection),
+            Case(
+                name: "a limit per session on an old connection: a new one",
+                outcome: .refused(spent, command: "DATA"), isReused: true, next: .newConnection),
+            Case(
+                name: "a limit per session with 554 does not bounce",
+                outcome: .refused(Reply(554, nil, "too many messages in this session"), command: "MAIL"),
+                isReused: true, next: .newConnection),
+            about(message: spent, "DATA"),
             Case(
                 name: "lost before the dot: next host", outcome: .lost(detail: "reset", afterDot: false),
                 next: .nextHost(lost)),

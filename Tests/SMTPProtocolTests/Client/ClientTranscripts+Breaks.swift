@@ -33,6 +33,12 @@ extension ClientTranscript {
 
             """
 
+    private static var retry: OutboundTransaction {
+        var retry = envelope()
+        retry.waitsForRecipients = true
+        return retry
+    }
+
     static let breaks: [ClientTranscript] = [
         ClientTranscript(
             title: "421 to an idle client ends the session",
@@ -84,6 +90,65 @@ extension ClientTranscript {
                 S: 250 ok
                 > gone
                 * finished unusable: lost gone after dot
+                * close
+                """),
+        ClientTranscript(
+            title: "a peer that is gone at MAIL of a retry has nothing",
+            envelope: retry,
+            text: opening("PIPELINING", "CHUNKING") + """
+                > begin
+                C: MAIL FROM:<a@us.example>
+                C: RCPT TO:<b@mx.example>
+                > gone
+                * finished unusable: lost gone
+                * close
+                """),
+        ClientTranscript(
+            title: "one reply too many to RCPT does not hide the refusal of the message",
+            arrivesTogether: true,
+            text: opening("PIPELINING", "CHUNKING") + """
+                > begin
+                C: MAIL FROM:<a@us.example>
+                C: RCPT TO:<b@mx.example>
+                C: BDAT 21 LAST
+                C: Subject: x
+                C: \("")
+                C: Hello
+                S: 250 ok
+                S: 250 ok
+                S: 250 accepted
+                S: 451 4.7.1 try later
+                * finished unusable: lost the peer sent more replies than commands, and one is a refusal after dot
+                * close
+                """),
+        ClientTranscript(
+            title: "421 behind an acceptance does not undo it",
+            text: opening("PIPELINING", "CHUNKING") + """
+                > begin
+                C: MAIL FROM:<a@us.example>
+                C: RCPT TO:<b@mx.example>
+                C: BDAT 21 LAST
+                C: Subject: x
+                C: \("")
+                C: Hello
+                S: 250 ok
+                S: 250 ok
+                S: 250 queued
+                S: 421 closing
+                * finished usable: delivered 250 queued
+                * close
+                """),
+        ClientTranscript(
+            title: "after one reply too many to RCPT of a retry, no chunk is sent",
+            envelope: retry, arrivesTogether: true,
+            text: opening("PIPELINING", "CHUNKING") + """
+                > begin
+                C: MAIL FROM:<a@us.example>
+                C: RCPT TO:<b@mx.example>
+                S: 250 ok
+                S: 250 ok
+                S: 250 accepted
+                * finished unusable: lost the peer sent a reply without a command
                 * close
                 """),
         ClientTranscript(

@@ -164,6 +164,23 @@ extension ClientTranscript {
                 * ready
                 """),
         ClientTranscript(
+            title: "a password that is too long for the AUTH line follows the 334",
+            target: target(
+                credentials: .init(user: "u", password: String(repeating: "p", count: 372)),
+                allowsClearCredentials: true),
+            text: """
+                > connected
+                S: 220 x
+                C: EHLO us.example
+                S: 250-x
+                S: 250 AUTH PLAIN
+                C: AUTH PLAIN
+                S: 334
+                C: AHUA\(String(repeating: "cHBw", count: 124))
+                S: 235 2.7.0 ok
+                * ready
+                """),
+        ClientTranscript(
             title: "AUTH LOGIN, offered in the old way",
             target: target(credentials: secret, allowsClearCredentials: true),
             text: """
