@@ -140,7 +140,7 @@ extension TLSConfigurationError {
         switch self {
         case .badKey, .keyDoesNotMatch, .keyNotPrivate: true
         case .unreadable(let file, _): file == keyFile
-        case .noIdentity, .wrongOrder, .badCertificate, .badAuthorities, .library: false
+        case .noIdentity, .wrongOrder, .badCertificate, .damagedCertificate, .badAuthorities, .library: false
         }
     }
 }

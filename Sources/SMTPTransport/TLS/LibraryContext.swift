@@ -38,6 +38,7 @@ final class LibraryContext: @unchecked Sendable {
     func use(_ identity: TLSIdentity) throws(TLSConfigurationError) {
         let chain = PEM.certificates(in: identity.certificate)
         guard let leaf = chain.first else { throw identity.certificateProblem(LibraryErrors.take()) }
+        if let damage = PEM.damage(in: identity.certificate, file: identity.name) { throw damage }
         guard leaf.certificate.lend({ SSL_CTX_use_certificate(raw, $0) }) == 1 else {
             throw .badCertificate(name: identity.name, reason: LibraryErrors.take())
         }
@@ -64,6 +65,7 @@ final class LibraryContext: @unchecked Sendable {
 
     /// Trusts these authorities, in PEM, beside those it trusts already.
     func trust(_ authorities: [UInt8]) throws(TLSConfigurationError) {
+        if let damage = PEM.damage(in: authorities, file: "the file of authorities") { throw damage }
         let certificates = PEM.certificates(in: authorities)
         guard !certificates.isEmpty, let store = SSL_CTX_get_cert_store(raw) else {
             throw .badAuthorities(reason: LibraryErrors.take())

@@ -21,6 +21,21 @@ enum PEM {
         return items
     }
 
+    /// The first damaged certificate behind a good one. It would be dropped in silence, with all that follow it.
+    static func damage(in text: [UInt8], file: String) -> TLSConfigurationError? {
+        ERR_clear_error()
+        defer { ERR_clear_error() }
+        var count = 0
+        reading(text) { bio in
+            while let raw = PEM_read_bio_X509(bio, nil, refusePassphrase, nil) {
+                X509_free(raw)
+                count += 1
+            }
+        }
+        guard count > 0, ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE else { return nil }
+        return .damagedCertificate(name: file, place: count + 1, reason: LibraryErrors.take())
+    }
+
     /// The first private key; the caller frees it.
     static func privateKey(in text: [UInt8]) -> OpaquePointer? {
         ERR_clear_error()

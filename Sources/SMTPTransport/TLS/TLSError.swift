@@ -7,6 +7,7 @@ package enum TLSConfigurationError: Error, Equatable, CustomStringConvertible {
     case keyNotPrivate(file: String, mode: UInt32)
     case noIdentity
     case badCertificate(name: String, reason: String)
+    case damagedCertificate(name: String, place: Int, reason: String)
     case badKey(name: String, reason: String)
     case keyDoesNotMatch(name: String)
     /// The key belongs to a later certificate of the file.
@@ -22,6 +23,8 @@ package enum TLSConfigurationError: Error, Equatable, CustomStringConvertible {
             "\(file) has mode 0\(String(mode, radix: 8)): other users can read this key; chmod 600 it"
         case .noIdentity: "a listener with TLS needs at least one certificate"
         case .badCertificate(let name, let reason): "no certificate in \(name): \(reason)"
+        case .damagedCertificate(let name, let place, let reason):
+            "certificate \(place) in \(name) is damaged (\(reason)); copy it again, or remove it from the file"
         case .badKey(let name, let reason): "no usable key for \(name): \(reason)"
         case .keyDoesNotMatch(let name):
             "the key does not belong to the certificate \(name); compare what these print: "

@@ -69,6 +69,17 @@ struct KeyMaterialTests {
         TLSIdentity(certificate: Array(certificate.utf8), key: Array(key.utf8), name: "mx.pem")
     }
 
+    @Test("a damaged certificate in the middle of a chain is named, and not dropped")
+    func damagedChain() {
+        var lines = Self.issuer.split(separator: "\n")
+        lines.remove(at: 3)
+        let chain = [Self.leaf, lines.joined(separator: "\n"), Self.root].joined(separator: "\n")
+        let error = #expect(throws: TLSConfigurationError.self) {
+            try TLSServerContext(settings: TLSServerSettings(identities: [Self.identity(chain)]))
+        }
+        #expect(error?.description.hasPrefix("certificate 2 in mx.pem is damaged") == true)
+    }
+
     struct Case: Sendable, CustomTestStringConvertible {
         let testDescription: String
         let octets: [UInt8]
