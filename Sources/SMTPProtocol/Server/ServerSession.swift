@@ -137,6 +137,9 @@ package struct ServerSession: Sendable {
         return !isInTransaction && held.isEmpty
     }
 
+    /// The receiver has been asked, and has not answered yet.
+    package var isAsking: Bool { if case .asking = state { true } else { false } }
+
     package var isClosed: Bool { if case .closed = state { true } else { false } }
 
     /// `startTLS` was asked for: what comes from now on belongs to the handshake.

@@ -11,6 +11,8 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
     /// Enough for the reply to EHLO and for the end of a message, so that a new session's buffers need not grow.
     private static let outputOctetsUsual = 256
     private static let actionCountUsual = 2
+    /// A client that closes later than this after its last octet has given up waiting, and reads no reply.
+    private static let halfCloseMilliseconds: Int64 = 10_000
 
     let lane: any Lane
     private let connection: Connection
@@ -27,6 +29,7 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
     private var receiverIsFull = false
     private var hasBegun = false
     private var hasEnded = false
+    private var lastInputTime: Timestamp?
     private var timerTime: Timestamp?
     private var pendingExtendedFacts: (ticket: Ticket, facts: ConnectionFacts)?
 
@@ -64,10 +67,18 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
     func received(_ octets: UnsafeRawBufferPointer) {
         // The client would get no 250 for further messages, and would send them again.
         guard connection.sendError == nil else { return close() }
-        session.receive(octets, now: listener.clock(), into: &actions)
+        let now = listener.clock()
+        lastInputTime = now
+        session.receive(octets, now: now, into: &actions)
         perform()
         if !hasBegun { beginSession() }
         flush()
+    }
+
+    /// A client such as `nc -N` half-closes and waits for the replies. Without its 250 it would send the message again.
+    func staysAfterInput() -> Bool {
+        guard session.isAsking, let lastInputTime else { return false }
+        return listener.clock().milliseconds - lastInputTime.milliseconds < Self.halfCloseMilliseconds
     }
 
     func outputDrained() { pauseIfBusy() }
@@ -210,6 +221,7 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
             connection.send(output)
             output.removeAll(keepingCapacity: output.capacity <= Self.outputOctetsKept)
         }
+        if connection.inputHasEnded, !session.isAsking || connection.sendError != nil { return close() }
         pauseIfBusy()
     }
 

@@ -17,10 +17,11 @@ extension Connection {
             setsockopt(descriptor, CInt(IPPROTO_IP), IP_BIND_ADDRESS_NO_PORT, &on, size)
             error = SocketAddress(source, port: 0).pass { bind(descriptor, $0, $1) }
         }
-        if error == 0 { error = destination.pass { connect(descriptor, $0, $1) } }
+        let isBound = error == 0
+        if isBound { error = destination.pass { connect(descriptor, $0, $1) } }
         guard error == 0 || error == EINPROGRESS else {
             Glibc.close(descriptor)
-            throw .systemError(error)
+            throw isBound && error == EADDRNOTAVAIL ? .noLocalPort : .systemError(error)
         }
         self.init(descriptor, on: lane, isConnecting: true)
     }

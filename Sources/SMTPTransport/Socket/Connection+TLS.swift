@@ -44,7 +44,9 @@ extension Connection {
             switch step {
             case .done: continue
             case .needsInput: return sendControlRecords(session)
-            case .closed: close(after: [], .closedByPeer)
+            case .closed:
+                if staysAfterInput() { return }
+                close(after: [], .closedByPeer)
             case .failed(let error): fail(session, error)
             }
         }

@@ -27,6 +27,8 @@ final class Connection {
     /// The error of a failed send. It is reported after the remaining input, which often explains it.
     private(set) var sendError: CInt?
     private var peerHasGone = false
+    /// The peer has half-closed the connection, and the handler still has something to send.
+    private(set) var inputHasEnded = false
 
     /// Takes over a non-blocking socket. `start` must follow.
     init(_ descriptor: CInt, on lane: EventLoopLane, isConnecting: Bool = false) {
@@ -98,8 +100,10 @@ final class Connection {
         if !unsent.isEmpty { wanted.insert(.writable) }
         // A paused connection still has to notice that the peer has gone.
         if isPaused && !peerHasGone { wanted.insert(.onlyChanges) }
+        if inputHasEnded { wanted.subtract([.readable, .onlyChanges]) }
         guard wanted != watched, let watch else { return }
         watched = wanted
+        guard !wanted.isEmpty else { return watch.cancel() }
         if !watch.wait(for: wanted, of: descriptor) {
             self.watch = Watch(on: lane) { _ in self.end(.systemError(ENOMEM)) }
             self.watch?.wait(milliseconds: 0)
@@ -109,7 +113,7 @@ final class Connection {
     private func handle(_ ready: Watch.Conditions) {
         guard state != .connecting else { return finishConnecting() }
         if ready.contains(.writable) { sendUnsent() }
-        guard isOpen, ready.contains(.readable) else { return }
+        guard isOpen, !inputHasEnded, ready.contains(.readable) else { return }
         if isPaused && !peerHasGone { checkPeer() } else { read() }
     }
 
@@ -136,10 +140,19 @@ final class Connection {
         if count > 0 {
             process(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
         } else if count == 0 {
+            if staysAfterInput() { return }
             end(sendError.map(CloseReason.systemError) ?? .closedByPeer)
         } else if errno != EAGAIN && errno != EINTR {
             end(.systemError(errno))
         }
+    }
+
+    /// At the end of the input. Stops reading if the handler keeps the connection.
+    func staysAfterInput() -> Bool {
+        guard sendError == nil, handler?.staysAfterInput() == true else { return false }
+        inputHasEnded = true
+        updateWatch()
+        return true
     }
 
     /// Handles octets that were read from the socket.

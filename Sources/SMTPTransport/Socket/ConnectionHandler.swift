@@ -13,6 +13,8 @@ protocol ConnectionHandler: AnyObject {
     func tlsEstablished(_ facts: TLSFacts)
     /// The socket has accepted all output that was waiting.
     func outputDrained()
+    /// The peer sends no more, but may still read. If the handler returns true, it closes the connection itself.
+    func staysAfterInput() -> Bool
     func timerFired()
     /// Called exactly once, as the last call.
     func closed(_ reason: CloseReason)
@@ -22,6 +24,7 @@ extension ConnectionHandler {
     func connected() {}
     func tlsEstablished(_ facts: TLSFacts) {}
     func outputDrained() {}
+    func staysAfterInput() -> Bool { false }
     func timerFired() {}
 }
 
@@ -30,6 +33,8 @@ enum CloseReason: Error, Equatable, CustomStringConvertible {
     case closedByUs
     case closedByPeer
     case systemError(CInt)
+    /// EADDRNOTAVAIL from connect(2). From bind(2) it means a wrong source address.
+    case noLocalPort
     case tls(TLSError)
 
     /// For logs and delivery reports.
@@ -43,6 +48,8 @@ enum CloseReason: Error, Equatable, CustomStringConvertible {
         case .systemError(EHOSTUNREACH): "no route to host"
         case .systemError(ENETUNREACH): "network is unreachable"
         case .systemError(EADDRNOTAVAIL): "the source address is not ours"
+        case .noLocalPort:
+            "no local port is free (net.ipv4.ip_local_port_range), or no local address fits the destination"
         case .systemError(let code): String(cString: strerror(code))
         case .tls(let error): error.detail
         }

@@ -57,6 +57,23 @@ struct ConnectionTests {
         #expect(end.seen.octets == [1, 2] && end.seen.reasons == [.closedByPeer])
     }
 
+    @Test(
+        "still sends to a peer that has half-closed, and does not keep the loop awake",
+        arguments: [false, true])
+    func halfClose(isPaused: Bool) {
+        end.seen.stays = true
+        end.connection.isPaused = isPaused
+        end.feed([1])
+        end.peerHalfCloses()
+        end.turn(times: 3)
+        #expect(end.seen.octets == [1] && end.connection.inputHasEnded && !end.seen.isClosed)
+        end.connection.setTimer(milliseconds: 20)
+        end.connection.lane.turn(mayWait: true)
+        #expect(end.seen.timers == 1)
+        end.send("250")
+        #expect(end.nextWrite() == Array("250".utf8))
+    }
+
     @Test("delivers the peer's last reply before it reports a failed send")
     func failedSend() {
         end.connection.isPaused = true

@@ -14,6 +14,7 @@ final class ManualConnection {
         var reasons: [CloseReason] = []
         var drains = 0
         var timers = 0
+        var stays = false
 
         var isClosed: Bool { !reasons.isEmpty }
         var errors: [TLSError] { reasons.compactMap { if case .tls(let error) = $0 { error } else { nil } } }
@@ -21,6 +22,7 @@ final class ManualConnection {
         func received(_ input: UnsafeRawBufferPointer) { octets += input }
         func tlsEstablished(_ facts: TLSFacts) { handshakes.append(facts) }
         func outputDrained() { drains += 1 }
+        func staysAfterInput() -> Bool { stays }
         func timerFired() { timers += 1 }
         func closed(_ reason: CloseReason) { reasons.append(reason) }
     }
@@ -65,6 +67,8 @@ final class ManualConnection {
         }
         return octets.isEmpty ? nil : octets
     }
+
+    func peerHalfCloses() { shutdown(peer, CInt(SHUT_WR)) }
 
     /// Not close(2): a child process of another test may hold a copy of the descriptor for a moment.
     func peerHangsUp() { shutdown(peer, CInt(SHUT_RDWR)) }
