@@ -201,7 +201,10 @@ package final class RelayNode: Sendable {
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
-        server = SMTPServer(lanes: lanes, clock: { WallClock.now() })
+        // Timeouts must not follow steps of the wall clock.
+        server = SMTPServer(lanes: lanes) {
+            Timestamp(milliseconds: Int64(DispatchTime.now().uptimeNanoseconds / 1_000_000))
+        }
         certificates = Dictionary(
             uniqueKeysWithValues: plan.listeners.compactMap { listener in
                 listener.tls.map { (listener.configuration.name, TLSServerContextStore($0)) }
