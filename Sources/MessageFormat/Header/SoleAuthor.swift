@@ -7,7 +7,8 @@ import MailValues
 /// the address that stands between the angle brackets.
 func soleAuthor(inFieldValue value: ArraySlice<UInt8>) -> AuthorAddress? {
     func isBlank(_ octet: UInt8) -> Bool { [0x20, 0x09, 0x0D, 0x0A].contains(octet) }
-    let text = value.dropLast(value.reversed().prefix(while: isBlank).count)
+    var text = value.dropLast(value.reversed().prefix(while: isBlank).count)
+    if text.last == 0x3B, !text.contains(0x2C) { text = text.dropLast() }
     guard text.last == 0x3E, let open = text.firstIndex(of: 0x3C),
         text[(open + 1)...].firstIndex(of: 0x3E) == text.endIndex - 1,
         let addresses = plainAddresses(inFieldValue: text[open...]), addresses.count == 1,
@@ -23,9 +24,12 @@ private func lowered(_ octets: ArraySlice<UInt8>) -> [UInt8] { octets.map(\.lowe
 
 /// Whether a name can be shown without showing another address than `address`; both in lower case.
 private func isHarmless(_ name: [UInt8], beside address: [UInt8]) -> Bool {
+    // Without a comma and an `@`, punctuation can neither make a list nor hide an address: `Anna :)`, `Anna 27"`.
+    let isLoneName = !name.contains(0x2C) && !name.contains(0x40)
     var depth = 0
     for octet in name {
         switch octet {
+        case 0x22 where isLoneName, 0x29 where isLoneName && depth == 0, 0x3A where isLoneName: break
         case 0x28: depth += 1
         case 0x29: depth -= 1
         // Quotes that have no end, groups, and what a terminal obeys: readers differ too much.

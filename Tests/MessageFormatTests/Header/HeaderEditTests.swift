@@ -192,7 +192,8 @@ struct HeaderEditTests {
         arguments: [
             "anna@example.org <anna@example.org>", "Anna@Example.ORG <anna@example.org>",
             "Doe, Anna <anna@example.org>", "Doe, Anna (Sales) <anna@example.org>",
-            "Anna [Sales] <anna@example.org>",
+            "Anna [Sales] <anna@example.org>", "Anna: Sales <anna@example.org>", "Anna :) <anna@example.org>",
+            "Anna 27\" <anna@example.org>", "Anna <anna@example.org>;",
             "Doe, Anna\r\n <anna@example.org>", "Anna, (anna@example.org) <anna@example.org> ",
             "M\u{FC}ller, Anna <anna@example.org>",
         ])
