@@ -132,6 +132,26 @@ struct RecipientEntryReader {
         return String(address[..<at])
     }
 
+    /// The local parts of the domain's mail addresses anywhere in a text, if `isMissing` is true for them.
+    func ownLocalParts(in text: ArraySlice<UInt8>, where isMissing: (String) -> Bool) -> [String] {
+        text.indices.filter { text[$0] == 0x40 }.compactMap { at in
+            let before = text[..<at].reversed().prefix { Self.plain[Int($0)] || $0 >= 0x80 || $0 == 0x2A }
+            let start = at - before.count
+            let host = text[(at + 1)...].prefix {
+                Self.plain[Int($0)] && !"{}'+#".utf8.contains($0) || $0 >= 0x80
+            }
+            let address = Self.bare(String(decoding: text[start..<host.endIndex], as: UTF8.self))
+            guard let written = try? localPart(ofOwn: address, line: 0), isMissing(written) else {
+                return nil
+            }
+            // `SIP:anna@example.org` is not a mail address.
+            let lead = String(decoding: text[..<start].suffix(8), as: UTF8.self).lowercased()
+            guard !Self.otherTypes.contains(where: { lead.hasSuffix("\($0):") }) else { return nil }
+            let name = String(written.drop { "#{'\u{201C}\u{201E}\u{2018}\u{AB}".contains($0) })
+            return !name.isEmpty && isMissing(name) ? name : nil
+        }
+    }
+
     /// No client can name such a mailbox but in quotes.
     private func doubt(about localPart: String) -> String? {
         let octets = localPart.utf8
@@ -163,6 +183,13 @@ extension RecipientEntryReader {
             let address = part.dropFirst(5)
             return String(address.utf8.last == UInt8(ascii: "}") ? address.dropLast() : address)
         }
+    }
+
+    /// The list in a row of PowerShell's Format-Table: `Anna   {SMTP:anna@example.org, smtp:a.doe@example.org}`.
+    static func typedList(in row: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        guard let brace = row.firstIndex(of: UInt8(ascii: "{")) else { return nil }
+        let list = RecipientList.trimmed(row[brace...])
+        return typed(String(decoding: list, as: UTF8.self)) == nil ? nil : list
     }
 
     private static func isType(_ word: Substring) -> Bool {

@@ -19,13 +19,31 @@ package struct RecipientList: Sendable, Equatable {
 
     /// Reads the text of a list for `domain`; an address must be of that domain.
     package init(parsing file: [UInt8], domain: Domain) throws(Problem) {
+        // The first octets of .xlsx and .ods, and of .xls.
+        guard !file.starts(with: [0x50, 0x4B, 3, 4]), !file.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) else {
+            throw Problem(
+                line: 1, message: "this is a spreadsheet or an archive, not a text file; save it as CSV")
+        }
         let text = try FileText(file)
         let reader = RecipientEntryReader(domain: domain)
         // Nearly all files have one name a line and nothing else; a million of them should not delay a reload.
         var unusual: [Unusual] = []
+        // Lines like `Scanner #2,anna@example.org`, which may be rows of a table.
+        var cut: [FileText.Line] = []
+        var isScreenTable = false
         for line in text.lines {
-            let entry = Self.trimmed(line.octets)
+            var entry = Self.trimmed(line.octets)
             guard !entry.isEmpty else { continue }
+            if RecipientTable.mayBeCutRow(line, entry) { cut.append(line) }
+            if localParts.isEmpty, unusual.count == 1, !unusual[0].entry.contains(0x40),
+                RecipientEntryReader.isRuler(entry), entry.contains(0x20), unusual[0].entry.contains(0x20)
+            {
+                // The headings of PowerShell's Format-Table, and the ruler below them.
+                unusual = []
+                isScreenTable = true
+                continue
+            }
+            if isScreenTable { entry = RecipientEntryReader.typedList(in: line.octets) ?? entry }
             if let localPart = reader.plainLocalPart(entry) ?? reader.exportedLocalPart(entry) {
                 localParts.append(localPart)
             } else {
@@ -39,7 +57,8 @@ package struct RecipientList: Sendable, Equatable {
         }
         // One odd line among many names was always borne, and makes no table.
         let divided = unusual.count { RecipientTable.hasSeparator($0.entry) }
-        if divided > 0, divided * 2 >= localParts.count + unusual.count {
+        let cutOnly = cut.count { !RecipientTable.hasSeparator(Self.trimmed($0.octets)) }
+        if divided > 0, (divided + cutOnly) * 2 >= localParts.count + unusual.count {
             localParts = []
             try readTable(text, reader)
         } else {
@@ -51,6 +70,8 @@ package struct RecipientList: Sendable, Equatable {
                     try add(entry, each.line, reader)
                 }
             }
+            let read = unusual.map { ($0.line.number, $0.line.octets[..<$0.entry.endIndex]) }
+            noteIgnored(in: read + cut.map { ($0.number, $0.octets) }, reader)
         }
         try judgeWhole(text)
         if doubtsMore > 0, let last = doubts.last {
@@ -103,6 +124,23 @@ package struct RecipientList: Sendable, Equatable {
         }
     }
 
+    /// Names the addresses of the domain that stand in these texts and are not recipients, once for each line.
+    private mutating func noteIgnored(
+        in texts: [(line: Int, octets: ArraySlice<UInt8>)], _ reader: RecipientEntryReader
+    ) {
+        guard !texts.isEmpty else { return }
+        let known = RecipientSet(localParts)
+        var lines: Set<Int> = []
+        for (line, octets) in texts {
+            let ignored = reader.ownLocalParts(in: octets) { known.match($0) == .none }
+            guard !ignored.isEmpty, lines.insert(line).inserted else { continue }
+            let addresses = ignored.map { "\($0)@\(reader.domain)" }.joined(separator: ", ")
+            note(
+                "mail for `\(addresses.printable(limit: 200))` is refused, because it is in a comment or in other "
+                    + "text; give each address its own cell or line, or delete it", line)
+        }
+    }
+
     /// `Recipients of example.org` above a list of addresses.
     private mutating func isTitle(_ unusual: Unusual, of text: FileText) -> Bool {
         let entry = unusual.entry
@@ -139,6 +177,11 @@ package struct RecipientList: Sendable, Equatable {
 
     private mutating func readTable(_ text: FileText, _ reader: RecipientEntryReader) throws(Problem) {
         let table = try RecipientTable(text.lines.lazy.map { ($0, Self.trimmed($0.octets)) }, reader)
+        try addRows(of: table, reader)
+        noteIgnored(in: table.looseTexts, reader)
+    }
+
+    private mutating func addRows(of table: RecipientTable, _ reader: RecipientEntryReader) throws(Problem) {
         switch table.form {
         case .list:
             let heading = table.loneHeading
@@ -235,8 +278,13 @@ package struct RecipientList: Sendable, Equatable {
     static func trimmed(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         // A `#` inside an address is legal (RFC 5322 §3.2.3), so a comment begins a line or follows a space.
         var line = line
-        for index in line.indices where line[index] == UInt8(ascii: "#") {
-            if index == line.startIndex || line[index - 1] == 0x20 || line[index - 1] == 0x09 {
+        var isQuoted = false
+        for index in line.indices {
+            if line[index] == UInt8(ascii: "\"") {
+                isQuoted = !isQuoted && line[(index + 1)...].contains(UInt8(ascii: "\""))
+            } else if line[index] == UInt8(ascii: "#"), !isQuoted,
+                index == line.startIndex || line[index - 1] == 0x20 || line[index - 1] == 0x09
+            {
                 line = line[..<index]
                 break
             }

@@ -21,6 +21,8 @@ struct RecipientTable {
 
     let rows: [Row]
     let form: Form
+    /// Comments and cells that may hold an address which is not read. Login names are not among them.
+    let looseTexts: [(line: Int, octets: ArraySlice<UInt8>)]
     /// Cells of the line with the headings.
     private let width: Int?
 
@@ -44,6 +46,28 @@ struct RecipientTable {
         return false
     }
 
+    /// Whether the comment after `entry` looks like the rest of a row: `Scanner #2,anna@example.org`.
+    static func mayBeCutRow(_ line: FileText.Line, _ entry: ArraySlice<UInt8>) -> Bool {
+        let rest = line.octets[entry.endIndex...]
+        return rest.contains(0x40) && !entry.contains(0x40) && isTight(rest) && hasSeparator(rest)
+    }
+
+    /// Whether text follows the first `#` without a space, as in `#2` and `#N/A`.
+    private static func isTight(_ comment: ArraySlice<UInt8>) -> Bool {
+        comment.drop { $0 != UInt8(ascii: "#") }.dropFirst().first.map { $0 != 0x20 } ?? false
+    }
+
+    /// The cells of a row that continues after a `#`; nil: the `#` begins a comment.
+    private static func cells(
+        continuing entry: ArraySlice<UInt8>, on line: FileText.Line, _ separator: UInt8, isShort: Bool
+    ) -> [ArraySlice<UInt8>]? {
+        let rest = line.octets[entry.endIndex...]
+        guard rest.contains(separator), rest.contains(UInt8(ascii: "#")) else { return nil }
+        let hidesAddress = rest.contains(0x40) && !entry.contains(0x40)
+        guard isTight(rest) ? isShort || hidesAddress : isShort && hidesAddress else { return nil }
+        return cells(of: line.octets[entry.startIndex...], separator)
+    }
+
     /// The entries of a line with several addresses; nil: it holds one, or something else.
     static func addresses(on entry: ArraySlice<UInt8>) -> [ArraySlice<UInt8>]? {
         guard hasSeparator(entry) else { return nil }
@@ -58,18 +82,40 @@ struct RecipientTable {
     init(
         _ lines: some Sequence<(FileText.Line, ArraySlice<UInt8>)>, _ reader: RecipientEntryReader
     ) throws(FileText.Problem) {
-        let lines = lines.filter { !$0.1.isEmpty }
-        let divided = lines.lazy.map(\.1).filter(Self.hasSeparator).prefix(Self.linesJudged)
-        let separator = Self.separator(of: Array(divided))
+        let lines = Array(lines)
+        let divided = Array(lines.lazy.map(\.1).filter(Self.hasSeparator).prefix(Self.linesJudged))
+        let separator = Self.separator(of: divided)
+        let usualWidth = divided.first.flatMap { Self.cells(of: $0, separator)?.count } ?? 0
         var rows: [Row] = []
+        var comments: [(line: Int, octets: ArraySlice<UInt8>)] = []
         for (line, entry) in lines {
+            // A comment may end the line or a cell.
+            if let mark = line.octets.firstIndex(of: UInt8(ascii: "#")), line.octets[mark...].contains(0x40) {
+                let start = line.octets[..<mark].lastIndex(of: separator) ?? line.octets.startIndex
+                comments.append((line.number, line.octets[start...]))
+            }
+            guard !entry.isEmpty else { continue }
             guard let cells = Self.cells(of: entry, separator) else {
                 throw .init(line: line.number, message: "a quotation mark is not closed")
             }
-            rows.append(Row(line: line, cells: cells))
+            let whole = Self.cells(continuing: entry, on: line, separator, isShort: cells.count < usualWidth)
+            rows.append(Row(line: line, cells: whole ?? cells))
         }
         self.rows = rows
         (form, width) = try Self.form(of: rows)
+        looseTexts = (comments + Self.looseCells(of: rows)).sorted { $0.line < $1.line }
+    }
+
+    private static func looseCells(of rows: [Row]) -> [(line: Int, octets: ArraySlice<UInt8>)] {
+        let titles = rows.prefix { row in !row.cells.contains { $0.contains(0x40) } }
+        let headings = titles.last { $0.cells.count > 1 }?.cells ?? []
+        let logins = headings.indices.filter { RecipientHeading.isLogin(text(of: headings[$0])) }
+        return rows.flatMap { row in
+            row.cells.enumerated().filter { column, cell in
+                cell.contains(0x40) && !logins.contains(column)
+                    && (cell.first == UInt8(ascii: "{") || !RecipientEntryReader.isPlainAddress(cell))
+            }.map { (line: row.line.number, octets: $0.element) }
+        }
     }
 
     /// The one that divides most lines.
@@ -90,12 +136,18 @@ struct RecipientTable {
             if entry[index] == UInt8(ascii: "\"") {
                 isQuoted.toggle()
             } else if entry[index] == separator && !isQuoted {
-                cells.append(RecipientList.trimmed(entry[start..<index]))
+                cells.append(cell(entry[start..<index]))
                 start = index + 1
             }
         }
-        cells.append(RecipientList.trimmed(entry[start...]))
+        cells.append(cell(entry[start...]))
         return isQuoted ? nil : cells
+    }
+
+    /// `""` is an empty cell.
+    private static func cell(_ octets: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        let cell = RecipientList.trimmed(octets)
+        return cell.elementsEqual("\"\"".utf8) ? cell.prefix(0) : cell
     }
 
     // MARK: Which cells

@@ -87,4 +87,33 @@ struct RecipientExportTests {
                 ["anna"]),
         ])
     func columns(_ sample: Case) throws { try check(sample) }
+
+    @Test(
+        "an address of the domain is a recipient, or a warning names its line",
+        arguments: [
+            Case(
+                "# in a name", "Name,mail\nScanner #2,anna@example.org\nBob,bob@example.org\n",
+                ["anna", "bob"]),
+            Case("# in most names", "Name,mail\nA #1,a@example.org\nB #2,b@example.org\n", ["a", "b"]),
+            Case("# in quotes", "Name,Desk,mail\n\"Bob\",\"Desk #4\",\"bob@example.org\"\n", ["bob"]),
+            Case("#N/A", "Name\tRoom\tmail\nAnna\t#N/A\tanna@example.org\n", ["anna"]),
+            Case(
+                "# first", "No;Name;mail\n#1;Anna;anna@example.org\n2;Bob;bob@example.org\n", ["bob"],
+                doubts: [2]),
+            Case(
+                "a comment", "Name,mail\nBob,bob@example.org # or, anna@example.org\n", ["bob"], doubts: [2]),
+            Case("a row in a list", "bob\nScanner #2,anna@example.org\n", ["bob", "Scanner"], doubts: [2]),
+            Case("a comment in a list", "bob\n#anna@example.org\n", ["bob"]),
+            Case("other text", "Note,mail\nalso anna@example.org,bob@example.org\n", ["bob"], doubts: [2]),
+            Case(
+                "Format-Table",
+                "\nName   EmailAddresses\n----   --------------\n"
+                    + "Doe, Anna   {SMTP:anna@example.org, smtp:rob@example.org}\nBob    {SMTP:bob@example.org}\n",
+                ["anna", "rob", "bob"]),
+            Case(
+                "empty cells in quotes",
+                "\"Name\",\"mail\",\"proxyAddresses\"\n\"Anna\",\"anna@example.org\",\"\"\n\"Guest\",,\"\"\n",
+                ["anna"]),
+        ])
+    func losesNobody(_ sample: Case) throws { try check(sample) }
 }

@@ -116,6 +116,7 @@ struct RecipientListFormTests {
     @Test(
         "what could mean two things is refused, with its line and a remedy",
         arguments: [
+            Refusal("PK\u{3}\u{4}\0", 1, "save it as CSV"),
             Refusal("*\n", 1, "recipients: any"),
             Refusal("@example.org OK\n", 1, "recipients: any"),
             Refusal("anna\nbob smith\n", 2, "without spaces"),
