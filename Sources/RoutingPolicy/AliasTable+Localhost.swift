@@ -7,10 +7,17 @@ extension Domain {
     /// elsewhere another one.
     package var isLocalhost: Bool {
         if self == .localhost || name == "localhost.localdomain" { return true }
-        switch isLiteral ? literalAddress : IPAddress(name) {
-        case .v4(let bits)?: return bits >> 24 == 127
-        case .v6(high: 0, low: 1)?: return true
-        default: return false
+        return (isLiteral ? literalAddress : IPAddress(name))?.isLocalhost ?? false
+    }
+}
+
+extension IPAddress {
+    /// Whether this is a loopback address.
+    package var isLocalhost: Bool {
+        switch self {
+        case .v4(let bits): bits >> 24 == 127
+        case .v6(high: 0, low: 1): true
+        default: false
         }
     }
 }

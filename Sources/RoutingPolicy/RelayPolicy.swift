@@ -13,6 +13,7 @@ package final class RelayPolicy: Sendable {
 
     private let postmaster: Mailbox
     private let abuse: Mailbox
+    private let machineNames: Set<Domain>
     private let networks: NetworkSet
     private let sharedNetworks: [SharedNetwork]
     private let fingerprints: Set<String>
@@ -25,6 +26,7 @@ package final class RelayPolicy: Sendable {
         aliases = AliasTable(settings)
         postmaster = settings.postmaster
         abuse = settings.abuse ?? settings.postmaster
+        machineNames = settings.machineNames
         networks = settings.networks
         sharedNetworks = settings.sharedNetworks
         fingerprints = Set(settings.certificateFingerprints.map(Self.plainFingerprint))
@@ -81,7 +83,8 @@ package final class RelayPolicy: Sendable {
             }
         }
         guard let account = client.account, let mailbox = sender.mailbox else { return nil }
-        return mayAccount(account, sendAs: mailbox) ? nil : Replies.notYourAddress
+        if mayAccount(account, sendAs: mailbox) { return nil }
+        return accounts[account] == nil ? Replies.noSenders : Replies.notYourAddress
     }
 
     /// Whether an account may write `mailbox` as sender or author (RFC 6409 §6.1).
@@ -108,7 +111,21 @@ package final class RelayPolicy: Sendable {
             return ownDecision(recipient, directory: directory, client: client)
         }
         if aliases.isOwnHost(mailbox.domain) { return hostDecision(recipient, client: client) }
+        if client.listener != .mx, let readers = readers(atMachine: mailbox), let right = right(of: client) {
+            return .acceptAlias(right, readers: readers)
+        }
         return foreignDecision(recipient, sender: sender, client: client)
+    }
+
+    /// The targets of an alias at one of the machine's names. Nil for other addresses, which are routed as usual.
+    private func readers(atMachine mailbox: Mailbox) -> [Mailbox]? {
+        let domain = mailbox.domain
+        guard machineNames.contains(domain), !aliases.isOwnHost(domain), !isRelayDomain(domain),
+            routes.configuredRoute(for: domain) == nil
+        else { return nil }
+        // A name with a dot may have mailboxes elsewhere, so `*` does not apply to it.
+        let readers = aliases.readers(of: mailbox.localPart, orOthers: !domain.name.utf8.contains(0x2E))
+        return readers.isEmpty ? nil : readers
     }
 
     /// A name at this host, where nobody has a mailbox: a role, or an alias.
@@ -130,6 +147,7 @@ package final class RelayPolicy: Sendable {
     /// Who reads the reports about a message of this sender: the postmaster for users of this machine whom no alias
     /// leads anywhere, because their mail would come back here. Never none.
     package func reportReaders(of sender: Mailbox) -> [Mailbox] {
+        if let readers = readers(atMachine: sender) { return readers }
         let isLost = aliases.isDeadEnd(sender) && routes.configuredRoute(for: sender.domain) == nil
         return aliases.readers(of: isLost ? postmaster : sender)
     }
@@ -265,11 +283,15 @@ package final class RelayPolicy: Sendable {
         package static let badAddress = Reply(553, EnhancedStatus(5, 1, 3), "Bad recipient address")
         package static let notYourAddress = Reply(
             553, EnhancedStatus(5, 7, 1), "Sender address not owned by this account")
+        package static let noSenders = Reply(
+            553, EnhancedStatus(5, 7, 1),
+            "Sender address not owned by this account: no senders are listed for this login")
         package static let notYourName = Reply(
             550, EnhancedStatus(5, 7, 1), "From does not name this account")
         package static let authenticationRequired = Reply(
             530, EnhancedStatus(5, 7, 0), "Authentication required")
-        package static let notInside = Reply(550, EnhancedStatus(5, 7, 1), "Not for this network")
+        package static let notInside = Reply(
+            550, EnhancedStatus(5, 7, 1), "Not for this network: the client address is not in relay.networks")
     }
 }
 

@@ -4,6 +4,8 @@ package import MailValues
 package struct RelaySettings: Sendable {
     /// Our own name, as the greeting says it.
     package var hostname: Domain
+    /// The machine's names in the operating system. Local programs append them to names such as `root`.
+    package var machineNames: Set<Domain> = []
     /// Addresses that reach us, for literals like `postmaster@[192.0.2.1]`.
     package var ownAddresses: Set<IPAddress> = []
     /// Who reads what comes for `<postmaster>`; has no default.

@@ -50,10 +50,10 @@ struct ConfigurationSafetyTests {
                 "listeners: [{kind: inside, address: 127.0.0.1:25, min-tls: 1.0}]",
                 "with `relay.networks` listed"),
             Case(
-                "relay: {networks: [10.0.0.0/8]}\nlisteners: [{kind: inside, address: 127.0.0.1:25, min-tls: 1.0}]",
+                "relay: {networks: [127.0.0.1]}\nlisteners: [{kind: inside, address: 127.0.0.1:25, min-tls: 1.0}]",
                 "warning: the listener `inside` allows TLS 1.0"),
             Case(
-                "relay: {networks: [10.0.0.0/8]}\nlisteners: [{kind: inside, address: 127.0.0.1:25, allow-clear-authentication: true}]",
+                "relay: {networks: [127.0.0.1]}\nlisteners: [{kind: inside, address: 127.0.0.1:25, allow-clear-authentication: true}]",
                 "warning: the listener `inside` allows AUTH without TLS"),
             Case(
                 "listeners: [{kind: mx, address: 127.0.0.1:25, allow-clear-authentication: yes}]", "error: "),
@@ -103,6 +103,9 @@ struct ConfigurationSafetyTests {
                 "warning: the listener `mx` cannot use 0.0.0.0:7948, because the cluster (five ports from `cluster.port`) uses"
             ),
             Case("listeners: [{kind: mx, address: 127.0.0.1:7948}]", nil),
+            Case(
+                "relay: {networks: [10.0.0.0/8]}\nlisteners: [{kind: inside, address: 127.0.0.1:25}]",
+                "`relay.networks` does not contain loopback"),
             Case(
                 "admin: {metrics: 127.0.0.1:9125}\ncluster: {address: 127.0.0.1, port: 9123}\n"
                     + "listeners: [{kind: mx, address: 127.0.0.1:25}]",

@@ -26,10 +26,15 @@ extension ConfigurationReader {
         let names = Set(own.map(\.alias.name))
         let listed = entries.filter { !names.contains($0.alias.name) }
         configuration.relay.aliases = own.map(\.alias) + listed.map(\.alias)
+        configuration.relay.machineNames = MachineNames.read(paths.files, for: configuration.relay)
 
         let table = AliasTable(configuration.relay)
+        let unlisted = UnlistedTargets(configuration.relay)
+        checkRoles(configuration.relay, unlisted, top)
         for (alias, place) in own {
-            for problem in table.problems(of: alias) { problems.warning(at: place, "`aliases`: \(problem)") }
+            for problem in table.problems(of: alias) + unlisted.problems(of: alias) {
+                problems.warning(at: place, "`aliases`: \(problem)")
+            }
         }
         // A host name that is missing is an error already.
         if configuration.hostname.name != "invalid", table.isDeadEnd(configuration.postmaster),
@@ -40,11 +45,36 @@ extension ConfigurationReader {
                 "`postmaster` is an address at this node, where nobody has a mailbox; use another address, or add an alias for it"
             )
         }
-        // Nearly every system's file has entries for postmaster and abuse, so these cause no warning.
-        let found = listed.filter { !AliasTable.isRole($0.alias.name) }.flatMap { entry in
-            table.problems(of: entry.alias).map { AliasFile.Problem(line: entry.line, message: $0) }
+        // Nearly every system's file has `postmaster: root`, so a role causes a warning only if it names another address.
+        let found = listed.filter { entry in
+            guard AliasTable.isRole(entry.alias.name) else { return true }
+            let readers = table.readers(of: entry.alias.name, orOthers: false)
+            return entry.alias.addresses.contains { !readers.contains($0) }
+        }.flatMap { entry in
+            (table.problems(of: entry.alias) + unlisted.problems(of: entry.alias)).map {
+                AliasFile.Problem(line: entry.line, message: $0)
+            }
         }
         warn(found, path, at: top.place(of: "aliases-file"))
+    }
+
+    private func checkRoles(_ relay: RelaySettings, _ unlisted: UnlistedTargets, _ top: Section) {
+        let place = top.place(of: "postmaster")
+        let host = relay.hostname.name
+        if relay.postmaster.description == "postmaster@example.org", host.contains("."),
+            !".\(host)".hasSuffix(".example.org")
+        {
+            problems.warning(
+                at: place,
+                "`postmaster` is still the example postmaster@example.org, so mail for root and postmaster goes to "
+                    + "that domain; set it to your own address")
+        }
+        if let problem = unlisted.problem(of: relay.postmaster) {
+            problems.warning(at: place, "`postmaster`: \(problem)")
+        }
+        if let problem = relay.abuse.flatMap(unlisted.problem(of:)) {
+            problems.warning(at: problems.places["relay.abuse"] ?? place, "`relay.abuse`: \(problem)")
+        }
     }
 
     private func readAlias(_ name: String, _ key: Place, _ section: Section) -> Alias? {
@@ -107,5 +137,35 @@ extension ConfigurationReader {
             problems.warning(
                 at: place, "\(path): \(found.count - Self.problemsShown) more problems like these")
         }
+    }
+}
+
+/// Finds targets in a relay domain that its list of recipients does not contain. They are often typing errors.
+private struct UnlistedTargets {
+    private let hostname: Domain
+    private var domains = DomainTable<RecipientDirectory>()
+
+    init(_ relay: RelaySettings) {
+        hostname = relay.hostname
+        for domain in relay.relayDomains { domains.insert(domain.recipients, for: domain.pattern) }
+    }
+
+    func problems(of alias: Alias) -> [String] { alias.addresses.compactMap(problem(of:)) }
+
+    func problem(of target: Mailbox) -> String? {
+        guard target.domain != hostname, !target.domain.isLocalhost,
+            !AliasTable.isRole(target.localPart.lowercased()),
+            case .listed(let recipients)? = domains.value(for: target.domain),
+            recipients.match(target.localPart) == .none
+        else { return nil }
+        return
+            "`\(target.description.printable(limit: 80))` is not among the recipients of \(target.domain); "
+            + "correct the address, or add it there"
+    }
+}
+
+extension Alias {
+    fileprivate var addresses: [Mailbox] {
+        targets.compactMap { if case .address(let mailbox) = $0 { mailbox } else { nil } }
     }
 }

@@ -29,6 +29,7 @@ extension ConfigurationReader {
             }
             checkAuthentication(listener, section, configuration)
             checkRights(listener, section, configuration.relay)
+            checkLoopback(listener, section, configuration.relay)
             checkTimeouts(listener, section, configuration.filter)
             configuration.listeners.append(listener)
         }
@@ -127,6 +128,23 @@ extension ConfigurationReader {
         problems.warning(
             at: place,
             "\(listener.label) allows \(what), which is unsafe; remove `\(name)` if no client needs it")
+    }
+
+    /// Warns if only this machine can connect to an `inside` listener, and `relay.networks` lists only others.
+    private func checkLoopback(_ listener: ListenerConfiguration, _ section: Section, _ relay: RelaySettings)
+    {
+        let addresses = listener.endpoints.map(\.address)
+        guard listener.kind == .inside, !relay.networks.isEmpty, !problems.hasErrors,
+            !listener.offersAuthentication,
+            listener.proxyPeers.isEmpty, listener.xclientPeers.isEmpty, addresses.allSatisfy(\.isLocalhost),
+            !relay.networks.all.contains(where: {
+                $0.address.isLocalhost || addresses.contains(where: $0.contains)
+            })
+        else { return }
+        problems.warning(
+            at: section.place,
+            "\(listener.label) refuses mail from cron and other programs on this machine, because "
+                + "`relay.networks` does not contain loopback; add 127.0.0.1 and \"::1\"")
     }
 
     /// Warns if no client may send through an `inside` listener. An earlier error may be the cause, so then

@@ -5,8 +5,8 @@ extension Configuration {
     /// These are read after `relay` and `routes`, which determine the local names that need no alias.
     static var aliasSettings: SettingTable<Self> {
         let example = """
-            #root: admin@example.org
-            #backup: [root, storage@example.org]
+            #root: anna@example.org
+            #backup: [root, bob@example.org]
             #"*": postmaster@example.org
             """
         return SettingTable<Self> {
@@ -26,6 +26,8 @@ extension Configuration {
                 and `relay.abuse`.
                 - `*` matches all other names, but only for clients that may relay. Without it, such mail is refused \
                 with 550.
+                - On `inside` and `submission` listeners, aliases also apply at the machine's own short and full name \
+                (from /etc/hostname and /etc/hosts; not /etc/mailname). `*` does not apply at the full name.
                 If `hostname` is in `relay.domains`, the recipients listed there need no alias.
                 """, showing: [.yaml(example)]
             ) { top, name, configuration in

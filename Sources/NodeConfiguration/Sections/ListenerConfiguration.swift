@@ -101,7 +101,9 @@ extension ListenerConfiguration {
             Setting(
                 "xclient-from", list: \.xclientPeers, proxy,
                 """
-                addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy must send the \
+                addresses of proxies that may send XCLIENT; its LOGIN counts as a login. It may send as the \
+                senders of the account with that name; without such an account, only as the login itself, if that \
+                is an address. A proxy must send the \
                 client's address (ADDR). Otherwise its client may send XCLIENT too, and claim any login
                 """)
             Setting(
