@@ -102,6 +102,9 @@ extension YamlError {
                 return ConfigurationProblem(
                     .error, line: place.line, column: place.column, "not YAML: \(text); \(letter.advice)")
             }
+            if let remedy = SyntaxRemedy.find(on: mark.line, in: yaml) {
+                return problem(mark, "not YAML: \(text); \(remedy)")
+            }
             let outer = context.map { ", \($0.text) (line \($0.mark.line))" } ?? ""
             return problem(mark, "not YAML: \(text)\(outer)")
         case .duplicatedKeysInMapping(let names, let context):

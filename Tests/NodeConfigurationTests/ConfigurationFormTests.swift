@@ -74,6 +74,12 @@ struct ConfigurationFormTests {
                 "did you mean `mail.example.org:587`?"),
             Case("routes: {default: {smarthost: \"smtp://mail.example.org:587\"}}", "`mail.example.org:587`"),
             Case("admin: {metrics: \"localhost:9125\"}", "did you mean `127.0.0.1:9125`?"),
+            Case(
+                "routes:\n  default:\n    smarthost: [mail.example.org]:587", "mean `mail.example.org:587`?"),
+            Case("relay:\n  networks: [127.0.0.0/8, [::1]/128]", "did you mean `\"::1/128\"`?"),
+            Case(
+                "relay:\n  domains:\n    a.org:\n      recipients: file: a.csv", "`recipients: {file: a.csv}`"
+            ),
             Case("limits: {message-size: 50M}", "did you mean `50MiB`?"),
             Case("admin: {metrics: “127.0.0.1:9125”}", "did you mean `127.0.0.1:9125`?"),
             Case("admin: {metrics: “127.0.0.1:9125”}", "a typographic quotation mark (U+201C): type `\"`"),

@@ -42,9 +42,10 @@ package struct PlanReader {
         }
         let user = Privileges.userName
         let whom = user == configuration.user ? "\(user), which the node runs as," : "\(user)"
+        let sudo = user == configuration.user ? "" : "; if it has access already, run this command with sudo"
         note(
             .error, setting,
-            "the user \(whom) may not read \(file); run `chown \(configuration.user) \(file)`, and give that user access to the directory"
+            "the user \(whom) may not read \(file); run `chown \(configuration.user) \(file)`, and give that user access to the directory\(sudo)"
         )
         return false
     }

@@ -61,3 +61,24 @@ enum TabIndent {
         return nil
     }
 }
+
+/// Proposes the YAML form of values that are often written as in Postfix, or on one line.
+enum SyntaxRemedy {
+    static func find(on number: Int, in text: String) -> String? {
+        let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        guard lines.indices.contains(number - 1), lines[number - 1].utf8.count <= 1_000 else { return nil }
+        let line = lines[number - 1].prefix { $0 != "#" }
+        if let match = line.firstMatch(of: #/[\s,\[]\[([\w.:\-]+)\]([:/]\d+)?/#),
+            let end = match.2 ?? (match.1.hasPrefix("::") ? "" : nil)
+        {
+            let host = match.1
+            guard host.contains(":") else { return "did you mean `\(host)\(end)`?" }
+            return end.first == ":"
+                ? "did you mean `\"[\(host)]\(end)\"`?" : "did you mean `\"\(host)\(end)\"`?"
+        }
+        guard let match = line.firstMatch(of: #/([\w.\-]+): +(file|smarthost|lmtp): +([^\s,}]+)/#) else {
+            return nil
+        }
+        return "did you mean `\(match.1): {\(match.2): \(match.3.printable(limit: 200))}`?"
+    }
+}

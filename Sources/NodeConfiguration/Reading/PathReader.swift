@@ -25,7 +25,8 @@ struct PathReader {
     static func closed(_ folder: String, _ path: String) -> String {
         let cause = "the user \(Privileges.userName) may not enter \(folder)"
         guard folder.contains("/letsencrypt") else {
-            return "\(cause), which contains \(path); grant access (chmod o+x, or a group), or copy the file"
+            return "\(cause), which contains \(path); run this command with sudo, or, if the node runs as "
+                + "that user, copy the file to a directory that it may enter"
         }
         return
             "\(cause), which certbot restricts to root; let a deploy hook copy the files after each renewal; "

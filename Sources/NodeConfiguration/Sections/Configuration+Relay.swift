@@ -70,8 +70,9 @@ extension Configuration {
             custom: "domains",
             """
             Domains for which the node accepts mail from any client. `.example.org` means all subdomains.
-            - recipients: a list (`user` or `user@domain`), `file:` with one recipient per line, or `any`. The file \
-            may also be an Active Directory export or a table with a column of addresses. `any` also accepts mail \
+            - recipients: a list (`user` or `user@domain`), `{file: PATH}` with one recipient per line, or `any`. The file \
+            may also be an Active Directory export or a table with a column of addresses. Login names \
+            (UserPrincipalName) and SIP addresses in it are not recipients. `any` also accepts mail \
             for recipients that do not exist; the bounces go to forged senders.
             - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
             Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.

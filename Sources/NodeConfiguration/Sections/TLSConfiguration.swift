@@ -45,11 +45,14 @@ package struct TLSConfiguration: Sendable, Equatable {
             Setting(
                 comment: """
                     Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each \
-                    renewal. Put this command in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, \
-                    and give that file mode 0755:
+                    renewal. Put these commands in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, \
+                    and give that file mode 0755. certbot runs it for every certificate of the machine:
+                    [ "$RENEWED_LINEAGE" = /etc/letsencrypt/live/mx.example.org ] || exit 0
                     install -o chappe -m 600 "$RENEWED_LINEAGE/fullchain.pem" /etc/chappe/tls/mx.example.org.crt &&
                     install -o chappe -m 600 "$RENEWED_LINEAGE/privkey.pem" /etc/chappe/tls/mx.example.org.key &&
                     chappe reload
+                    To make the first copy, run as root:
+                    RENEWED_LINEAGE=/etc/letsencrypt/live/mx.example.org /etc/letsencrypt/renewal-hooks/deploy/chappe
                     """)
             Setting(
                 "client-authorities", optional: \.clientAuthoritiesFile, .file(),
