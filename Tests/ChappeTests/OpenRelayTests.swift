@@ -45,6 +45,16 @@ struct OpenRelayTests {
         #expect(run.output.split(separator: "\n").contains("percent hack at our domain"))
     }
 
+    @Test(
+        "only a client that is not loopback proves an open relay", arguments: [[], ["--as", "198.51.100.1"]])
+    func loopback(_ arguments: [String]) async throws {
+        let host = ScriptedHost { line, _ in line == "DATA" ? "354 go on" : "250 ok" }
+        let run = try await run(host, arguments)
+        #expect(run.outcome == .refused)
+        #expect(run.output.contains("ran from loopback") == arguments.isEmpty)
+        #expect(run.output.contains("THIS IS AN OPEN RELAY") != arguments.isEmpty)
+    }
+
     @Test("a refusal at the end of data is a refusal")
     func endOfData() async throws {
         let host = ScriptedHost { line, inData in

@@ -41,6 +41,10 @@ struct AccountAddCommand: ScreenCommand {
                 "--iterations must be from \(ScramVerifier.iterationsLeast) to \(ScramVerifier.iterationsMost)"
             )
         }
+        for sender in senders where sender.hasPrefix("*@") {
+            let meant = sender == "*@*" ? "'*'" : sender.dropFirst()
+            throw ValidationError("\"\(sender)\" would allow only a mailbox named *: use --sender \(meant)")
+        }
         for sender in senders where !AccountFile.isSender(sender) || SenderScope([sender]) == nil {
             throw ValidationError(
                 "\"\(sender)\" is not a valid sender: use user@example.org, @example.org, .example.org or *")

@@ -77,12 +77,13 @@ struct OpenRelayCommand: ScreenCommand {
         guard results[0].verdict != .unreachable else {
             throw Complaint("cannot talk to \(host) port \(port): \(results[0].reply)", .unreachable)
         }
+        let isLocal = stranger == nil && (attack.source ?? address).isLocalhost
         let tricks = OpenRelayTricks.all.map { trick in
             { @Sendable in attack.attempt(trick, parties, as: stranger) }
         }
         results += Attacks(sessions: sessions, progressLine: ProgressLine(on: screen)).run(
             tricks + tenants(facts, attack, parties, on: screen))
-        try SelftestPage.tell(results, form, on: screen)
+        try SelftestPage.tell(results, isLocal: isLocal, form, on: screen)
         return SelftestPage.outcome(results)
     }
 

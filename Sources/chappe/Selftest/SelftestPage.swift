@@ -9,13 +9,16 @@ enum SelftestPage {
         var results: [RelayAttack.Result]
     }
 
-    static func tell(_ results: [RelayAttack.Result], _ form: OutputOptions, on screen: Screen) throws {
+    /// - Parameter isLocal: the node saw a loopback address as the client.
+    static func tell(
+        _ results: [RelayAttack.Result], isLocal: Bool, _ form: OutputOptions, on screen: Screen
+    ) throws {
         let attempts = results.filter { !$0.isControl }
         let accepted = attempts.filter { $0.verdict == .accepted }.count
         try screen.answer(
             form, Document(tried: attempts.count, accepted: accepted, results: results), rows: results,
             brief: attempts.filter { $0.verdict == .accepted }.map { Table.harmless($0.name) },
-            page: form.lines(table(results)) + verdict(results))
+            page: form.lines(table(results)) + verdict(results, isLocal: isLocal))
     }
 
     static func outcome(_ results: [RelayAttack.Result]) -> Outcome {
@@ -36,14 +39,20 @@ enum SelftestPage {
         return table
     }
 
-    static func verdict(_ results: [RelayAttack.Result]) -> [String] {
+    static func verdict(_ results: [RelayAttack.Result], isLocal: Bool) -> [String] {
         let attempts = results.filter { !$0.isControl }
         let accepted = attempts.filter { $0.verdict == .accepted }.count
         let unsure = attempts.filter { $0.verdict != .accepted && $0.verdict != .refused }.count
         var lines = [
             "\(Wording.count(attempts.count, "trick")) tried, \(accepted) accepted, \(unsure) inconclusive"
         ]
-        if accepted > 0 {
+        if accepted > 0, isLocal {
+            lines.append(
+                """
+                The test ran from loopback, which `relay.networks` usually trusts, so this does not prove an open \
+                relay. Run it from a machine outside `relay.networks`, or use --as.
+                """)
+        } else if accepted > 0 {
             lines.append("THIS IS AN OPEN RELAY: untrusted clients can send mail through it.")
         }
         if attempts.contains(where: { $0.verdict == .turnedAway }) {
