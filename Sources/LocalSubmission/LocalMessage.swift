@@ -32,27 +32,25 @@ package struct LocalMessage: Sendable, Equatable {
 
     package let sender: ReversePath
     package let recipients: [Mailbox]
-    /// What stands among the recipients of the header and is no address.
+    /// What stands among the recipients and is no address.
     package let leftOut: [String]
     package let content: [UInt8]
 
     /// - Parameter content: as `MessageInput` gives it.
     package init(_ call: SendmailCall, content: [UInt8], user: LocalUser) throws(Problem) {
+        let content = PipedLog.separated(content)
         let scan = HeaderScan(content)
+        var lists = call.recipients.map { Array($0.utf8)[...] }
+        if call.takesRecipientsFromHeader { lists += Self.recipientFields(content, scan) }
         var leftOut: [String] = []
-        var recipients: [Mailbox] = []
         var known: Set<Mailbox> = []
-        for text in call.recipients {
-            for mailbox in try Self.mailboxes(text, place: "recipient")
-            where known.insert(mailbox).inserted { recipients.append(mailbox) }
-        }
-        if call.takesRecipientsFromHeader {
-            for value in Self.recipientFields(content, scan) {
-                let found = Self.mailboxes(inField: value, &leftOut)
-                for mailbox in found where known.insert(mailbox).inserted { recipients.append(mailbox) }
-            }
+        let recipients = lists.flatMap { Self.mailboxes(inList: $0, &leftOut) }.filter {
+            known.insert($0).inserted
         }
         self.leftOut = leftOut
+        if recipients.isEmpty, let first = leftOut.first {
+            throw Problem(cause: .badAddress, message: "the recipient `\(first)` is not a valid address")
+        }
         guard !recipients.isEmpty else {
             throw Problem(
                 cause: .noRecipients,
@@ -117,12 +115,10 @@ package struct LocalMessage: Sendable, Equatable {
         return mailboxes
     }
 
-    private static func mailboxes(inField value: ArraySlice<UInt8>, _ leftOut: inout [String]) -> [Mailbox] {
-        guard let addresses = listedAddresses(inFieldValue: MissingCommas.added(to: value)) else {
-            leftOut.append(String(decoding: unfolded(value), as: UTF8.self).printable(limit: 80))
-            return []
-        }
-        return addresses.compactMap { address in
+    private static func mailboxes(inList value: ArraySlice<UInt8>, _ leftOut: inout [String]) -> [Mailbox] {
+        let list = RecipientList(value)
+        leftOut += list.unreadable.map { $0.printable(limit: 80) }
+        return list.addresses.compactMap { address in
             let mailbox = mailbox(address.text)
             if mailbox == nil { leftOut.append(address.text.printable(limit: 80)) }
             return mailbox

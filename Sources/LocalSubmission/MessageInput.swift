@@ -1,3 +1,5 @@
+import MessageFormat
+
 /// Takes a message as programs write it, with lines ended by LF or CRLF, and makes each line end with CRLF.
 package struct MessageInput: Sendable {
     /// Octets of a message that are taken. The node's own limit is lower, and refuses by name.
@@ -10,6 +12,8 @@ package struct MessageInput: Sendable {
     package private(set) var isOver = false
     private let dotEnds: Bool
     private var lineStart = 0
+    private var isInHeader = true
+    private var hasField = false
 
     package init(dotEnds: Bool) { self.dotEnds = dotEnds }
 
@@ -32,6 +36,8 @@ package struct MessageInput: Sendable {
     }
 
     private mutating func endLine() {
+        // A byte order mark would turn the header into text and disclose Bcc.
+        if lineStart == 0 && content.starts(with: [0xEF, 0xBB, 0xBF]) { content.removeFirst(3) }
         // Programs that turn LF into CRLF twice write CR CR LF. Left in, it would end the header and disclose Bcc.
         while content.count > lineStart && content.last == 0x0D { content.removeLast() }
         if dotEnds && content.count == lineStart + 1 && content[lineStart] == 0x2E {
@@ -39,10 +45,24 @@ package struct MessageInput: Sendable {
             isOver = true
             return
         }
+        if isInHeader { repairHeaderLine() }
         if content.count - lineStart > Self.lineOctets { foldLine() }
         content.append(0x0D)
         content.append(0x0A)
         lineStart = content.count
+    }
+
+    /// Replaces each bare CR with a space, if the line belongs to the header (RFC 5322 §2.2).
+    ///
+    /// As a line end, the CR would add a field, or end the header before Bcc.
+    private mutating func repairHeaderLine() {
+        let line: [UInt8] = content[lineStart...].map { $0 == 0x0D ? 0x20 : $0 }
+        let scan = HeaderScan(line)
+        let isContinuation = hasField && (line.first == 0x20 || line.first == 0x09)
+        let isMailboxLine = lineStart == 0 && scan.mailboxLineOctets > 0
+        if !scan.fields.isEmpty { hasField = true }
+        isInHeader = !scan.fields.isEmpty || isContinuation || isMailboxLine
+        if isInHeader { content.replaceSubrange(lineStart..., with: line) }
     }
 
     /// Continues a long line on further lines that begin with a space. Words, addresses and UTF-8 characters stay whole

@@ -35,8 +35,8 @@ package struct SendmailCall: Sendable, Equatable {
     package var recipients: [String] = []
     /// `-N`: when to report (RFC 3461 §4.1).
     package var notify: DSNNotify?
-    /// `-R`
-    package var dsnReturn: MailCommand.Return?
+    /// `-R`. The default is the full message, because callers such as cron keep no copy.
+    package var dsnReturn: MailCommand.Return? = .full
     /// `-V`
     package var envelopeID: String?
 
@@ -156,20 +156,21 @@ package struct SendmailCall: Sendable, Equatable {
 
           sendmail [-t] [-i] [-f SENDER] [-F NAME] [RECIPIENT …] < MESSAGE
           mailq         show the queue
-          newaliases    have a changed /etc/aliases read
+          newaliases    reload /etc/aliases and the whole configuration
 
           -t           recipients are those in To, Cc and Bcc, and those named here
           -i, -oi      a line with a single dot does not end the message
           -f, -r ADDR  sender, who gets reports of failure; default: the user
           -F NAME      full name in From, where the message has no From
           -N WHEN      report on: never, or some of success,failure,delay
-          -R WHAT      return full or hdrs with a report
+          -R WHAT      return full or hdrs with a report; default: full
           -V ID        identifier of the message in reports
           -bs          SMTP on standard input and output
           -bp, -bi     as mailq, as newaliases
 
-        Other options of sendmail are accepted and have no effect. Exit status: 0 accepted, 64 usage, 65 message
-        or address wrong, 67 no such user, 68 no such host, 69 refused, 75 not accepted now: try again, 77 not permitted.
+        For the options that are accepted and have no effect, see sendmail(8). Exit status: 0 accepted, 64 usage,
+        65 message or address wrong, 67 no such user, 68 no such host, 69 refused, 74 input cannot be read, 75 not
+        accepted now: try again, 77 not permitted. If only some recipients fail, the others still get the message.
 
         """
 }

@@ -12,6 +12,8 @@ package enum SendmailExit: Int32, Sendable {
     case unavailable = 69
     /// The system has failed us: no such user, no memory.
     case system = 71
+    /// Standard input cannot be read.
+    case input = 74
     /// Nothing is wrong with the message: who still has it tries again.
     case temporary = 75
     case notPermitted = 77

@@ -10,14 +10,12 @@ enum AdminMode {
 
     /// mailq
     static func showQueue() -> SendmailExit {
-        if access(socket, R_OK | W_OK) == 0 {
-            run("chappe", ["queue", "ls"])
-            Output.complain("the program chappe cannot be started: \(String(cString: strerror(errno)))")
-            return .system
-        }
+        if access(socket, R_OK | W_OK) == 0 { return listQueue() }
         guard errno == EACCES else {
             Output.complain(
-                "the node is not running: there is no \(socket). Run: systemctl status chappe")
+                isNodeRunning
+                    ? otherSocket
+                    : "the node is not running: there is no \(socket). Run: systemctl status chappe")
             return .unavailable
         }
         Output.say(
@@ -31,6 +29,29 @@ enum AdminMode {
         return .notPermitted
     }
 
+    /// Prints the oldest messages, then the total of the whole queue.
+    private static func listQueue() -> SendmailExit {
+        let summary = chappe(["queue", "summary", "--by", "state", "-o", "json"])
+        guard let total = QueueTotal(summary: summary) else {
+            Output.complain(
+                "the output of `chappe queue summary` has no total. Install the same version of both packages"
+            )
+            return .system
+        }
+        Output.say(chappe(["queue", "ls"]) + "\(total)\n")
+        return .accepted
+    }
+
+    private static var isNodeRunning: Bool {
+        guard let handle = try? InsideSocket.connect(to: InsideSocket.address()) else { return false }
+        close(handle)
+        return true
+    }
+
+    private static var otherSocket: String {
+        "the node is running, but there is no \(socket). Set CHAPPE_SOCKET to the path in its setting admin.socket"
+    }
+
     /// The node's state, as far as any user may see it.
     private static var health: String {
         do throws(InsideSocket.Failure) {
@@ -42,26 +63,82 @@ enum AdminMode {
 
     /// newaliases
     static func renewAliases() -> SendmailExit {
-        if access(socket, R_OK | W_OK) == 0 {
-            run("chappe", ["reload"])
-            Output.complain("the program chappe cannot be started: \(String(cString: strerror(errno)))")
-            return .system
+        if access(socket, R_OK | W_OK) == 0 { become(["reload"]) }
+        if errno == EACCES {
+            Output.complain("you may not reload /etc/aliases. Run: sudo newaliases")
+            return .notPermitted
         }
-        // Package scripts call newaliases before the node is running.
-        guard errno == EACCES else { return .accepted }
-        Output.complain("you may not reload /etc/aliases. Run: sudo newaliases")
-        return .notPermitted
+        if isNodeRunning {
+            Output.complain("/etc/aliases was not reloaded: \(otherSocket)")
+            return .unavailable
+        }
+        // Not a failure: package scripts call newaliases before the node is running.
+        Output.complain(
+            "nothing was reloaded: there is no \(socket). The node reads /etc/aliases when it starts")
+        return .accepted
     }
 
-    /// Executes the program from this program's directory, or from PATH. Returns only if that fails.
-    private static func run(_ name: String, _ arguments: [String]) {
+    /// Runs `chappe` and returns its output. If it fails, this program exits with the same status.
+    private static func chappe(_ arguments: [String]) -> String {
+        var ends: [Int32] = [-1, -1]
+        guard pipe(&ends) == 0 else { failToStart(errno) }
+        var actions = posix_spawn_file_actions_t()
+        posix_spawn_file_actions_init(&actions)
+        defer { posix_spawn_file_actions_destroy(&actions) }
+        posix_spawn_file_actions_adddup2(&actions, ends[1], 1)
+        // If the caller ignores SIGCHLD, the exit status is lost.
+        signal(SIGCHLD, SIG_DFL)
+        var child: pid_t = 0
+        let failure = withWords(arguments) { posix_spawnp(&child, program, &actions, nil, $0, environ) }
+        guard failure == 0 else { failToStart(failure) }
+        close(ends[1])
+        let output = readToEnd(ends[0])
+        close(ends[0])
+        var status: Int32 = 0
+        while waitpid(child, &status, 0) < 0 && errno == EINTR {}
+        guard status == 0 else { exit(status & 0x7F == 0 ? status >> 8 : SendmailExit.system.rawValue) }
+        return String(decoding: output, as: UTF8.self)
+    }
+
+    private static func readToEnd(_ handle: Int32) -> [UInt8] {
+        var output: [UInt8] = []
+        var buffer = [UInt8](repeating: 0, count: 65_536)
+        while true {  // ends: when the child exits
+            let count = read(handle, &buffer, buffer.count)
+            if count < 0 && errno == EINTR { continue }
+            guard count > 0 else { return output }
+            output += buffer[..<count]
+        }
+    }
+
+    /// Replaces this process with `chappe`.
+    private static func become(_ arguments: [String]) -> Never {
+        failToStart(
+            withWords(arguments) { words in
+                execvp(program, words)
+                return errno
+            })
+    }
+
+    private static func failToStart(_ number: Int32) -> Never {
+        Output.complain("the program chappe cannot be started: \(String(cString: strerror(number)))")
+        exit(SendmailExit.system.rawValue)
+    }
+
+    /// `chappe` in this program's directory, or in PATH.
+    private static var program: String {
         var path = [CChar](repeating: 0, count: 4096)
         let count = readlink("/proc/self/exe", &path, path.count - 1)
         let own = String(decoding: path.prefix(max(count, 0)).map(UInt8.init(bitPattern:)), as: UTF8.self)
-        let folder = own.split(separator: "/").dropLast().map { "/" + $0 }.joined()
-        let words: [UnsafeMutablePointer<CChar>?] = ([name] + arguments).map { strdup($0) } + [nil]
+        let beside = own.split(separator: "/").dropLast().map { "/" + $0 }.joined() + "/chappe"
+        return access(beside, X_OK) == 0 ? beside : "chappe"
+    }
+
+    private static func withWords(
+        _ arguments: [String], _ body: ([UnsafeMutablePointer<CChar>?]) -> Int32
+    ) -> Int32 {
+        let words: [UnsafeMutablePointer<CChar>?] = (["chappe"] + arguments).map { strdup($0) } + [nil]
         defer { for word in words { free(word) } }
-        execv("\(folder)/\(name)", words)
-        execvp(name, words)
+        return body(words)
     }
 }

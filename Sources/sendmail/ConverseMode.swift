@@ -51,6 +51,7 @@ enum ConverseMode {
             }
             if entries[1].revents != 0 {
                 let count = read(0, &buffer, buffer.count)
+                if count < 0 && (errno == EAGAIN || errno == EINTR) { continue }
                 if count > 0 {
                     guard write(input.converted(buffer[..<count]), to: handle) else { return false }
                 } else {

@@ -12,39 +12,50 @@ struct DeliverMode {
     let call: SendmailCall
 
     func run() -> SendmailExit {
+        let content: [UInt8]
+        do throws(InputFailure) { content = try readContent() } catch {
+            Output.complainAloud("the message was not sent: \(error)")
+            return error.exit
+        }
         let message: LocalMessage
         do throws(LocalMessage.Problem) {
-            guard let content = content() else { return .data }
             message = try LocalMessage(call, content: content, user: .current)
         } catch {
             Output.complainAloud("the message was not sent: \(error.message)")
             return error.cause == .noRecipients ? .usage : .data
         }
         for text in message.leftOut {
-            Output.complainAloud("`\(text)` in the header is not a valid address and gets no copy")
+            Output.complainAloud("the recipient `\(text)` is not a valid address and gets no copy")
         }
         let exit = send(message)
         return .worst([exit] + message.leftOut.map { _ in .data })
     }
 
-    /// Reads the message. If that fails, reports the error and returns nil.
-    private func content() -> [UInt8]? {
+    private struct InputFailure: Error, CustomStringConvertible {
+        let description: String
+        let exit: SendmailExit
+    }
+
+    /// Reads the whole message. A partial message is never sent.
+    private func readContent() throws(InputFailure) -> [UInt8] {
         var input = MessageInput(dotEnds: call.dotEnds)
         var buffer = [UInt8](repeating: 0, count: 65_536)
         while !input.isOver {
             let count = read(0, &buffer, buffer.count)
-            if count < 0 && errno == EINTR { continue }
+            if count < 0 && (errno == EINTR || errno == EAGAIN) {
+                // The caller may have made its pipe non-blocking.
+                var entry = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
+                poll(&entry, 1, -1)
+                continue
+            }
             guard count >= 0 else {
-                // A partial message is never sent.
-                Output.complainAloud(
-                    "the message was not sent: it cannot be read: \(String(cString: strerror(errno)))")
-                return nil
+                throw InputFailure(
+                    description: "it cannot be read: \(String(cString: strerror(errno)))", exit: .input)
             }
             if count == 0 { input.finish() } else { input.take(buffer[..<count]) }
             guard !input.isTooLong else {
-                Output.complainAloud(
-                    "the message was not sent: it is longer than \(MessageInput.octetLimit >> 20) MiB")
-                return nil
+                throw InputFailure(
+                    description: "it is longer than \(MessageInput.octetLimit >> 20) MiB", exit: .data)
             }
         }
         return input.content

@@ -68,11 +68,15 @@ struct SendmailTests {
             #expect(try machine.call("sendmail", "", input: "x\n").code == 64)
             #expect(try machine.call("sendmail", "-Z root").code == 64)
             #expect(try machine.call("newaliases", "").code == 0)
-            #expect(try machine.call("mailq", "").code == 0)
+            let queue = try machine.call("mailq", "")
+            #expect(queue.code == 0 && queue.output.hasSuffix("Mail queue is empty\n"), "\(queue.output)")
+            #expect(try machine.call("sendmail", "b@@example.net", input: "x\n").code == 65)
             machine.node.signal(SIGTERM)
             try machine.node.waitForEnd()
             let down = try machine.call("sendmail", "root", input: "Subject: x\n\n")
             #expect(down.code == 75 && down.output.contains("try again later"), "\(down.output)")
+            let aliases = try machine.call("newaliases", "")
+            #expect(!aliases.output.isEmpty)
         }
     }
 

@@ -1,4 +1,5 @@
 import MailValues
+import SMTPProtocol
 import Testing
 
 @testable import LocalSubmission
@@ -33,6 +34,12 @@ struct LocalMessageTests {
             InputCase(text: "a\n\nb", content: "a\r\n\r\nb\r\n"),
             InputCase(text: "To: a\r\r\nBcc: b\r\r\n", content: "To: a\r\nBcc: b\r\n"),
             InputCase(text: "", content: ""),
+            InputCase(
+                text: "X: a\rb\n c\rd\nBcc: e\n\nY: f\rg",
+                content: "X: a b\r\n c d\r\nBcc: e\r\n\r\nY: f\rg\r\n"),
+            InputCase(text: "From a\rb\nX: a\rReply-To: b\n", content: "From a b\r\nX: a Reply-To: b\r\n"),
+            InputCase(text: "10%\r20%\nX: a\rb\n", content: "10%\r20%\r\nX: a\rb\r\n"),
+            InputCase(text: "\u{FEFF}To: a\rb\n\n\u{FEFF}c", content: "To: a b\r\n\r\n\u{FEFF}c\r\n"),
         ])
     func lines(_ sample: InputCase) {
         let octets = Array(sample.text.utf8)
@@ -72,6 +79,17 @@ struct LocalMessageTests {
                 recipients: ["a@x.org"],
                 leftOut: ["Anna Doe", "\"never closed"]),
             RecipientCase(arguments: ["-t"], header: "To: jürgen@x.org", recipients: ["jürgen@x.org"]),
+            RecipientCase(arguments: ["-t"], header: "To: Anna [Sales] <a@x.org>", recipients: ["a@x.org"]),
+            RecipientCase(
+                arguments: ["-t"], header: "To: a@x.org, b@", recipients: ["a@x.org"], leftOut: ["b@"]),
+            RecipientCase(
+                arguments: ["-t"], header: "To: Bob <b@x.org>>, a@x.org", recipients: ["b@x.org", "a@x.org"]),
+            RecipientCase(
+                arguments: ["-t"], header: "To: \"n, c@x.org, m\" <a@x.org> (o (p), d@x.org, q), b@",
+                recipients: ["a@x.org"], leftOut: ["b@"]),
+            RecipientCase(
+                arguments: ["a@x.org,b@@x.org"], header: "X: y", recipients: ["a@x.org"],
+                leftOut: ["b@@x.org"]),
         ])
     func recipients(_ sample: RecipientCase) throws {
         let message = try Self.message(
@@ -131,6 +149,33 @@ struct LocalMessageTests {
     func textAlone(_ text: String, _ body: String) throws {
         let content = try Self.message(["root"], text).content
         #expect(String(decoding: content, as: UTF8.self) == "From: Anna Doe <anna>\r\n\r\n" + body)
+    }
+
+    @Test(
+        "that are a long log without a blank line have the log as their text, and never Bcc",
+        arguments: ["", "Subject: x\r\n", "error: first\r\nBcc: b@x.org\r\n"],
+        ["error: disk full\r\n", "the disk is full\r\n"])
+    func longLog(_ header: String, _ line: String) throws {
+        let log = String(repeating: line, count: 15_000)
+        let content = try Self.message(["root"], header + log).content
+        #expect(content.elementsEqual("From: Anna Doe <anna>\r\n\(header)\r\n\(log)".utf8))
+    }
+
+    @Test("come back whole in a report, unless the caller asks for the header")
+    func returned() throws {
+        #expect(try SendmailCall(program: "sendmail", arguments: []).dsnReturn == .full)
+    }
+
+    @Test(
+        "are counted by mailq in the words of Postfix",
+        arguments: [
+            (0, "Mail queue is empty"), (1, "-- 2 Kbytes in 1 Request."), (36, "-- 2 Kbytes in 36 Requests."),
+        ])
+    func total(_ count: Int, _ line: String) {
+        let summary =
+            #"{"rows":[{"messages":7,"octets":9}],"total":{"key":"total","messages" : \#(count),"octets":2100}}"#
+        #expect(QueueTotal(summary: summary)?.description == line)
+        #expect(QueueTotal(summary: "{}") == nil)
     }
 
     @Test("name users as the system does")
