@@ -1,3 +1,4 @@
+import Glibc
 import HostSystem
 import NodeConfiguration
 import SMTPTransport
@@ -13,9 +14,7 @@ package struct NodeSockets: Sendable {
                 do {
                     all.append((listener, try BoundSocket(address: endpoint.address, port: endpoint.port)))
                 } catch {
-                    throw NodeError(
-                        "listener \(listener.name): \(error.cause); check that no other mail server uses the port. "
-                            + "A port below 1024 needs root or CAP_NET_BIND_SERVICE")
+                    throw NodeError("listener \(listener.name): \(error.cause); \(error.remedy)")
                 }
             }
         }
@@ -36,6 +35,17 @@ extension ListenError {
     fileprivate var cause: String {
         switch self {
         case .cannotBind(let address, let detail): "cannot bind \(address): \(detail)"
+        }
+    }
+
+    fileprivate var remedy: String {
+        switch self {
+        case .cannotBind(_, String(cString: strerror(EAFNOSUPPORT))):
+            "the kernel has no IPv6. Remove the IPv6 addresses, such as [::], from the listeners"
+        case .cannotBind(_, String(cString: strerror(EADDRNOTAVAIL))):
+            "this machine does not have that address. Correct the listener's address, or add it to an interface"
+        case .cannotBind:
+            "check that no other mail server uses the port. A port below 1024 needs root or CAP_NET_BIND_SERVICE"
         }
     }
 }
