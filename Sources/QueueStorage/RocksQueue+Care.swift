@@ -1,3 +1,4 @@
+import Glibc
 package import QueueEngine
 import StoreFiles
 
@@ -35,16 +36,27 @@ extension RocksQueue {
         examiner.begin()
     }
 
+    /// From now on `log` gets one line when a write fails, and one when the store is open again.
+    package func logFailures(to log: @escaping @Sendable (String) -> Void) { health.logFailures(to: log) }
+
+    /// Where RocksDB builds a backup before it renames it to `directory`. It first deletes what is there.
+    package static func stagingDirectory(ofBackup directory: String) -> String {
+        String(directory.dropLast(directory.reversed().prefix { $0 == "/" }.count)) + ".tmp"
+    }
+
     /// Makes a copy in `directory`, which must not exist yet. Whoever opens the copy finds everything held.
     ///
     /// What never changes is shared by hard links where the copy lies on the same file system.
     package func backup(to directory: String) throws(StoreError) {
+        let staging = Self.stagingDirectory(ofBackup: directory)
+        guard access(staging, F_OK) != 0 else { throw .sick(detail: "\(staging) exists already") }
         do throws(DatabaseError) {
             let done: Void? = try database.read { (database) throws(DatabaseError) in
                 try database.checkpoint(to: directory)
             }
             guard done != nil else { throw DatabaseError.other("the store is not open") }
         } catch {
+            if case .noSpace = error { throw .full }
             throw .sick(detail: error.detail)
         }
         guard StoreMarker.restore.write(into: directory) else {

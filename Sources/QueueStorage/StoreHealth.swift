@@ -8,6 +8,7 @@ final class StoreHealth: Sendable {
         var statistics = StoreStatistics()
         var refusal: StoreError?
         var findings: Set<StoreFinding> = []
+        var log: @Sendable (String) -> Void = { _ in }
     }
 
     /// Findings that are told one by one; the rest is counted.
@@ -19,6 +20,10 @@ final class StoreHealth: Sendable {
     var isWell: Bool { well.load(ordering: .relaxed) }
     var refusal: StoreError? { isWell ? nil : state.withLock { $0.refusal } }
     var statistics: StoreStatistics { state.withLock { $0.statistics } }
+
+    func logFailures(to log: @escaping @Sendable (String) -> Void) { state.withLock { $0.log = log } }
+
+    private func log(_ line: String) { state.withLock { $0.log }(line) }
 
     func batchWritten(commits: Int, octets: Int, growth: Int, removals: Int, took duration: Duration) {
         state.withLock { state in
@@ -45,7 +50,11 @@ final class StoreHealth: Sendable {
             state.statistics.sickness = detail
             state.statistics.failedBatches += 1
         }
-        well.store(false, ordering: .relaxed)
+        // Failed attempts to open it again add no line.
+        guard well.exchange(false, ordering: .relaxed) else { return }
+        log(
+            "error: the store cannot write: \(detail); the node refuses mail until it can open the store again"
+        )
     }
 
     /// Octets are not what was written: from now on this is said until the store is opened by another
@@ -70,5 +79,6 @@ final class StoreHealth: Sendable {
             state.statistics.reopenings += 1
         }
         well.store(true, ordering: .relaxed)
+        log("the store is open again")
     }
 }

@@ -108,6 +108,19 @@ import Testing
         }
     }
 
+    @Test("a backup to DIR does not delete DIR.tmp", arguments: ["/copy", "/copy/"])
+    func keepsNeighbour(_ name: String) throws {
+        let scratch = ScratchDirectory()
+        let queue = try RocksQueue.openSample(scratch)
+        defer { queue.close() }
+        try queue.backup(to: scratch.path + "/copy.tmp")
+        #expect(throws: StoreError.self) { try queue.backup(to: scratch.path + name) }
+        var options = StoreOptions()
+        options.createIfMissing = false
+        try RocksQueue.open(directory: scratch.path + "/copy.tmp", options: options, now: Sample.start)
+            .close()
+    }
+
     @Test(
         "a restored message keeps its earlier hold behind that of the restore",
         arguments: ["verdict:x", "operator:0"])

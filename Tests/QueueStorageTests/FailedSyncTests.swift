@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import Synchronization
 import Testing
 
 @testable import QueueStorage
@@ -31,6 +32,21 @@ import Testing
                         == Array(repeating: UInt8(truncatingIfNeeded: number), count: 600))
             }
         }
+    }
+}
+
+@Suite struct StoreHealthTests {
+    @Test("a disk error is logged once with its cause, and so is the recovery")
+    func logs() {
+        let lines = Mutex<[String]>([])
+        let health = StoreHealth()
+        health.logFailures { line in lines.withLock { $0.append(line) } }
+        for _ in 0..<3 { health.fallSick(.full, detail: "No space left") }
+        health.recover()
+        let logged = lines.withLock { $0 }
+        #expect(logged.count == 2)
+        #expect(logged.first?.hasPrefix("error: the store cannot write: No space left") == true)
+        #expect(logged.last == "the store is open again")
     }
 }
 

@@ -17,7 +17,9 @@ struct StoreCommand: ParsableCommand {
 struct StoreBackupCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back up the store while the node runs.",
-        discussion: "A node that starts from the backup holds all messages until you release them.")
+        discussion:
+            "The node writes the backup. Under systemd, choose a path below /var/lib/chappe, not /tmp or /var/tmp. "
+            + "A node that starts from the backup holds all messages until you release them.")
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
