@@ -10,8 +10,9 @@ extension ClusterService {
     private static let eviction = NodeStatus.Problem(
         .critical, "this node was evicted from its cluster: it neither delivers nor accepts mail",
         advice:
-            "`chappe join` makes it a member again and delivers its queue. If it was receiving a handover, that mail "
-            + "would be sent twice: run `chappe leave --keep-queue` and restart first, which holds the queue")
+            "if its data was restored from a backup or snapshot, or it was receiving a handover, its mail could be sent twice: "
+            + "run `chappe leave --keep-queue` and restart first, which holds the queue. "
+            + "`chappe join` makes it a member again and delivers all mail that is not held")
 
     package func problems() async -> [NodeStatus.Problem] {
         guard let member else { return participation.isEvicted ? [Self.eviction] : departureProblems }
@@ -40,6 +41,8 @@ extension ClusterService {
                     .critical, "cannot listen at \(deaf)",
                     advice: "find the process that uses the port: `ss -ltnp`"))
         }
+        // The members do not answer an evicted node, so its view of them is out of date.
+        guard !participation.isEvicted else { return problems }
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
         var others: [MemberHealth] = []

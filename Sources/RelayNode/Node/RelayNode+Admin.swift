@@ -193,7 +193,8 @@ extension RelayNode: AdminBackend, HealthSource {
                 .init(
                     .degraded, "everything that was queued is held: \(hold.reason)",
                     advice:
-                        "`chappe queue ls --state held` shows each message's reason; release those that have this one"
+                        "releasing it unchecked can send mail twice. List it with `chappe queue ls --state held`, delete what was "
+                        + "delivered or is queued on another node, and release the rest (runbook restore-backup.md)"
                 ))
         }
         if let expiry = firstExpiry, expiry - status.now.timestamp < PlanReader.expiryNotice {

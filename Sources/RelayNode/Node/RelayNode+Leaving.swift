@@ -84,7 +84,9 @@ extension RelayNode {
         }
         return AdminProblem(
             .refused, "all other reachable members are drained: \(drained.joined(separator: ", "))",
-            advice: "`chappe undrain --node \(first)`")
+            advice:
+                "`chappe undrain --node \(first)`; if that member is leaving too, `chappe leave --stay` there"
+        )
     }
 
     @discardableResult
