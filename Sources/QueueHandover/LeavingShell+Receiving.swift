@@ -73,7 +73,10 @@ extension LeavingShell {
             }
             return
         }
-        for adoption in adoptions { schedule(adoption.envelope, content: adoption.content) }
+        for adoption in adoptions {
+            seams.writeEvent(line(adoption, now: seams.wallTime()))
+            schedule(adoption.envelope, content: adoption.content)
+        }
         var answers: [SessionKey: [OfferAnswer]] = [:]
         for adoption in adoptions {
             adopting.remove(adoption.receipt.id)
@@ -111,7 +114,10 @@ extension LeavingShell {
             let subject = HandoverFrame.Subject(leavingNode: adoption.leavingNode, receiver: me)
             do throws(StoreError) {
                 let isTaken = try LeavingNotes.receipt(id, subject, in: store) == adoption.receipt.epoch
-                if isTaken, let envelope = try store.envelope(id) { schedule(envelope, content: []) }
+                if isTaken, let envelope = try store.envelope(id) {
+                    seams.writeEvent(line(adoption, now: seams.wallTime()))
+                    schedule(envelope, content: [])
+                }
                 adopting.remove(id)
                 answer(adoption, isTaken ? .taken : .full)
             } catch {

@@ -165,6 +165,7 @@ extension LeavingShell {
     func filled(_ frame: HandoverFrame, for receiver: NodeID) -> HandoverFrame {
         switch frame {
         case .offer(var offer):
+            unrecorded[receiver, default: []].insert(offer.id)
             do throws(StoreError) { try fill(&offer, for: receiver) } catch {
                 // The receiver answers `damaged`, and the message stays here.
                 obstacle = "\(offer.id) cannot be read: \(error)"

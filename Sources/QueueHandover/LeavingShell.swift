@@ -4,6 +4,7 @@ package import MailValues
 package import QueueEngine
 import QueueStorage
 import Synchronization
+import Telemetry
 
 /// Performs the actions of `HandoverMachine` on the node's store, schedule and links.
 ///
@@ -26,6 +27,8 @@ package actor LeavingShell {
         package var warnOfDuplicates: @Sendable (_ count: Int, _ receiver: NodeID) -> Void
         /// Names this node in a ledger line that is sent to a receiver.
         package var addOwnName: @Sendable ([UInt8]) -> [UInt8] = { $0 }
+        /// Writes a line to the event file.
+        package var writeEvent: @Sendable ([UInt8]) -> Void = { _ in }
 
         package init(
             wallTime: @escaping @Sendable () -> Timestamp, diskExecutor: (any TaskExecutor)? = nil,
@@ -76,6 +79,8 @@ package actor LeavingShell {
     var isWritingLeft = false
     /// Whether `stay` arrived during that write. It takes effect only if the write fails.
     private var isStayDeferred = false
+    /// Messages that each receiver may have stored, and that have no `handover` event yet.
+    var unrecorded: [NodeID: Set<QueueID>] = [:]
     /// Received messages, gathered for one commit.
     var adoptions: [HandoverReceiver.Adoption] = []
     var adoptionOctets = 0
@@ -116,7 +121,10 @@ package actor LeavingShell {
             events.append(.receiver(.found(subject, number: number, [])))
         }
         // A node that never started a leave has no marks, so the scan is skipped.
-        if found.epoch > 0 { events.append(.leavingNode(.found(try Self.marks(in: store)))) }
+        guard found.epoch > 0 else { return }
+        let marks = try Self.marks(in: store)
+        events.append(.leavingNode(.found(marks)))
+        for each in marks { unrecorded[each.mark.node, default: []].insert(each.message.id) }
     }
 
     private static func marks(in store: any QueueStore) throws(StoreError) -> [LeavingNode.FoundMark] {
@@ -207,7 +215,32 @@ package actor LeavingShell {
         resolveUncertainWrites()
         adoptGathered()
         outbox.flush(seams.send)
+        recordHandedOver()
         publish()
+    }
+
+    /// Writes an event for each message that a receiver has confirmed.
+    ///
+    /// An offer is not enough: after a restore, the operator deletes the messages that have this event.
+    private func recordHandedOver() {
+        for (node, ids) in unrecorded {
+            // A node that stays deletes confirmed messages at once, so they are not counted as taken.
+            guard let receiver = machine.leavingNode.receivers[node],
+                receiver.takenCount > 0 || phase == .staying
+            else { continue }
+            var open: Set<QueueID> = []
+            for id in ids {
+                switch receiver.marks[id]?.status {
+                case .taken?, .removing?:
+                    var event = Event(.handover, at: seams.wallTime(), message: id)
+                    event.add("receiver", .text(node.description))
+                    seams.writeEvent(event.encoded())
+                case .unknown?, .offered?: open.insert(id)
+                case .free?, .moving?, nil: break
+                }
+            }
+            unrecorded[node] = open.isEmpty ? nil : open
+        }
     }
 
     private func take(_ input: LeavingInbox.Input) {

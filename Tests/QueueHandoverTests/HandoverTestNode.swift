@@ -15,6 +15,7 @@ import Testing
 final class HandoverTestNode: Sendable {
     let id: NodeID
     let world: LeavingWorldOfNodes
+    let handoverEvents = EventCollector()
     private let folder: String
 
     struct Running: Sendable {
@@ -51,12 +52,13 @@ final class HandoverTestNode: Sendable {
                 store: store, resolver: world.resolver, dialer: world.dialer, events: EventCollector(),
                 clock: SystemDeliveryClock()), seed: .random(in: 0 ... .max))
         let (id, world) = (id, world)
+        var seams = LeavingShell.Seams(
+            wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
+            send: { world.link.send($0, from: id, to: $1) },
+            hasLeft: { [weak self] in self?.saidLeft.add(1, ordering: .relaxed) })
+        seams.writeEvent = { [handoverEvents] in handoverEvents.write($0) }
         let shell = try LeavingShell(
-            me: id, store: store, dispatcher: dispatcher,
-            seams: LeavingShell.Seams(
-                wallTime: WallClock.now, diskExecutor: DiskExecutor.shared,
-                send: { world.link.send($0, from: id, to: $1) },
-                hasLeft: { [weak self] in self?.saidLeft.add(1, ordering: .relaxed) }), limits: limits,
+            me: id, store: store, dispatcher: dispatcher, seams: seams, limits: limits,
             tick: .milliseconds(20))
         _ = try dispatcher.rebuild()
         world.link.connect(shell, id)

@@ -4,6 +4,7 @@ import MailValues
 import QueueEngine
 import QueueStorage
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import QueueHandover
@@ -21,6 +22,9 @@ import Testing
         #expect(
             leavingNode.progress.receivers.count == 2
                 && leavingNode.progress.receivers.allSatisfy { $0.value.taken > 50 })
+        let sent = leavingNode.handoverEvents.lines
+        #expect(sent.count == 300 && sent.allSatisfy { $0.contains(#""receiver":"#) })
+        #expect(world.nodes.dropFirst().flatMap(\.handoverEvents.lines).count == 300)
         try world.check(leavingNode: leavingNode)
         await world.stopAll()
     }

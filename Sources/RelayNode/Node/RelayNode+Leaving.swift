@@ -33,6 +33,7 @@ extension RelayNode {
                 NodeLog.say("warning: node \(receiver.hex.prefix(12)): \(Self.duplicatesWarning(count))")
             })
         seams.addOwnName = { [cluster] in Explanation.naming(cluster.sharing.ownMember.name, in: $0) }
+        seams.writeEvent = { [events] in events.write($0) }
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { [seams] () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: store, dispatcher: dispatcher, seams: seams)
