@@ -1,5 +1,6 @@
 import AdminProtocol
 import Cryptography
+import Glibc
 import GossipTransport
 import HandoverProtocol
 import MailValues
@@ -55,5 +56,25 @@ struct ClusterServiceTests {
         await service.handle(.began(needsAnswer: true))
         await service.handle(.ended(.cloned))
         #expect(host.calls.dropFirst(2) == ["refuse mail", "do not deliver", "refuse mail", "log", "exit"])
+    }
+
+    @Test("a member that starts with a new store is warned, unless it has left its cluster")
+    func newStore() async throws {
+        var template = Array("/tmp/chappe-member-XXXXXX".utf8CString)
+        let folder = try #require(
+            template.withUnsafeMutableBufferPointer { mkdtemp($0.baseAddress!).map { String(cString: $0) } })
+        defer { rmdir(folder) }
+        let steps: [(event: Participation.Event, warnings: Int)] = [
+            (.began(needsAnswer: false), 0), (.left, 1), (.began(needsAnswer: false), 0),
+            (.departed(isQueueHeld: false), 1), (.entering, 0),
+        ]
+        for (event, warnings) in steps {
+            let service = ClusterService(
+                .init(folder: folder, address: nil, port: 0, name: "n1"),
+                store: ClusterStore(MemoryQueue(), lane: InlineLane()))
+            try await service.start(nil)
+            #expect(await service.problems().count == warnings, "before \(event)")
+            await service.handle(event)
+        }
     }
 }

@@ -14,7 +14,17 @@ extension ClusterService {
             + "run `chappe leave --keep-queue` and restart first, which holds the queue. "
             + "`chappe join` makes it a member again and delivers all mail that is not held")
 
+    private var missingMembership: NodeStatus.Problem {
+        .init(
+            .degraded,
+            "this node was a member of a cluster, but its store has no membership: it runs alone, without the cluster's blocks",
+            advice:
+                "if the `queue` directory was moved or is not mounted, stop the node and put it back. If it is lost, "
+                + "`chappe join` again. To stay a single node, remove \(membershipFile.path)")
+    }
+
     package func problems() async -> [NodeStatus.Problem] {
+        if isMembershipMissing, membershipFile.exists { return [missingMembership] }
         guard let member else { return participation.isEvicted ? [Self.eviction] : departureProblems }
         var problems: [NodeStatus.Problem] = []
         switch condition {

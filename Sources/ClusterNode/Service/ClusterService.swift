@@ -92,12 +92,15 @@ package actor ClusterService {
     /// The filter's access to the other members. It also works before `start` and outside a cluster.
     package nonisolated let sharing: SharedCluster
     let keys: ClusterKeys
+    let membershipFile: MembershipFile
     private(set) weak var host: (any ClusterHost)?
     let clock = SharedKnowledge.systemClock()
     var member: Member?
     private(set) var participation: Participation
     /// Whether the node is drained. It announces this at each start.
     var isDrained = false
+    /// The node was a member, but has started with a store that has no membership.
+    private(set) var isMembershipMissing = false
     /// A cluster is being founded or joined.
     var isEntering = false
     /// Refused orders, admissions and tokens since the process started. The driver counts the rest.
@@ -109,6 +112,7 @@ package actor ClusterService {
         self.store = store
         participation = Participation(patience: settings.start.patience)
         keys = ClusterKeys(folder: settings.folder)
+        membershipFile = MembershipFile(folder: settings.folder)
         sharing = SharedCluster(
             alone: SharedCluster.Roster(id: SharedKnowledge.nobody, name: settings.name), store: store.store,
             lane: store.lane, clock: { WallClock.now() })
@@ -124,12 +128,17 @@ package actor ClusterService {
         if let failure = sharing.tables.loadFailure {
             record("shared-tables", fields: [("failed", "\(failure)")])
         }
-        guard let content else { return handle(.loaded(.noCluster)) }
+        guard let content else {
+            isMembershipMissing = membershipFile.exists
+            if isMembershipMissing { record("membership-missing") }
+            return handle(.loaded(.noCluster))
+        }
         let identity = try? keys.identity()
         if let identity, content.isForeign(to: identity.node) {
             // The stored membership belongs to another node key.
             if let failure = await store.forget() { throw NodeError("the store: \(failure)") }
             record("another-key")
+            membershipFile.remove()
             return handle(.loaded(.noCluster))
         }
         guard !content.hasLeft else { return handle(.loaded(.left)) }
@@ -295,6 +304,13 @@ package actor ClusterService {
     package var hasLeft: Bool { participation.hasLeft }
 
     func handle(_ event: Participation.Event) {
+        switch event {
+        case .began:
+            isMembershipMissing = false
+            membershipFile.create()
+        case .left, .departed: membershipFile.remove()
+        default: break
+        }
         for action in participation.handle(event) {
             switch action {
             case .mayDeliver(let isAllowed): host?.allowDelivery(isAllowed)
