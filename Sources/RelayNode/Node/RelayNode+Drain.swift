@@ -18,7 +18,7 @@ extension RelayNode {
         _ isOn: Bool, reason: String, by caller: Caller
     ) async throws(AdminProblem) -> DrainAnswer {
         if !isOn, let problem = await undrainObstacle() { throw problem }
-        return try await drain(isOn, reason: reason, by: caller.recordName)
+        return try await drain(isOn, reason: reason, by: caller.recordName, mustBeStored: true)
     }
 
     /// Applies an order once. After a restart it must not override a later local command.
@@ -73,7 +73,7 @@ extension RelayNode {
 
     @discardableResult
     func drain(
-        _ isOn: Bool, reason: String, by who: String, number: UInt64? = nil
+        _ isOn: Bool, reason: String, by who: String, number: UInt64? = nil, mustBeStored: Bool = false
     ) async throws(AdminProblem) -> DrainAnswer {
         let wasOn = inForce.withLock { inForce in
             defer { inForce.isDraining = isOn }
@@ -88,8 +88,14 @@ extension RelayNode {
         if who != "leaving" || !isOn {
             let failure = await localOrders.keepDrain(isOn, reason: reason, by: who, number: number)
             if let failure {
-                NodeLog.say(
-                    "warning: a restart will undo this \(isOn ? "drain" : "undrain"): \(failure)")
+                let command = isOn ? "drain" : "undrain"
+                NodeLog.say("warning: a restart will undo this \(command): \(failure)")
+                if mustBeStored {
+                    throw AdminProblem(
+                        .refused,
+                        "the \(command) is in effect, but a restart will undo it, because it could not be stored (\(failure))",
+                        advice: "repeat the command when the store can write again; see `chappe status`")
+                }
             }
         }
         let delivery = dispatcher.status

@@ -11,6 +11,7 @@ import Membership
 import NodeConfiguration
 import QueueEngine
 import QueueHandover
+import QueueStorage
 import SMTPTransport
 import Synchronization
 import Telemetry
@@ -146,6 +147,9 @@ extension RelayNode {
         answer.bounced = progress.bounced
         if progress.possibleDuplicates > 0 { answer.possibleDuplicates = progress.possibleDuplicates }
         answer.obstacle = progress.obstacle
+        if progress.isUnderWay, !store.isCertain, let refusal = store.deliveryRefusal {
+            answer.obstacle = "this node's own store cannot write (\(refusal)); see `chappe status`"
+        }
         if answer.obstacle == nil, let reason = progress.waitsFor {
             answer.obstacle = await words(for: reason)
         }

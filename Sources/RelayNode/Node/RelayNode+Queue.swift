@@ -81,6 +81,12 @@ extension RelayNode {
             case .notYetRead:
                 throw AdminProblem(
                     .unavailable, "the queue is still being read after the start", advice: "try again soon")
+            case .store where store.intakeRefusal == .full:
+                throw AdminProblem(
+                    .refused, "the disk is too full to store the change",
+                    advice:
+                        "free some space in the data directory, then repeat the command (\(Runbook.diskFull.path))"
+                )
             case .store(let error): throw Self.problem(error)
             }
         }
