@@ -6,9 +6,13 @@ struct LinkWatch: Sendable {
     static let patience: Duration = .seconds(15)
 
     private var linked: Set<NodeID> = []
+    private var everLinked: Set<NodeID> = []
     private var missedSince: [NodeID: Timestamp] = [:]
 
     func contains(_ node: NodeID) -> Bool { linked.contains(node) }
+
+    /// Whether the link has been up at any time since this node started.
+    func wasEverUp(_ node: NodeID) -> Bool { everLinked.contains(node) }
 
     /// Notes that this node has begun to connect to a member.
     mutating func expect(_ node: NodeID, now: Timestamp) {
@@ -18,6 +22,7 @@ struct LinkWatch: Sendable {
 
     mutating func up(_ node: NodeID) {
         linked.insert(node)
+        everLinked.insert(node)
         missedSince[node] = nil
     }
 
@@ -27,6 +32,7 @@ struct LinkWatch: Sendable {
     }
 
     mutating func forget(_ node: NodeID) {
+        everLinked.remove(node)
         linked.remove(node)
         missedSince[node] = nil
     }

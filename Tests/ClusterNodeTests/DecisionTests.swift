@@ -220,6 +220,12 @@ struct DecisionTests {
         let cutOff =
             "gets no answer from 2 of the 2 other members (n2, n3): this node is probably cut off from them"
         #expect(problems(.dead, .dead, .left) == [cutOff])
+        #expect(problems(.dead, .suspect) == ["n2 does not answer"])
+        let neverLinked = MemberHealth(name: "n3", state: .suspect, wasEverLinked: false)
+        #expect(
+            MemberHealth.problems(of: [MemberHealth(name: "n2", state: .dead), neverLinked]).map(\.what) == [
+                cutOff
+            ])
     }
 
     @Test("a member's full disk is a problem in status while that member runs")

@@ -12,10 +12,15 @@ struct MemberHealth: Sendable {
     var unlinkedSince: Timestamp?
     /// The control link is up, but the link for handovers has failed.
     var isBulkFailing = false
+    /// The control link has been up at some time since this node started.
+    var wasEverLinked = true
+
+    /// Members are declared dead one by one. A suspect member that has never answered counts as silent before that.
+    private var isSilent: Bool { state == .dead || (state == .suspect && !wasEverLinked) }
 
     /// If more than half of the cluster is silent, this node is probably cut off, and those members are not blamed.
     static func problems(of others: [MemberHealth]) -> [NodeStatus.Problem] {
-        let silent = others.filter { $0.state == .dead }.map(\.name).sorted()
+        let silent = others.filter(\.isSilent).map(\.name).sorted()
         let expected = others.count { $0.state != .left }
         guard 2 * silent.count > expected + 1 else { return others.compactMap(\.problem) }
         let isolation = NodeStatus.Problem(
@@ -25,7 +30,7 @@ struct MemberHealth: Sendable {
             advice:
                 "check the network and the firewall of this node, and run `chappe members` on another one; "
                 + "do not evict members from here")
-        return [isolation] + others.filter { $0.state != .dead }.compactMap(\.problem)
+        return [isolation] + others.filter { !$0.isSilent }.compactMap(\.problem)
     }
 
     private var problem: NodeStatus.Problem? {

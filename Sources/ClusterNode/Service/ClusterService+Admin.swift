@@ -49,8 +49,10 @@ extension ClusterService {
                 load = hostLoad
                 load?.admittedSet = member.book.number
             }
-            let state =
+            var state =
                 isSelf ? ownState(load) : MemberRow.State(await member.driver.state(of: node), load)
+            // A suspect member is shown as up, which is wrong for one that has never answered.
+            if state == .suspect, !member.linked.wasEverUp(node) { state = .joining }
             // Its last report counts messages that it has handed over since.
             if state == .left { load = nil }
             var shown = load.map { MemberRow.Load($0, hasSections: hasSections) }

@@ -62,7 +62,8 @@ extension ClusterService {
                     name: name(of: node), state: await member.driver.state(of: node), load: loads[node],
                     contact: member.directory.introduction(of: node)?.contact,
                     unlinkedSince: member.linked.missing(node, now: WallClock.now()),
-                    isBulkFailing: member.linked.contains(node) && member.withoutBulk.contains(node)))
+                    isBulkFailing: member.linked.contains(node) && member.withoutBulk.contains(node),
+                    wasEverLinked: member.linked.wasEverUp(node)))
         }
         problems += MemberHealth.problems(of: others)
         if let difference = differenceProblem(loads) { problems.append(difference) }
