@@ -7,7 +7,11 @@ package struct DNSAnswer<Value: Sendable>: Sendable {
     package var isSecure: Bool
     /// Seconds that it may be kept.
     package var timeToLive: Duration
-    package init(values: [Value], isSecure: Bool, timeToLive: Duration) {
+    /// The end of the CNAME chain, if the name is an alias.
+    package var canonicalName: String?
+
+    package init(values: [Value], isSecure: Bool, timeToLive: Duration, canonicalName: String? = nil) {
+        self.canonicalName = canonicalName
         self.values = values
         self.isSecure = isSecure
         self.timeToLive = timeToLive
@@ -55,4 +59,19 @@ package protocol DNSResolver: AnyObject, Sendable {
     func names(of address: IPAddress) async throws(DNSError) -> DNSAnswer<String>
     /// The strings of each TXT record joined.
     func txt(_ name: String) async throws(DNSError) -> DNSAnswer<[UInt8]>
+    /// Of use only if the answer is secure (RFC 6698 §4.1).
+    func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord>
+    /// The CNAME record of the name itself; the chain is not followed.
+    func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String>
+}
+
+/// A resolver that does not validate has no use for the lookups of DANE.
+extension DNSResolver {
+    package func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord> {
+        DNSAnswer(values: [], isSecure: false, timeToLive: .zero)
+    }
+
+    package func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String> {
+        DNSAnswer(values: [], isSecure: false, timeToLive: .zero)
+    }
 }

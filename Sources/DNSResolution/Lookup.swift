@@ -42,6 +42,7 @@ enum Records: Sendable, Equatable {
 struct LookupOutcome: Sendable {
     var result: Result<Records, DNSError>
     var isSecure = false
+    var canonicalName: String?
     /// From the moment of the answer.
     var timeToLive: Duration = .zero
 

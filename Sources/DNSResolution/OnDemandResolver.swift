@@ -33,6 +33,14 @@ package final class OnDemandResolver: DNSResolver {
         try await started().txt(name)
     }
 
+    package func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord> {
+        try await started().tlsa(name)
+    }
+
+    package func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String> {
+        try await started().alias(name)
+    }
+
     private func started() throws(DNSError) -> UnboundResolver {
         try state.withLock { state throws(DNSError) in
             if let resolver = state.resolver { return resolver }

@@ -174,6 +174,8 @@ extension LookupOutcome {
     init(_ key: LookupKey, _ result: ub_result) {
         self.init(result: Self.result(key, result))
         isSecure = result.secure != 0
+        canonicalName = result.canonname.flatMap { DNSName.normalized(String(cString: $0)) }
+        if canonicalName == key.name { canonicalName = nil }
         timeToLive = .seconds(max(0, Int(result.ttl)))
     }
 

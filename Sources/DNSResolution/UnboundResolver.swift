@@ -86,7 +86,11 @@ package final class UnboundResolver: DNSResolver {
         try await answer(name, .txt) { if case .texts(let values) = $0 { values } else { [] } }
     }
 
-    /// TLSA records (RFC 6698); of use only where the answer is secure.
+    package func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String> {
+        try await answer(name, .cname) { if case .names(let values) = $0 { values } else { [] } }
+    }
+
+    /// RFC 6698 §2.
     package func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord> {
         try await answer(name, .tlsa) { if case .tlsa(let values) = $0 { values } else { [] } }
     }
@@ -113,7 +117,8 @@ package final class UnboundResolver: DNSResolver {
         switch outcome.result {
         case .success(let records):
             return DNSAnswer(
-                values: values(records), isSecure: outcome.isSecure, timeToLive: outcome.timeToLive)
+                values: values(records), isSecure: outcome.isSecure, timeToLive: outcome.timeToLive,
+                canonicalName: outcome.canonicalName)
         case .failure(let error): throw explained(error)
         }
     }

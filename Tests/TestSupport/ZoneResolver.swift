@@ -12,6 +12,11 @@ package final class ZoneResolver: DNSResolver {
         package var mapped: [String: [IPAddress]] = [:]
         package var names: [IPAddress: [String]] = [:]
         package var txt: [String: [[UInt8]]] = [:]
+        package var tlsa: [String: [TLSARecord]] = [:]
+        /// Reported as the canonical name; the records stay under the alias.
+        package var aliases: [String: String] = [:]
+        /// Names whose answers DNSSEC validates. For an alias, the canonical name must be among them too.
+        package var signed: Set<String> = []
         /// Answered to any question about that name.
         package var errors: [String: DNSError] = [:]
         package init() {}
@@ -64,6 +69,16 @@ package final class ZoneResolver: DNSResolver {
         try await answer(name) { $0.txt[name] }
     }
 
+    package func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord> {
+        try await answer(name) { $0.tlsa[name] }
+    }
+
+    package func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String> {
+        var answer = try await answer(name) { $0.aliases[name].map { [$0] } }
+        answer.isSecure = state.withLock { $0.zone.signed.contains(name) }
+        return answer
+    }
+
     private func answer<Value>(
         _ name: String, _ find: (Zone) -> [Value]?
     ) async throws(DNSError) -> DNSAnswer<Value> {
@@ -77,6 +92,12 @@ package final class ZoneResolver: DNSResolver {
                 || state.zone.mapped[name] != nil
             return exists ? .success([]) : .failure(.noSuchName(isSecure: false))
         }
-        return DNSAnswer(values: try result.get(), isSecure: false, timeToLive: timeToLive)
+        let (isSecure, canonicalName) = state.withLock { state in
+            let canonical = state.zone.aliases[name]
+            return (state.zone.signed.isSuperset(of: [name, canonical ?? name]), canonical)
+        }
+        return DNSAnswer(
+            values: try result.get(), isSecure: isSecure, timeToLive: timeToLive, canonicalName: canonicalName
+        )
     }
 }
