@@ -83,6 +83,8 @@ let engines: [Target] = [
     library(2, "Reputation", on: ["MailValues", "Convergence"]),
     // Relay permissions, aliases, routes
     library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol"]),
+    // DANE, MTA-STS and TLS reports
+    library(2, "TransportSecurity", on: ["MailValues", "DNSRecords"]),
     // Options and input of `sendmail`
     library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
     // Admission, failure detection, gossip
@@ -330,6 +332,7 @@ let suites: [Target] = [
     tests("FilteringTests", on: ["Filtering"]),
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
+    tests("TransportSecurityTests", on: ["TransportSecurity", "TestSupport"]),
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
