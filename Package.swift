@@ -29,6 +29,7 @@ let ground: [Target] = [
     .systemLibrary(name: "CPSL"),
     .systemLibrary(name: "CSeccomp"),
     .systemLibrary(name: "CZlib"),
+    .systemLibrary(name: "CCurl"),
     // Addresses, ids, replies, times
     library(0, "MailValues"),
 ]
@@ -182,6 +183,8 @@ let inputOutput: [Target] = [
             "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
             "SmallFiles",
         ]),
+    // HTTPS requests
+    library(5, "WebTransport", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
@@ -354,6 +357,7 @@ let suites: [Target] = [
     tests("GossipTransportTests", on: ["GossipTransport"]),
     tests("FileInspectionTests", on: ["FileInspection"]),
     tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),
+    tests("WebTransportTests", on: ["WebTransport", "TestSupport"]),
     tests("EventRecordingTests", on: ["EventRecording"]),
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),

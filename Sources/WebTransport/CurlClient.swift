@@ -1,0 +1,42 @@
+import Synchronization
+import Threads
+package import TransportSecurity
+
+/// HTTPS with libcurl. Each request has a thread of its own, because requests are rare and may take seconds.
+package final class CurlClient: WebClient {
+    package static let requestsMost = 64
+
+    private let authoritiesFile: String?
+    private let userAgent: String
+    private let state = Mutex((runningCount: 0, isClosed: false))
+
+    /// - Parameter authoritiesFile: The only CA certificates to trust, in PEM. Nil means those of the system.
+    package init(authoritiesFile: String?, userAgent: String) {
+        self.authoritiesFile = authoritiesFile
+        self.userAgent = userAgent
+    }
+
+    /// Running requests end within a second, and later ones at once.
+    package func close() { state.withLock { $0.isClosed = true } }
+
+    package func answer(to request: WebRequest) async throws(WebError) -> WebAnswer {
+        let isAdmitted = state.withLock { state in
+            guard !state.isClosed, state.runningCount < Self.requestsMost else { return false }
+            state.runningCount += 1
+            return true
+        }
+        guard isAdmitted else { throw .notTried }
+        defer { state.withLock { $0.runningCount -= 1 } }
+        let result: Result<WebAnswer, WebError> = await withCheckedContinuation { continuation in
+            WorkerThread(name: "https") { continuation.resume(returning: self.result(of: request)) }.letGo()
+        }
+        return try result.get()
+    }
+
+    private func result(of request: WebRequest) -> Result<WebAnswer, WebError> {
+        let transfer = CurlTransfer(request, authoritiesFile: authoritiesFile, userAgent: userAgent) {
+            self.state.withLock { $0.isClosed }
+        }
+        return transfer?.perform() ?? .failure(.notTried)
+    }
+}
