@@ -51,7 +51,10 @@ package enum HandoverFrame: Sendable, Equatable {
     /// Asks which receipts exist in these ranges. `number` pairs request and reply.
     case probe(Subject, HandoverSession, nonce: UInt64, number: UInt32, [IDRange])
     /// One message, the `count`th of the session.
-    case offer(Offer)
+    ///
+    /// It is indirect, so that the enums that nest a frame stay small. With an inline `Envelope` of some sizes, code from
+    /// Swift 6.3.1 crashes when it copies them.
+    indirect case offer(Offer)
     /// A piece of a large message, in reply to `fetch`.
     case piece(Piece)
     /// Part of a subject's receipts, from a receiver that leaves to the member that will keep them.
