@@ -82,8 +82,8 @@ let engines: [Target] = [
     library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
     // Reputation and blocks of hosts and accounts
     library(2, "Reputation", on: ["MailValues", "Convergence"]),
-    // Relay permissions, aliases, routes
-    library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol"]),
+    // Relay permissions, aliases, routes, SRS and VERP
+    library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol", "Cryptography"]),
     // DANE, MTA-STS and TLS reports
     library(2, "TransportSecurity", on: ["MailValues", "DNSRecords"]),
     // Options and input of `sendmail`
@@ -127,8 +127,7 @@ let flows: [Target] = [
         3, "Delivery",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "MailAuthentication",
-            "RoutingPolicy",
-            "SourceAddresses", "QueueEngine", deque,
+            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "QueueEngine", deque,
         ]),
     // From a DNS list's answer to an address that is no longer used
     library(
@@ -185,6 +184,13 @@ let inputOutput: [Target] = [
         ]),
     // HTTPS requests
     library(5, "WebTransport", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
+    // The cache of MTA-STS policies, and the daily TLS reports
+    library(
+        5, "TLSPolicies",
+        on: [
+            "CZlib", "MailValues", "SMTPProtocol", "DNSRecords", "Telemetry", "AdminProtocol",
+            "TransportSecurity", "QueueEngine",
+        ]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
@@ -203,8 +209,8 @@ let services: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "MailAuthentication",
-            "RoutingPolicy", "SourceAddresses", "QueueEngine",
-            "ContentRules", "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
+            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "QueueEngine", "ContentRules",
+            "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", yams,
         ]),
@@ -258,11 +264,12 @@ let node: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
-            "LocalSubmission", "Membership", "QueueEngine", "Intake", "Delivery", "SourceWatch",
+            "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
             "HandoverProtocol",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
-            "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", nioCore,
+            "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
+            nioCore,
         ])
 ]
 
@@ -273,7 +280,8 @@ let programs: [Target] = [
         on: [
             "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
             "SenderPolicy", "VirusProtocols", "Filtering", "Reputation", "RoutingPolicy", "Membership",
-            "MailAuthentication", "SourceAddresses", "QueueEngine", "SpamModel", "OpenRelays", "FilterPolicy",
+            "MailAuthentication", "TransportSecurity", "SourceAddresses", "QueueEngine", "SpamModel",
+            "OpenRelays", "FilterPolicy",
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", arguments,
@@ -358,6 +366,7 @@ let suites: [Target] = [
     tests("FileInspectionTests", on: ["FileInspection"]),
     tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),
     tests("WebTransportTests", on: ["WebTransport", "TestSupport"]),
+    tests("TLSPoliciesTests", on: ["TLSPolicies", "TestSupport"]),
     tests("EventRecordingTests", on: ["EventRecording"]),
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),

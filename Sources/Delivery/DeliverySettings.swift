@@ -5,6 +5,7 @@ package import QueueEngine
 package import RoutingPolicy
 package import SMTPProtocol
 package import SourceAddresses
+package import TransportSecurity
 
 /// The settings of delivery: identity, routes, retry schedule and limits.
 package struct DeliverySettings: Sendable {
@@ -35,6 +36,9 @@ package struct DeliverySettings: Sendable {
     package var port: UInt16 = 25
 
     package var routes = RouteTable()
+    package var security = TransportSecuritySettings()
+    /// Nil: the sender of forwarded mail stays as it is.
+    package var senderRewriting: SenderRewriting?
     /// User and password by the name that a route gives.
     package var credentials: [String: DialTarget.Credentials] = [:]
     package var providers = ProviderRules()
@@ -79,6 +83,12 @@ package struct DeliverySettings: Sendable {
     }
 
     func eightBitRule(for domain: Domain) -> EightBitRule { eightBitByDomain[domain] ?? eightBit }
+
+    /// Nil if the message cannot be forwarded mail: accounts send only their own, and our own servers need no SRS.
+    func rewriting(of envelope: Envelope, to domain: Domain) -> SenderRewriting? {
+        guard let senderRewriting, envelope.origin.account == nil, !isOwnDomain(domain) else { return nil }
+        return senderRewriting
+    }
 
     /// Whether a host's name is one of ours.
     func isOwn(_ name: String) -> Bool { name == hostName.name || ownNames.contains(name) }

@@ -44,13 +44,18 @@ package final class IntakePolicy: Sendable {
     /// Nil if all mail belongs to the default pool.
     package let pools: PoolChoice?
     package let signer: DKIMSigner
+    /// Turns SRS addresses back into the original senders.
+    package let senderRewriting: SenderRewriting?
+    /// Senders whose mail gets VERP even without the parameter, if their client may relay. In lower case.
+    package let verpSenders: Set<String>
 
     package init(
         hostname: Domain, postmaster: Mailbox? = nil, relay: RelayPolicy, listeners: [ListenerName: Listener],
         headerRules: HeaderRules,
         sessionLimits: SessionCensus.Limits, slowing: Slowing.Limits = Slowing.Limits(), hopLimit: Int = 100,
         chunkOctets: Int = 256 * 1024, judge: (any MessageJudge)? = nil, pools: PoolChoice? = nil,
-        signer: DKIMSigner = DKIMSigner()
+        signer: DKIMSigner = DKIMSigner(), senderRewriting: SenderRewriting? = nil,
+        verpSenders: Set<String> = []
     ) {
         precondition(
             headerRules.limits.sectionOctets <= chunkOctets, "the header section must fit the first chunk")
@@ -66,6 +71,8 @@ package final class IntakePolicy: Sendable {
         self.judge = judge
         self.pools = pools
         self.signer = signer
+        self.senderRewriting = senderRewriting
+        self.verpSenders = verpSenders
     }
 
     /// The same policy with another judge, such as the node's filter, which outlives a reload.
@@ -73,6 +80,7 @@ package final class IntakePolicy: Sendable {
         IntakePolicy(
             hostname: hostname, postmaster: postmaster, relay: relay, listeners: listeners,
             headerRules: headerRules, sessionLimits: sessionLimits, slowing: slowing, hopLimit: hopLimit,
-            chunkOctets: chunkOctets, judge: judge, pools: pools, signer: signer)
+            chunkOctets: chunkOctets, judge: judge, pools: pools, signer: signer,
+            senderRewriting: senderRewriting, verpSenders: verpSenders)
     }
 }

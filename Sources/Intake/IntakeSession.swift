@@ -193,7 +193,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, sender: command.reversePath)
             return refuse(reply, stage: .store)
         }
-        if let reply = policy.relay.senderDecision(command.reversePath, client: clientIdentity) {
+        if let reply = policy.relay.senderDecision(command.reversePath, client: clientIdentity)
+            ?? refusal(ofVERP: command)
+        {
             record(refusal: reply, sender: command.reversePath)
             return refuse(reply, stage: .mail)
         }
@@ -219,7 +221,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .recipient)
         }
         if let answer = answerForResponder(command) { return answer }
-        switch policy.relay.recipientDecision(command, sender: sender, client: clientIdentity) {
+        switch decision(aboutSRS: command)
+            ?? policy.relay.recipientDecision(command, sender: sender, client: clientIdentity)
+        {
         case .accept(let right, let mailbox):
             transaction?.right = right
             transaction?.add(command, as: mailbox)

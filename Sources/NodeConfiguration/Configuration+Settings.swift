@@ -58,6 +58,10 @@ extension Configuration {
                 """, .shownBefore("dns"))
             Setting(
                 "dkim", group: dkimSettings, "DKIM signatures; see runbooks/dkim.md.", .shownBefore("dns"))
+            Setting(
+                "srs", section: \.srs, SRSConfiguration.settings,
+                "Sender rewriting, so that forwarded mail passes SPF; see runbooks/forwarding.md.",
+                .shownBefore("dns"))
         }
     }
 

@@ -28,6 +28,7 @@ package struct Configuration: Sendable {
     package var outbound = OutboundConfiguration()
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
+    var srs = SRSConfiguration()
     package var dns = DNSConfiguration()
     package var queue = QueueConfiguration()
     package var admin = AdminConfiguration()

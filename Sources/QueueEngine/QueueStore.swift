@@ -24,6 +24,9 @@ package struct Envelope: Sendable, Equatable {
     package var origin: Origin
     /// The pool of source addresses that was chosen at acceptance; nil means the default pool.
     package var pool: String?
+    package var tls = TLSRequirement.standard
+    /// If set, each recipient gets its own transaction, with a sender address that names it.
+    package var verp: VERPDelimiters?
     /// −9 … 9, higher first (RFC 6710 §3).
     package var priority: Int8 = 0
     /// The message is delivered only if this is empty. In the order in which an operator releases them.

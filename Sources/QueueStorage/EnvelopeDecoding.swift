@@ -59,6 +59,11 @@ enum EnvelopeDecoding {
         envelope.head.sizeOctets = Int(stored.headOctets)
         envelope.digest = [UInt8](stored.headOctets > 0 ? stored.digestAfterHead : stored.digest)
         if !stored.pool.isEmpty { envelope.pool = stored.pool }
+        guard let tls = UInt8(exactly: stored.tls).flatMap(TLSRequirement.init) else {
+            throw .malformed("TLS requirement")
+        }
+        envelope.tls = tls
+        envelope.verp = VERPDelimiters(stored.verp)
         envelope.body = try choice(stored.body, "body")
         envelope.smtpUTF8 = stored.smtpUtf8
         envelope.hasEightBit = stored.hasEightBit_p

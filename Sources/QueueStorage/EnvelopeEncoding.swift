@@ -48,6 +48,8 @@ extension WireWriter {
         number(26, UInt64(envelope.head.sizeOctets))
         if hasHead, !envelope.digest.isEmpty { envelope.digest.withUnsafeBytes { bytes(27, $0) } }
         if let pool = envelope.pool { text(28, pool) }
+        number(29, UInt64(envelope.tls.rawValue))
+        if let verp = envelope.verp { text(30, verp.description) }
     }
 
     /// The stored form of one recipient's progress, its version first.

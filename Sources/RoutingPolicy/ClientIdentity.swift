@@ -41,6 +41,8 @@ package enum Right: Sendable, Hashable, CustomStringConvertible {
     case role
     /// A name at this host's own domain that an alias leads on from.
     case alias
+    /// An address that SRS made for a sender of forwarded mail.
+    case rewrittenSender
     case network(Network)
     case account(String)
     case certificate(String)
@@ -50,6 +52,7 @@ package enum Right: Sendable, Hashable, CustomStringConvertible {
         case .destination: "relay domain"
         case .role: "postmaster"
         case .alias: "alias"
+        case .rewrittenSender: "SRS address"
         case .network(let network): "network \(network)"
         case .account(let name): "account \(name.printable(limit: 256))"
         case .certificate(let name): "certificate \(name.printable(limit: 256))"

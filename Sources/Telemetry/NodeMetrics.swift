@@ -50,6 +50,7 @@ package final class NodeMetrics: Sendable {
     package let sitesResting: Gauge
     package let dialFailures: Counter
     package let clearFallbacks: Counter
+    package let policyFailures: Counter
     package let possibleDuplicates: Counter
     package let reportsSent: Counter
     package let doubleBounces: Counter
@@ -190,6 +191,9 @@ package final class NodeMetrics: Sendable {
         sitesResting = r.gauge(
             "chappe_sites_resting", "Unreachable destinations that are waiting for their next probe.")
         dialFailures = r.counter("chappe_dial_failures_total", "Failed connection attempts to next hops.")
+        policyFailures = r.counter(
+            "chappe_tls_policy_failures_total",
+            "Connections whose host did not meet a DANE or MTA-STS policy.")
         clearFallbacks = r.counter(
             "chappe_tls_fallbacks_total", "Connections retried without TLS after TLS failed.")
         possibleDuplicates = r.counter(

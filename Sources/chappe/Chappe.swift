@@ -27,7 +27,7 @@ struct Chappe: ParsableCommand {
             StatusCommand.self, QueueCommand.self, ExplainCommand.self, ConfigCommand.self,
             ReloadCommand.self, ScoreCommand.self, RulesCommand.self, ModelCommand.self, ListsCommand.self,
             RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
-            QuarantineCommand.self, SourceCommand.self, DKIMCommand.self,
+            QuarantineCommand.self, SourceCommand.self, DKIMCommand.self, TLSCommand.self,
             DrainCommand.self, UndrainCommand.self, MembersCommand.self, InitCommand.self,
             JoinLineCommand.self,
             JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,

@@ -18,6 +18,7 @@ struct DeliveryFixture {
     init(
         resolver: ZoneResolver = .exampleWorld, dialer: ScriptedDialer = ScriptedDialer(),
         executors: [any TaskExecutor] = [], clock: ManualClock = ManualClock(),
+        policies: FixedPolicies? = nil,
         _ adjust: (inout DeliverySettings) -> Void = { _ in }
     ) {
         self.clock = clock
@@ -25,11 +26,10 @@ struct DeliveryFixture {
         self.dialer = dialer
         var settings = DeliverySettings.example
         adjust(&settings)
-        dispatcher = Dispatcher(
-            settings: settings,
-            seams: DeliverySeams(
-                store: store, resolver: resolver, dialer: dialer, events: events, clock: clock),
-            executors: executors, seed: 7)
+        var seams = DeliverySeams(
+            store: store, resolver: resolver, dialer: dialer, events: events, clock: clock)
+        seams.policies = policies
+        dispatcher = Dispatcher(settings: settings, seams: seams, executors: executors, seed: 7)
     }
 
     /// Runs the dispatcher while `body` runs, then stops it.

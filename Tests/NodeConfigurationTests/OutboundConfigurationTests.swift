@@ -1,9 +1,11 @@
 import BlockLists
 import ConfigurationSupport
 import Cryptography
+import Delivery
 import MailAuthentication
 import MailValues
 import NodeConfiguration
+import RoutingPolicy
 import SmallFiles
 import SourceAddresses
 import SourceWatch
@@ -26,6 +28,34 @@ struct OutboundConfigurationTests {
         let own = sources.pools(on: Domain("mx.example.org"))
         #expect(own.pools == ["default": .init([.v4(0xC000_0201): 1]), "bulk": .init([.v4(0xC000_0203): 2])])
         #expect(sources.domains == [Domain("news.example")])
+    }
+
+    @Test(
+        "comments and white space in the SRS file are no part of a secret",
+        arguments: [
+            ("# replaced in December\r\n 0123456789abcdef \r\n", "SRS0=pgtxYP21=LB=example.net=Anna"),
+            ("0123456789abcdef\nold:\n", "line 2: a secret needs 16 characters"),
+            ("# nothing", "must have 1 to 16 secrets"),
+        ])
+    func srsSecret(text: String, expected: String) throws {
+        try withFolder { folder in
+            try SmallFile(folder + "/secret").replace(with: Array(text.utf8))
+            let settings = """
+                hostname: mx.example.org
+                postmaster: postmaster@example.org
+                user: root
+                group: root
+                listeners: [{kind: mx, address: "127.0.0.1:25", tls: none}]
+                srs: {domain: srs.example, secret-file: secret}
+                """
+            try SmallFile(folder + "/chappe.yaml").replace(with: Array(settings.utf8))
+            let (plan, problems) = NodePlan.examine(path: folder + "/chappe.yaml")
+            let anna = Mailbox(localPart: "Anna", domain: Domain("example.net"))
+            let rewritten = plan?.delivery.senderRewriting?.rewritten(
+                anna, now: Timestamp(seconds: 1_800_000_000))
+            let result = rewritten?.localPart ?? "\(problems)"
+            #expect(result.contains(expected))
+        }
     }
 
     @Test(

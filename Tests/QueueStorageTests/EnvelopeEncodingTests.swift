@@ -23,6 +23,8 @@ import Testing
             listener: "submission", client: IPAddress("2001:db8::1"), account: "jürgen@example.org")
         full.priority = -9
         full.pool = "bulk"
+        full.tls = .required
+        full.verp = .standard
         full.hold = Envelope.Hold(
             by: "operator:0", reason: String(repeating: "why ", count: 60), since: Sample.start)
         full.notBefore = Sample.start

@@ -51,10 +51,12 @@ listeners:                         # [restart if a listener is added, removed or
     allow-clear-authentication: false # allow AUTH without TLS (only on `inside` listeners)
     client-certificates: false     # request a client certificate; default: true if `relay` lists any, except for mx
     proxy-protocol-from: []        # addresses of load balancers, which must send a PROXY header [restart]
-    xclient-from: []               # addresses of proxies that may send XCLIENT; its LOGIN counts as a login. A proxy
-                                   # must send the client's address (ADDR). Otherwise its client may send XCLIENT too,
-                                   # and claim any login
+    xclient-from: []               # addresses of proxies that may send XCLIENT; its LOGIN counts as a login. It may
+                                   # send as the senders of the account with that name; without such an account, only as
+                                   # the login itself, if that is an address. A proxy must send the client's address
+                                   # (ADDR). Otherwise its client may send XCLIENT too, and claim any login
     dsn: false                     # offer delivery status notifications (RFC 3461); default: true except for mx
+    offer-requiretls: true         # let senders demand verified TLS on every hop (RFC 8689)
 
     # Addresses that an account may use in the From header. MAIL FROM must always be one of its allowed senders.
     # - own: only its allowed senders;
@@ -63,8 +65,8 @@ listeners:                         # [restart if a listener is added, removed or
     # - any: any address.
     authors: own
 
-    # Messages with a bare CR or LF: repair (each becomes CRLF) or refuse. With repair, an `inside` listener also
-    # accepts commands that end in LF.
+    # Messages with a bare CR or LF: repair (each becomes CRLF; a CR in the header becomes a space) or refuse. With
+    # repair, an `inside` listener also accepts commands that end in LF.
     line-endings: repair
 
     early-talkers: refuse          # clients that send before the greeting: refuse or allow
@@ -112,16 +114,20 @@ tls:
   #  - certificate: tls/mx.example.org.crt # PEM; followed by its intermediates [required]
   #    key: tls/mx.example.org.key # PEM; mode 0600 or stricter [required]
 
-  # Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each renewal. Put this command
-  # in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, and give that file mode 0755:
+  # Let's Encrypt: only root can read certbot's `live` directory, so copy the files after each renewal. Put these
+  # commands in /etc/letsencrypt/renewal-hooks/deploy/chappe, below `#!/bin/sh`, and give that file mode 0755. certbot
+  # runs it for every certificate of the machine:
+  # [ "$RENEWED_LINEAGE" = /etc/letsencrypt/live/mx.example.org ] || exit 0
   # install -o chappe -m 600 "$RENEWED_LINEAGE/fullchain.pem" /etc/chappe/tls/mx.example.org.crt &&
   # install -o chappe -m 600 "$RENEWED_LINEAGE/privkey.pem" /etc/chappe/tls/mx.example.org.key &&
   # chappe reload
+  # To make the first copy, run as root:
+  # RENEWED_LINEAGE=/etc/letsencrypt/live/mx.example.org /etc/letsencrypt/renewal-hooks/deploy/chappe
 
   # CA certificates (PEM) for verifying client certificates. Default: none.
   #client-authorities: tls/clients.pem
 
-  # CA certificates (PEM) for verifying next hops with `tls: verify`. Default: the system's CA store.
+  # CA certificates (PEM) for `tls: verify`, MTA-STS and REQUIRETLS. Default: the system's CA store.
   #server-authorities: tls/servers.pem # [restart]
 
 # Client logins (SMTP AUTH).
@@ -439,9 +445,10 @@ relay:
     names: []                      # names in certificates that a CA in `tls.client-authorities` has signed
 
   # Domains for which the node accepts mail from any client. `.example.org` means all subdomains.
-  # - recipients: a list (`user` or `user@domain`), `file:` with one recipient per line, or `any`. The file may also be
-  # an Active Directory export or a table with a column of addresses. `any` also accepts mail for recipients that do not
-  # exist; the bounces go to forged senders.
+  # - recipients: a list (`user` or `user@domain`), `{file: PATH}` with one recipient per line, or `any`. The file may
+  # also be an Active Directory export or a table with a column of addresses. Login names (UserPrincipalName) and SIP
+  # addresses in it are not recipients. `any` also accepts mail for recipients that do not exist; the bounces go to
+  # forged senders.
   # - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
   # Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.
   domains:                         # [example] default: not set
@@ -488,10 +495,12 @@ routes:
 # node has no mailboxes. Each value is one or several addresses or other aliases.
 # - Without an alias, mail for root goes to `postmaster`. For postmaster and abuse, set `postmaster` and `relay.abuse`.
 # - `*` matches all other names, but only for clients that may relay. Without it, such mail is refused with 550.
+# - On `inside` and `submission` listeners, aliases also apply at the machine's own short and full name (from
+# /etc/hostname and /etc/hosts; not /etc/mailname). `*` does not apply at the full name.
 # If `hostname` is in `relay.domains`, the recipients listed there need no alias.
 aliases:
-  #root: admin@example.org
-  #backup: [root, storage@example.org]
+  #root: anna@example.org
+  #backup: [root, bob@example.org]
   #"*": postmaster@example.org
 
 # File with more aliases in sendmail format, or none. `aliases` takes precedence. The default file need not exist.
@@ -563,12 +572,28 @@ delivery:
     default: may
     #bank.example: verify
 
+  # TLS policies that recipient domains publish; see runbooks/tls-policies.md. If no MX host meets an enforced policy,
+  # the mail waits.
+  tls-policies:
+    dane: true                     # verify hosts with their signed TLSA records
+    mta-sts: true                  # download policies with HTTPS and follow them
+    ignore: []                     # domains whose policies do not apply
+    require-dane: []               # domains that get mail only with DANE
+
+  # Daily reports to the recipient domains that ask for them (TLSRPT).
+  tls-reports:
+    #from: tls-reports@example.org # sender and contact address; its domain needs a DKIM key. Without it, the node sends
+    #                              # no reports
+    #organization: Example Inc.    # name in the reports; default: the domain of `from`
+
   # Action for 8-bit mail if the next hop lacks 8BITMIME, by recipient domain: as-it-is (send it unchanged) or bounce.
   eight-bit:
     default: as-it-is
 
   double-bounces-to: nobody        # address that receives undeliverable bounces; the word nobody discards them
   return-message-up-to: 64KiB      # largest message that a bounce includes in full, if the sender requested that
+  verp-senders: []                 # senders whose address names the recipient in each copy (VERP); see
+                                   # runbooks/forwarding.md
 
 # Pools of source addresses; see runbooks/source-addresses.md. Mail for `relay.domains` and LMTP deliveries use no pool.
 outbound:
@@ -612,6 +637,15 @@ dkim:
   # The node signs its clients' mail with each key DOMAIN/SELECTOR.key in this directory whose domain is in From.
   # `chappe dkim new DOMAIN` creates a key. Default: `dkim` beside this file.
   #directory: dkim
+
+# Sender rewriting, so that forwarded mail passes SPF; see runbooks/forwarding.md.
+srs:
+  #domain: srs.example.org         # domain of the rewritten senders; its MX and SPF records must name your nodes.
+  #                                # Without it, SRS is off
+  #secret-file: srs.secret         # one secret per line, the same on all nodes; the first one signs
+  except: []                       # your sender domains, besides `relay.domains`, `hostname` and those with a DKIM key
+  hash-length: 8                   # characters of the signature; PostSRSd uses 4
+  lifetime: 21d                    # how long bounces are accepted
 
 # DNS lookups.
 dns:                               # [restart]

@@ -178,7 +178,7 @@ extension DialError {
             Reply(451, EnhancedStatus(4, 4, 1), "No connection: \(detail.printable(limit: 200))")
         case .refused(let reply, _): reply
         case .tlsNotOffered: Reply(451, EnhancedStatus(4, 7, 4), "Host offers no TLS, and TLS is required")
-        case .tlsFailed(let detail):
+        case .tlsFailed(let detail), .certificateRefused(_, let detail):
             Reply(451, EnhancedStatus(4, 7, 5), "TLS failed: \(detail.printable(limit: 200))")
         case .broken(let detail):
             Reply(451, EnhancedStatus(4, 4, 2), "Session interrupted: \(detail.printable(limit: 200))")
@@ -200,7 +200,9 @@ extension DialError {
         case .tlsFailed(let detail): detail
         case .refused(let reply, "STARTTLS") where reply.code == 421:
             "the host answers STARTTLS with \(reply)"
-        case .notConnected, .refused, .tlsNotOffered, .broken, .timedOut, .clearPasswordNotAllowed: nil
+        case .notConnected, .refused, .tlsNotOffered, .certificateRefused, .broken, .timedOut,
+            .clearPasswordNotAllowed:
+            nil
         }
     }
 

@@ -3,12 +3,14 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
+import TransportSecurity
 
 /// One mail host of a domain, with the addresses that the node may connect to.
 struct NextHop: Equatable, Sendable {
     var name: String
     var port: UInt16
     var addresses: [IPAddress]
+    var policy = HostPolicy.none
 }
 
 /// The mail hosts of a domain by preference, and the options for connecting to them.
@@ -27,6 +29,14 @@ final class Destination: Sendable {
     let allowsClearCredentials: Bool
     /// Found by DNS, not configured.
     let isFromDNS: Bool
+    /// For REQUIRETLS mail: a host must offer that extension, or the mail bounces.
+    let needsRequireTLS: Bool
+    /// Its TLS sessions count for the domain's TLS report.
+    let isReported: Bool
+    /// The domain's DANE or MTA-STS policy applies, as soon as it publishes one.
+    let followsPolicies: Bool
+    /// No host was left out because of a temporary fault or a limit.
+    let isComplete: Bool
     let provider: String?
     let key: SiteKey
     let target: SourceTable.Target
@@ -34,8 +44,14 @@ final class Destination: Sendable {
     init(
         ranks: [[NextHop]], language: DialTarget.Language = .smtp, tls: RouteTLS, implicitTLS: Bool = false,
         credentials: DialTarget.Credentials? = nil, credentialsName: String? = nil,
-        allowsClearCredentials: Bool = false, isFromDNS: Bool, provider: String? = nil, key: SiteKey
+        allowsClearCredentials: Bool = false, isFromDNS: Bool, needsRequireTLS: Bool = false,
+        isReported: Bool = false, followsPolicies: Bool = false, isComplete: Bool = true,
+        provider: String? = nil, key: SiteKey
     ) {
+        self.needsRequireTLS = needsRequireTLS
+        self.isReported = isReported
+        self.followsPolicies = followsPolicies
+        self.isComplete = isComplete
         self.ranks = ranks
         self.language = language
         self.tls = tls
@@ -54,11 +70,21 @@ final class Destination: Sendable {
     }
 
     func mode(for host: NextHop) -> DialTarget.TLSMode {
+        switch host.policy {
+        case .none: configuredMode(for: host.name)
+        case .sts: .verify(names: [host.name])
+        case .dane(let policy, let names, _): .dane(records: policy.usableRecords, names: names)
+        case .unusableTLSA: tls == .verify ? .verify(names: [host.name]) : .require
+        }
+    }
+
+    /// The mode without the domain's policy.
+    func configuredMode(for host: String) -> DialTarget.TLSMode {
         switch tls {
         case .none: .none
         case .may: .may
         case .require: .require
-        case .verify: .verify(names: [host.name])
+        case .verify: .verify(names: [host])
         }
     }
 }

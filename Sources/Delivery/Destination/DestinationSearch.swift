@@ -3,6 +3,7 @@ import MailValues
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
+import TransportSecurity
 
 /// Finds the mail hosts of a domain (RFC 5321 §5.1).
 struct DestinationSearch: Sendable {
@@ -10,6 +11,8 @@ struct DestinationSearch: Sendable {
     let resolver: any DNSResolver
     /// Asked for the hosts of routes, before DNS. Where others have their mail sent is for DNS alone to say.
     var hostsFile: @Sendable (String) -> [IPAddress]? = { _ in nil }
+    var policies: (any DomainPolicies)?
+    var requirement = TLSRequirement.standard
 
     /// Answers are believed for at least this long, whatever their TTL: a zone that says 0 must not cost a
     /// look-up a message.
@@ -17,24 +20,46 @@ struct DestinationSearch: Sendable {
     static let longestLife: Duration = .seconds(3600)
 
     func hosts(of domain: Domain) async -> DestinationAnswer {
+        var decision = PolicyDecision(domain, requirement, settings)
+        let answer = await hosts(of: domain, &decision)
+        if decision.isReported {
+            for failure in decision.failures { policies?.count(failure, for: decision.domain) }
+        }
+        return answer
+    }
+
+    /// Sites for mail with another requirement are separate.
+    private var mannerSuffix: String {
+        switch requirement {
+        case .standard: ""
+        case .required: ":requiretls"
+        case .waived: ":waived"
+        }
+    }
+
+    func hosts(of domain: Domain, _ decision: inout PolicyDecision) async -> DestinationAnswer {
         switch settings.routes.route(for: domain) {
         case .refuse(let reply):
             return .never(reply.isPermanent ? reply : Reply(550, EnhancedStatus(5, 7, 1), reply.text))
         case .smarthost(let route): return await configured(route, language: .smtp)
         case .lmtp(let route): return await configured(route, language: .lmtp)
-        case .mx: return domain.isLiteral ? literal(domain) : await mailExchangers(of: domain)
+        case .mx: return domain.isLiteral ? literal(domain) : await mailExchangers(of: domain, &decision)
         }
     }
 
     // MARK: By MX
 
-    private func mailExchangers(of domain: Domain) async -> DestinationAnswer {
+    private func mailExchangers(
+        of domain: Domain, _ decision: inout PolicyDecision
+    ) async -> DestinationAnswer {
         let answer: DNSAnswer<MXRecord>
         do throws(DNSError) {
             answer = try await resolver.mx(domain.name)
         } catch {
+            decision.note(error, host: nil)
             return failed(error, looking: domain.name)
         }
+        decision.learn(answer)
         var records = answer.values
         if records.isEmpty {
             // RFC 5321 §5.1: without any MX the domain itself is its only host, with preference 0.
@@ -46,8 +71,7 @@ struct DestinationSearch: Sendable {
         // A root among others is nonsense that RFC 7505 §3 forbids; the others may still serve.
         records.removeAll { $0.exchange.isEmpty }
         records.sort { ($0.preference, $0.exchange) < ($1.preference, $1.exchange) }
-        return await dialable(
-            Array(records.prefix(settings.hostLimit)), of: domain, timeToLive: answer.timeToLive)
+        return await dialable(records, of: domain, timeToLive: answer.timeToLive, &decision)
     }
 
     private struct Found: Sendable {
@@ -55,30 +79,42 @@ struct DestinationSearch: Sendable {
         var addresses: [IPAddress] = []
         var isOurs = false
         var failure: DNSError?
+        var tlsa = Result<DANEPolicy?, DNSError>.success(nil)
         var timeToLive: Duration = longestLife
     }
 
     private func dialable(
-        _ records: [MXRecord], of domain: Domain, timeToLive: Duration
+        _ published: [MXRecord], of domain: Domain, timeToLive: Duration, _ decision: inout PolicyDecision
     ) async -> DestinationAnswer {
+        let records = published.prefix(settings.hostLimit)
+        let (name, usesDANE, usesSTS) = (decision.domain, decision.usesDANE, decision.usesSTS)
+        async let sts = usesSTS ? policies?.policy(of: name) : nil
         let founds = await withTaskGroup(of: Found.self) { group in
             for (index, record) in records.enumerated() {
-                group.addTask { await addresses(of: record.exchange, index: index) }
+                group.addTask { await addresses(of: record.exchange, index: index, withTLSA: usesDANE) }
             }
             var all = [Found?](repeating: nil, count: records.count)
             for await found in group { all[found.index] = found }
             return all.compactMap { $0 }
         }
+        if let lookup = await sts { decision.learn(lookup) }
         // RFC 5321 §5.1: where we stand among the hosts, we and all that are no better than us are out.
         let ours = zip(records, founds).first { $1.isOurs }?.0.preference
         var ranks: [(preference: UInt16, hosts: [NextHop])] = []
         var temporary: DNSError?
-        var life = timeToLive
+        var life = min(timeToLive, decision.sts.timeToLive)
         for (record, found) in zip(records, founds) where ours.map({ record.preference < $0 }) ?? true {
             life = min(life, found.timeToLive)
-            if let failure = found.failure { temporary = temporary ?? failure }
-            guard !found.addresses.isEmpty else { continue }
-            let hop = NextHop(name: record.exchange, port: settings.port, addresses: found.addresses)
+            if let failure = found.failure {
+                temporary = temporary ?? failure
+                decision.note(failure, host: record.exchange)
+            }
+            guard !found.addresses.isEmpty,
+                let policy = decision.policy(
+                    for: DNSName.normalized(record.exchange) ?? record.exchange, tlsa: found.tlsa)
+            else { continue }
+            let hop = NextHop(
+                name: record.exchange, port: settings.port, addresses: found.addresses, policy: policy)
             if ranks.last?.preference == record.preference {
                 ranks[ranks.count - 1].hosts.append(hop)
             } else {
@@ -87,24 +123,39 @@ struct DestinationSearch: Sendable {
         }
         guard !ranks.isEmpty else {
             if let temporary { return failed(temporary, looking: domain.name) }
+            if let obstacle = decision.obstacle { return obstacle }
             if ours != nil {
                 return .never(Reply(554, EnhancedStatus(5, 4, 6), "Mail for \(domain) loops back to us"))
             }
             return .never(
                 Reply(550, EnhancedStatus(5, 4, 4), "\(domain) has no mail host with a permitted address"))
         }
-        let tls = settings.routes.tls(for: domain)
-        let hosts = ranks.map(\.hosts)
+        let isComplete =
+            temporary == nil && records.count == published.count
+            && decision.skipped.allSatisfy(\.reply.isPermanent)
         return .found(
-            Destination(
-                ranks: hosts, tls: tls, isFromDNS: true,
-                provider: hosts[0].first.flatMap { settings.providers.provider(of: $0.name) },
-                key: SiteKey(ranks: hosts.map { $0.map(\.name) }, manner: "mx:\(tls.rawValue)")),
+            destination(ranks.map(\.hosts), decision, isComplete: isComplete),
             timeToLive: min(max(life, Self.shortestLife), Self.longestLife))
     }
 
+    private func destination(
+        _ hosts: [[NextHop]], _ decision: PolicyDecision, isComplete: Bool
+    ) -> Destination {
+        let tls = decision.tls
+        let names = hosts.map { $0.map { $0.name + $0.policy.siteText } }
+        let marks =
+            (decision.isReported ? ":reported" : "")
+            + (requirement == .required && !isComplete ? ":partial" : "")
+        return Destination(
+            ranks: hosts, tls: tls, isFromDNS: true, needsRequireTLS: requirement == .required,
+            isReported: decision.isReported, followsPolicies: decision.usesDANE || decision.usesSTS,
+            isComplete: isComplete,
+            provider: hosts[0].first.flatMap { settings.providers.provider(of: $0.name) },
+            key: SiteKey(ranks: names, manner: "mx:\(tls.rawValue)\(mannerSuffix)\(marks)"))
+    }
+
     /// The addresses of one host, without those that DNS has no business to send us to.
-    private func addresses(of name: String, index: Int) async -> Found {
+    private func addresses(of name: String, index: Int, withTLSA: Bool) async -> Found {
         var found = Found(index: index)
         guard !settings.isOwn(name) else {
             found.isOurs = true
@@ -130,6 +181,18 @@ struct DestinationSearch: Sendable {
             case .failure(.noSuchName), .failure(.badName): break
             case .failure(let error): found.failure = error
             }
+        }
+        let answered = answers.compactMap { try? $0.0.get() }.filter { !$0.values.isEmpty }
+        guard withTLSA, !found.addresses.isEmpty,
+            let best = answered.first(where: \.isSecure) ?? answered.first
+        else { return found }
+        do throws(DNSError) {
+            let answer = try await resolver.danePolicy(of: name, port: settings.port, addresses: best)
+            (found.tlsa, found.timeToLive) = (
+                .success(answer.values.first), min(found.timeToLive, answer.timeToLive)
+            )
+        } catch {
+            (found.tlsa, found.timeToLive) = (.failure(error), Self.shortestLife)
         }
         return found
     }
@@ -159,7 +222,7 @@ struct DestinationSearch: Sendable {
         case .bogus(let detail):
             .notNow(
                 Reply(
-                    451, EnhancedStatus(4, 7, 5),
+                    451, .securityFailure,
                     "DNSSEC validation of \(name) failed: \(detail.printable(limit: 400))"))
         }
     }
@@ -181,6 +244,9 @@ struct DestinationSearch: Sendable {
         guard settings.isDialable(address), isV6 != address.isV4 else {
             return .never(
                 Reply(550, EnhancedStatus(5, 4, 4), "\(domain) is not a permitted destination address"))
+        }
+        guard requirement != .required else {
+            return .never(Reply(550, EnhancedStatus(5, 7, 10), "REQUIRETLS: \(domain) has no name to verify"))
         }
         let tls = settings.routes.tls(for: domain)
         let hop = NextHop(name: domain.name, port: settings.port, addresses: [address])
@@ -253,14 +319,18 @@ struct DestinationSearch: Sendable {
                 Reply(451, EnhancedStatus(4, 3, 5), "Credentials \(name) of the route are missing"))
         }
         let ranks = route.isShuffled ? [hops] : hops.map { [$0] }
-        let tls = route.tls
+        // LMTP is final delivery, where REQUIRETLS ends (RFC 8689 §4.4).
+        let isStrict = requirement == .required && language == .smtp
+        let tls = isStrict ? .verify : route.tls
         let clear = route.allowsClearCredentials ? ":clear" : ""
-        let manner = "\(language):\(tls.rawValue):\(route.implicitTLS):\(route.credentials ?? "")\(clear)"
+        let manner =
+            "\(language):\(tls.rawValue):\(route.implicitTLS):\(route.credentials ?? "")\(clear)\(isStrict ? mannerSuffix : "")"
         return .found(
             Destination(
                 ranks: ranks, language: language, tls: tls, implicitTLS: route.implicitTLS,
                 credentials: credentials, credentialsName: route.credentials,
                 allowsClearCredentials: route.allowsClearCredentials, isFromDNS: false,
+                needsRequireTLS: isStrict, isComplete: hops.count == route.hosts.count,
                 key: SiteKey(ranks: ranks.map { $0.map { "\($0.name):\($0.port)" } }, manner: manner)),
             timeToLive: min(max(life, Self.shortestLife), Self.longestLife))
     }

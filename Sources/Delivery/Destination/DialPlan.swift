@@ -7,6 +7,8 @@ import SourceAddresses
 /// The addresses to dial, one after another, for one connection to a site.
 struct DialPlan: Sendable {
     private(set) var targets: [DialTarget] = []
+    /// For each target.
+    private(set) var policies: [HostPolicy] = []
 
     /// Shuffles the hosts of equal rank (RFC 5321 §5.1) and takes the addresses of each as they come; the
     /// first address of every host of a rank before the second of any, since a host's addresses often fail
@@ -38,8 +40,14 @@ struct DialPlan: Sendable {
                                 && destination.allowsClearCredentials,
                             helloName: pooled?.helloName ?? settings.helloName))
                     targets[targets.count - 1].proxy = pooled?.proxy
+                    policies.append(host.policy)
                 }
             }
         }
+    }
+
+    func hasEveryHost(of destination: Destination) -> Bool {
+        destination.isComplete
+            && destination.ranks.joined().allSatisfy { host in targets.contains { $0.hostName == host.name } }
     }
 }

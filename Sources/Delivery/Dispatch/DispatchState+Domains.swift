@@ -15,10 +15,16 @@ extension DispatchState {
         switch knowledge.kind {
         case .unknown: resolve(domain, now: now, &effects)
         case .site(let site, let until):
-            if now >= until { resolve(domain, now: now, &effects) }
+            if now >= until {
+                resolve(domain, now: now, &effects)
+                if isTooOld(sites[site].destination, until: until, now: now) { return }
+            }
             join(domain, site, near: executorIndex, now: now, &effects)
         case .pooled(let destination, let until):
-            if now >= until { resolve(domain, now: now, &effects) }
+            if now >= until {
+                resolve(domain, now: now, &effects)
+                if isTooOld(destination, until: until, now: now) { return }
+            }
             dealTickets(domain, destination, near: executorIndex, now: now, &effects)
         case .never(let reply, let until):
             if now >= until {
@@ -36,6 +42,11 @@ extension DispatchState {
     }
 
     // MARK: Look-ups
+
+    /// Mail usually uses the expired result until the new one arrives. A TLS policy may have changed for long, though.
+    private func isTooOld(_ destination: Destination, until: Timestamp, now: Timestamp) -> Bool {
+        destination.followsPolicies && until + DestinationSearch.shortestLife <= now
+    }
 
     private mutating func resolve(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
         guard !domains[Int(domain.rawValue)].isResolving else { return }
@@ -88,8 +99,8 @@ extension DispatchState {
         startLookUps(now: now, &effects)
     }
 
-    /// A reachable site stays in use for the first few failures. Otherwise the domain is suspended, and the
-    /// failure is recorded for one entry.
+    /// A reachable site stays in use for the first few failures, unless DNSSEC or a TLS policy rules it out. Otherwise
+    /// the domain is suspended, and the failure is recorded for one entry.
     private mutating func lookUpFailed(
         _ domain: DomainIndex, _ reply: Reply, now: Timestamp, _ effects: inout Effects
     ) {
@@ -99,13 +110,18 @@ extension DispatchState {
         let limits = settings.limits
         let wait = min(limits.siteRestFirst * (1 << min(failures - 1, 16)), limits.siteRestLongest)
         let until = now + wait * Double.random(in: 0.8...1.2, using: &random)
-        if case .site(let site, _) = domains[place].kind, sites[site].concurrency.health == .reachable,
-            failures < 6
+        let keepsHosts = failures < 6 && reply.enhanced != .securityFailure
+        if case .site(let site, let expiry) = domains[place].kind,
+            sites[site].concurrency.health == .reachable,
+            keepsHosts, !isTooOld(sites[site].destination, until: expiry, now: now)
         {
             domains[place].kind = .site(site, until: until)
             return
         }
-        if case .pooled(let destination, _) = domains[place].kind, obstacles[domain] == nil, failures < 6 {
+        if case .pooled(let destination, let expiry) = domains[place].kind, obstacles[domain] == nil,
+            keepsHosts,
+            !isTooOld(destination, until: expiry, now: now)
+        {
             domains[place].kind = .pooled(destination, until: until)
             return
         }

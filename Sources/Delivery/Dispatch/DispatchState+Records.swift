@@ -70,6 +70,6 @@ extension DeliveryCounters {
         bounced += record.tally.bounced
         expired += record.tally.expired
         doubleBounces += record.tally.doubleBounces
-        if record.report != nil { reports += 1 }
+        reports += .init(record.reports.count)
     }
 }

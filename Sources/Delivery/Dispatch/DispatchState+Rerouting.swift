@@ -4,6 +4,7 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
+import TransportSecurity
 
 extension DispatchState {
     /// Applies new settings. A domain whose route or source address changed leaves its site at once, so that
@@ -133,6 +134,7 @@ extension DeliverySettings {
     /// Whether a setting changed that may affect single domains.
     fileprivate func mayRouteElsewhere(than other: DeliverySettings) -> Bool {
         routes != other.routes || credentials != other.credentials || pools != other.pools
+            || security != other.security
     }
 
     fileprivate func routesElsewhere(_ domain: Domain, than other: DeliverySettings) -> Bool {
@@ -140,7 +142,12 @@ extension DeliverySettings {
         guard route == other.routes.route(for: domain) else { return true }
         switch route {
         case .refuse: return false
-        case .mx: return routes.tls(for: domain) != other.routes.tls(for: domain)
+        case .mx:
+            let (new, old) = (
+                PolicyDecision(domain, .standard, self), PolicyDecision(domain, .standard, other)
+            )
+            return (new.tls, new.usesDANE, new.usesSTS) != (old.tls, old.usesDANE, old.usesSTS)
+                || security.requiresDANE(domain) != other.security.requiresDANE(domain)
         case .smarthost(let hosts), .lmtp(let hosts):
             guard let name = hosts.credentials else { return false }
             return credentials[name] != other.credentials[name]

@@ -165,9 +165,10 @@ extension DispatchState {
     /// No host of the site accepted the connection.
     ///
     /// The failure is recorded for one entry, and the others are suspended with the site. If all hosts have
-    /// refused all mail for `greetingPatience`, the ready entries bounce.
+    /// refused all mail for `greetingPatience`, or none of them meets REQUIRETLS, the ready entries bounce.
     mutating func openingFailed(
-        _ worker: Int, _ failure: HostFailure, isRefusalByAll: Bool, now: Timestamp, _ effects: inout Effects
+        _ worker: Int, _ failure: HostFailure, isRefusalByAll: Bool, isFinal: Bool = false, now: Timestamp,
+        _ effects: inout Effects
     ) {
         endOpening(worker)
         let (site, isPreempted) = (workers[worker].site, workers[worker].isPreempted)
@@ -191,7 +192,7 @@ extension DispatchState {
                 ? Site.Refusals(after: sites[site].refusals, now: now, longestGap: patience / 2) : nil
             sites[site].refusals = refusals
             noteObstacle(at: site)
-            if let refusals, now - refusals.since >= patience {
+            if isFinal || refusals.map({ now - $0.since >= patience }) == true {
                 for _ in 0..<Self.suspensionBatch {
                     guard let work = take(site) else { break }
                     settle(PendingOutcome(work: work, cause: .returned(failure)), now: now, &effects)

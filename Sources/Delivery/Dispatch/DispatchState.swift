@@ -136,11 +136,13 @@ struct DispatchState: ~Copyable, Sendable {
         index(envelope)
         let schedule = settings.retry
         let dated = content == nil ? redatedAtStart(envelope, now: now + ahead) : envelope
-        let terms = Scheduler.Terms(
+        var terms = Scheduler.Terms(
             deadline: schedule.deadline(of: dated) - ahead,
             noticeAt: schedule.noticeAt(of: dated).map { $0 - ahead },
             sizeOctets: envelope.sizeOctets, priority: envelope.priority, isHeld: envelope.hold != nil,
             pool: PoolID(rawValue: UInt16(sources.number(of: envelope.pool))))
+        // RFC 8689 §5: a bounce must not be lost because its way back lacks REQUIRETLS.
+        terms.tls = envelope.tls == .required && envelope.reversePath == .null ? .standard : envelope.tls
         let recipients = envelope.recipients
         let isOneDomain = recipients.dropFirst().allSatisfy {
             $0.mailbox.domain == recipients[0].mailbox.domain

@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
@@ -16,6 +17,12 @@ extension Dispatcher {
             let reading = await transact(envelope, &pending, &results, connection, content, work, &session)
             guard let reading else { break }
             switch reading.next {
+            case .settled where envelope.verp != nil && !pending.isEmpty:
+                session.messageCount += 1
+                guard let used = session.connection, isSpent(used, after: session.messageCount) else { break }
+                await used.quit()
+                session.position = 0
+                _ = await reopen(&session, for: &pending, &results, nil)
             case .settled: break
             case .newConnection where results.isEmpty:
                 leave(&session)
@@ -33,8 +40,13 @@ extension Dispatcher {
             }
         }
         session.messageCount += 1
+        if !session.handshakes.isEmpty { countHandshakes(of: &session, for: work.domain) }
         let isMoved = session.poolAddress.map { review(&results, of: work, from: $0, worker: session.worker) }
         record(work, envelope, results, session, retriesAtOnce: isMoved == true)
+    }
+
+    private func isSpent(_ connection: any ClientConnection, after messageCount: Int) -> Bool {
+        (1...messageCount).contains(messageLimit(of: connection))
     }
 
     /// One transaction for as many of `pending` as fit. Nil: nothing was left that can be sent.
@@ -44,9 +56,13 @@ extension Dispatcher {
         _ session: inout SiteSession
     ) async -> OutcomeReading? {
         let peer = connection.capabilities
-        let (eightBit, limit) = state.withLock {
-            ($0.settings.eightBitRule(for: work.domain), $0.settings.limits.recipientsPerTransaction)
+        let (eightBit, most, rewriting) = state.withLock {
+            (
+                $0.settings.eightBitRule(for: work.domain), $0.settings.limits.recipientsPerTransaction,
+                $0.settings.rewriting(of: envelope, to: work.domain)
+            )
         }
+        let limit = envelope.verp == nil ? most : 1
         let preflight = Preflight(envelope, indices: pending, peer: peer, eightBit: eightBit)
         results += preflight.refused
         pending = preflight.indices
@@ -56,6 +72,11 @@ extension Dispatcher {
         var transaction = envelope.transaction(for: batch, preflight, peer: peer)
         // Otherwise a host that closes at MAIL may always have the message, and no other host is ever tried.
         transaction.waitsForRecipients = envelope.recipients[batch[0]].progress.attempts > 0
+        transaction.requiresTLS = envelope.tls == .required && connection.target.tls.authenticatesHost
+        if let rewriting, let sender = transaction.reversePath.mailbox, session.destination.language == .smtp
+        {
+            transaction.reversePath = .mailbox(rewriting.rewritten(sender, now: seams.clock.wallTime))
+        }
         content.rewind()
         let outcome = await connection.send(transaction, content: content)
         if let failure = (content as? StoredContent)?.failure {
@@ -229,11 +250,16 @@ extension Envelope {
         }
     }
 
+    func reversePath(for recipient: Mailbox) -> ReversePath {
+        guard let verp, let sender = reversePath.mailbox else { return reversePath }
+        return .mailbox(sender.verp(for: recipient, verp))
+    }
+
     fileprivate func transaction(
         for indices: [Int], _ preflight: Preflight, peer: PeerCapabilities
     ) -> OutboundTransaction {
         OutboundTransaction(
-            reversePath: reversePath,
+            reversePath: reversePath(for: recipients[indices[0]].mailbox),
             recipients: indices.map { index in
                 let recipient = recipients[index]
                 return OutboundTransaction.Recipient(

@@ -12,6 +12,7 @@ extension Dispatcher {
     ) {
         let place = AttemptPlace(
             host: session.hostText, address: session.addressText, tls: session.tlsText,
+            tlsPolicy: session.tlsPolicy,
             isReused: session.messageCount > 1, source: session.poolAddress)
         if results.count == 1, results[0].kind == .delivered,
             results[0].peerReports || !envelope.recipients[results[0].index].wants(.success)
@@ -141,13 +142,17 @@ extension Dispatcher {
             divide(settlement, of: envelope, among: [first] + more, now: now, ahead: ahead, into: &record)
         }
         if !settlement.reported.isEmpty, let sender = envelope.reversePath.mailbox {
-            let report = report(
-                to: sender, about: envelope, settlement.reported, fresh: work.fresh, id: reportID, now: now,
-                settings)
-            record.changes.append(.accept(report))
-            record.lines.append(
-                first.place.reportEvent(report, about: envelope, settlement.reported, now: now).encoded())
-            record.report = report
+            // With VERP, the report about each recipient goes to the address that names it.
+            for lines in envelope.verp == nil ? [settlement.reported] : settlement.reported.map({ [$0] }) {
+                let id = record.reports.isEmpty ? reportID : state.withLock { $0.newID(now: now) }
+                let report = report(
+                    to: envelope.reversePath(for: lines[0].mailbox).mailbox ?? sender, about: envelope, lines,
+                    fresh: work.fresh, id: id, now: now, settings)
+                record.changes.append(.accept(report))
+                record.lines.append(
+                    first.place.reportEvent(report, about: envelope, lines, now: now).encoded())
+                record.reports.append(report)
+            }
         } else if envelope.reversePath == .null && settlement.bouncedCount > 0 {
             record.tally.doubleBounces = 1
             var event = Event(.doubleBounce, at: now, message: envelope.id)
@@ -168,14 +173,14 @@ extension Dispatcher {
                         to: recipient, about: envelope, lines, fresh: work.fresh, id: reportID, now: now,
                         settings)
                     record.changes.append(.accept(report))
-                    record.report = report
+                    record.reports = [report]
                 }
             }
         }
         for line in record.lines {
             record.changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: line)))
         }
-        if record.report != nil {
+        if !record.reports.isEmpty {
             // If the store is full, the same results are recorded without a report.
             record.withoutReport = mayReport ? RecordInput(envelope: stored, first: first, more: more) : nil
         }
@@ -235,7 +240,7 @@ extension Dispatcher {
             seams.store.commit([removal], lane: lane) { _ in }
         }
         if isDurable { for line in record.lines { seams.events.write(line) } }
-        if isDurable, let report = record.report { arrived(report.envelope, content: report.content) }
+        if isDurable { for report in record.reports { arrived(report.envelope, content: report.content) } }
         record.done?()
     }
 

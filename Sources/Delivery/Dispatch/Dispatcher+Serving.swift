@@ -2,6 +2,7 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 import SourceAddresses
+import TransportSecurity
 
 /// The connection state that belongs to a worker's task.
 struct SiteSession {
@@ -19,6 +20,11 @@ struct SiteSession {
     var hostText = ""
     var addressText = ""
     var tlsText: String?
+    /// The `HostPolicy.label` of the policy that the connection meets.
+    var tlsPolicy: String?
+    /// For TLS reports, and how many of them each domain has counted.
+    var handshakes: [TLSSessionResult] = []
+    var countedHandshakes: [Domain: Int] = [:]
     var encryption = OutcomeReading.Encryption.off
     var messageCount = 0
 
@@ -34,13 +40,6 @@ struct SiteSession {
 }
 
 extension Dispatcher {
-    /// Why a site could not be reached.
-    struct OpenFailure {
-        var failure: HostFailure
-        /// Every host refused all mail in its greeting.
-        var isRefusalByAll: Bool
-    }
-
     /// One connection from its opening to its end.
     func serve(_ worker: Int, at executorIndex: Int?) async {
         let (destination, plan, source, settingsNumber) = state.withLock { state in
@@ -54,6 +53,7 @@ extension Dispatcher {
             settingsNumber: settingsNumber,
             executor: executorIndex.map { executors[$0] })
         if let failure = await open(&session) {
+            countHandshakes(ofFailed: &session)
             let now = seams.clock.now
             changeWithHandles { state, handles, effects in
                 handles.release(worker)
@@ -63,7 +63,8 @@ extension Dispatcher {
                     state.blocked(worker, failure.failure.reply, causedBy: nil, &effects)
                 }
                 state.openingFailed(
-                    worker, failure.failure, isRefusalByAll: failure.isRefusalByAll, now: now, &effects)
+                    worker, failure.failure, isRefusalByAll: failure.isRefusalByAll, isFinal: failure.isFinal,
+                    now: now, &effects)
             }
             return
         }
@@ -75,9 +76,7 @@ extension Dispatcher {
             handles[worker] = WorkerHandles.Handles(connection: connection)
             state.opened(worker, at: executorIndex, now: now, &effects)
         }
-        let limit = state.withLock { $0.settings.limits.messagesPerConnection }
-        // RFC 9422 §4.1: MAILMAX, the transactions that the host takes over one connection.
-        let messageLimit = [limit, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
+        let messageLimit = messageLimit(of: connection)
         while let work = await nextWork(for: worker) {
             guard session.connection?.isUsable == true else {
                 putBack(work)
@@ -97,6 +96,12 @@ extension Dispatcher {
         } else {
             session.connection?.abort()
         }
+    }
+
+    /// The lower of our limit and the host's MAILMAX (RFC 9422 §4.1); 0 means none.
+    func messageLimit(of connection: any ClientConnection) -> Int {
+        let limit = state.withLock { $0.settings.limits.messagesPerConnection }
+        return [limit, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
     }
 
     private func nextWork(for worker: Int) async -> Work? {
@@ -126,74 +131,5 @@ extension Dispatcher {
     private func putBack(_ work: Work) {
         let now = seams.clock.now
         change { state, effects in state.putBack(work, now: now, &effects) }
-    }
-
-    // MARK: Opening
-
-    /// Dials the remaining addresses until a host accepts the connection. Returns nil on success.
-    func open(_ session: inout SiteSession) async -> OpenFailure? {
-        var failure = OpenFailure(
-            failure: HostFailure(
-                reply: Reply(451, EnhancedStatus(4, 4, 1), "No host left to try"), host: nil,
-                isLocalReply: true),
-            isRefusalByAll: false)
-        var isRefusalByAll = true
-        while session.position < session.plan.targets.count {
-            var target = session.plan.targets[session.position]
-            session.position += 1
-            var result = await dial(target, session)
-            var tlsFailure: String?
-            if case .failure(let error) = result, let detail = error.tlsObstacle, target.tls == .may,
-                !target.implicitTLS, target.credentials == nil
-            {
-                // With `may`, fall back to plaintext, or a host with broken TLS would get no mail. Never do
-                // so with credentials: an attacker who breaks the handshake would get the password.
-                tlsFailure = detail
-                state.withLock { $0.counters.clearFallbacks += 1 }
-                target.tls = .none
-                result = await dial(target, session)
-            }
-            if let credentials = session.destination.credentialsName {
-                let failure: DialError? = if case .failure(let error) = result { error } else { nil }
-                state.withLock {
-                    $0.noteLogin(
-                        at: target, with: credentials, failure, settingsNumber: session.settingsNumber)
-                }
-            }
-            switch result {
-            case .success(let connection):
-                state.withLock { $0.counters.connections += 1 }
-                session.take(connection, tlsFailure: tlsFailure)
-                return nil
-            case .failure(let error):
-                isRefusalByAll = isRefusalByAll && error.refusesAllMail
-                failure.failure = HostFailure(
-                    reply: error.reply, host: target.hostName, isLocalReply: !error.isAnswer)
-                if state.withLock({ $0.isOpeningCancelled(session.worker) }) { return failure }
-            }
-        }
-        failure.isRefusalByAll = isRefusalByAll && failure.failure.host != nil
-        return failure
-    }
-
-    private func dial(
-        _ target: DialTarget, _ session: SiteSession
-    ) async -> Result<any ClientConnection, DialError> {
-        let dialer = seams.dialer
-        let task = Task<any ClientConnection, any Error>(executorPreference: session.executor) {
-            try await dialer.dial(target)
-        }
-        // The task is unstructured so that a timeout can cancel it. It is always awaited here.
-        let isCancelled = state.withHandles { state, handles in
-            handles[session.worker].dialTask = task
-            return state.isOpeningCancelled(session.worker)
-        }
-        if isCancelled { task.cancel() }
-        switch await task.result {
-        case .success(let connection): return .success(connection)
-        case .failure(let error):
-            state.withLock { $0.counters.connectionsFailed += 1 }
-            return .failure(error as? DialError ?? .notConnected(detail: "cancelled"))
-        }
     }
 }

@@ -4,6 +4,7 @@ package import QueueEngine
 package import SMTPProtocol
 import Synchronization
 package import Telemetry
+package import TransportSecurity
 
 /// The interfaces through which delivery does its I/O.
 package struct DeliverySeams: Sendable {
@@ -14,6 +15,8 @@ package struct DeliverySeams: Sendable {
     package var clock: any DeliveryClock
     /// The addresses of a name in `/etc/hosts`, if any. Used only for the hosts of routes.
     package var hostsFile: @Sendable (String) -> [IPAddress]? = { _ in nil }
+    /// If nil, MTA-STS does not apply, and no session is counted for TLS reports.
+    package var policies: (any DomainPolicies)?
 
     package init(
         store: any QueueStore, resolver: any DNSResolver, dialer: any Dialer, events: any EventSink,
@@ -153,12 +156,19 @@ package final class Dispatcher: MessageFeed {
     }
 
     private func resolve(_ index: DomainIndex, _ domain: Domain) async {
-        let (settings, number) = state.withLock { ($0.settings, $0.settingsNumber) }
-        let search = DestinationSearch(
-            settings: settings, resolver: seams.resolver, hostsFile: seams.hostsFile)
-        let answer = await search.hosts(of: domain)
+        let (settings, number, requirement) = state.withLock {
+            ($0.settings, $0.settingsNumber, $0.scheduler.tls(index))
+        }
+        let answer = await search(under: settings, requirement).hosts(of: domain)
         let now = seams.clock.now
         change { state, effects in state.resolved(index, answer, under: number, now: now, &effects) }
+    }
+
+    func search(under settings: DeliverySettings, _ requirement: TLSRequirement) -> DestinationSearch {
+        DestinationSearch(
+            settings: settings, resolver: seams.resolver, hostsFile: seams.hostsFile,
+            policies: seams.policies,
+            requirement: requirement)
     }
 
     /// Ticks until shutdown is complete.

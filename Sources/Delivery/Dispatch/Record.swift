@@ -22,7 +22,8 @@ struct Record: Sendable {
     var tellsOfDelay = false
     /// It rewrites the envelope, and has entered the message in `DispatchState.amending`.
     var isAmending = false
-    var report: NewMessage?
+    /// More than one only with VERP.
+    var reports: [NewMessage] = []
     var tally: Tally
     /// Used to rebuild the record if the store is too full for the report.
     var withoutReport: RecordInput?

@@ -26,7 +26,7 @@ struct PendingOutcome: Sendable {
         case never(Reply)
         /// The lookup or the connection failed.
         case failed(HostFailure)
-        /// All hosts have refused all mail for `greetingPatience`.
+        /// All hosts have refused all mail for `greetingPatience`, or none of them meets REQUIRETLS.
         case returned(HostFailure)
         /// An attempt's results, all of them final failures.
         case answered([RecipientResult], AttemptPlace)

@@ -8,6 +8,7 @@ struct AttemptPlace: Sendable, Equatable {
     var host: String?
     var address: String?
     var tls: String?
+    var tlsPolicy: String?
     var isReused = false
     /// Nil unless the attempt used an address of a pool.
     var source: IPAddress?
@@ -28,6 +29,7 @@ struct AttemptPlace: Sendable, Equatable {
         if let address { fields.append(("address", .text(address))) }
         if let source { fields.append(("source", .text(source.description))) }
         if let tls { fields.append(("tls", .text(tls))) }
+        if let tlsPolicy { fields.append(("tls_policy", .text(tlsPolicy))) }
         fields.append(("reply", .text(reply.eventText)))
         fields.append(("attempt", .number(Int64(attempts))))
         fields.append(("age_ms", .number((now - envelope.acceptedAt).wholeMilliseconds)))

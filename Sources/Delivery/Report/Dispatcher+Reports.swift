@@ -5,20 +5,26 @@ package import QueueEngine
 import SMTPProtocol
 
 extension Dispatcher {
+    private static let redactedHeader = Array(
+        "Comments: The header is left out, because the sender required TLS.\r\n\r\n".utf8)
+
     /// A report as a message of its own: from nobody (RFC 3461 §6.1), queued like any other.
     func report(
         to sender: Mailbox, about envelope: Envelope, _ recipients: [DeliveryReport.Recipient],
         fresh: FreshMessage?,
         id: QueueID, now: Timestamp, _ settings: DeliverySettings
     ) -> NewMessage {
-        let wantsFull = envelope.dsnReturn == .full
+        // RFC 8689 §5: the report does not require TLS, so it is redacted. VERP would multiply the whole message.
+        let isRedacted = envelope.tls == .required
+        let wantsFull = envelope.dsnReturn == .full && !isRedacted && envelope.verp == nil
         let isFull = DeliveryReport.returnsFullContent(
             wantsFullReturn: wantsFull, actions: recipients.map(\.action), sizeOctets: envelope.sizeOctets,
             limits: settings.reportLimits)
         let original = DeliveryReport.Original(
             id: envelope.id, arrivedAt: envelope.acceptedAt, envelopeID: envelope.dsnEnvelopeID,
             wantsFullReturn: wantsFull, sizeOctets: envelope.sizeOctets,
-            content: fresh?.content ?? storedContent(of: envelope, isFull: isFull))
+            content: isRedacted
+                ? [Self.redactedHeader] : fresh?.content ?? storedContent(of: envelope, isFull: isFull))
         let built = DeliveryReport(
             id: id, at: now, host: settings.hostName, postmaster: settings.postmaster, sender: sender,
             original: original,

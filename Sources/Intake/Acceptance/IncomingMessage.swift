@@ -54,6 +54,7 @@ final class IncomingMessage: @unchecked Sendable {
     /// Chosen when the header section is read.
     var judge: (any MessageJudge)?
     var pool: String?
+    var waivesTLS = false
     var signingKeys: [DKIMSigningKey] = []
     var chunks: Chunks?
     /// Octets counted in the `OctetBudget`.

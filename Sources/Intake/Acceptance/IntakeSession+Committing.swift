@@ -41,6 +41,9 @@ extension IntakeSession {
             envelope.digest = chunks.digest.finish()
         }
         envelope.pool = message.pool
+        // RFC 8689 §4.1
+        envelope.tls = mail.requiresTLS ? .required : message.waivesTLS ? .waived : .standard
+        envelope.verp = verp(of: transaction)
         envelope.body = mail.body
         envelope.smtpUTF8 = mail.smtpUTF8 || transaction.needsUTF8
         envelope.hasEightBit = messageFacts.hasEightBit
@@ -81,6 +84,8 @@ extension IntakeSession {
             "right", transaction.right.map(text(of:)) ?? transaction.provisional.map { _ in "shared network" }
         )
         event.add("pool", envelope.pool)
+        if envelope.tls != .standard { event.add("tls_required", .flag(envelope.tls == .required)) }
+        event.add("verp", envelope.verp?.description)
         if envelope.repairedLineEnds { event.add("repaired_line_ends", .flag(true)) }
         judgement.describe(in: &event)
         if let hold = envelope.hold {

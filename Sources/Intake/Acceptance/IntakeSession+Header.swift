@@ -18,6 +18,7 @@ extension IntakeSession {
             edit = HeaderEdit(completed, rules: policy.headerRules)
         }
         message.messageID = edit.messageID
+        message.waivesTLS = edit.waivesTLS
         if let reply = headerRefusal(edit, transaction, isWhole: isWhole) {
             return discard(message, .policy(reply))
         }

@@ -94,7 +94,9 @@ extension IntakeSession {
     /// What a refused recipient says about who asked for it.
     func count(refused reply: Reply) {
         if reply == RelayPolicy.Replies.relayDenied { count(.refusedRelay) }
-        if reply == RelayPolicy.Replies.noSuchRecipient { count(.unknownRecipient) }
+        if reply == RelayPolicy.Replies.noSuchRecipient || reply == Self.srsForged {
+            count(.unknownRecipient)
+        }
     }
 
     // MARK: Weighing

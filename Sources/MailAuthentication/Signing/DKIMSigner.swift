@@ -22,6 +22,7 @@ package struct DKIMSigner: Sendable {
         "resent-to",
         "resent-cc", "list-id", "list-help", "list-subscribe", "list-post", "list-owner", "list-archive",
         "list-unsubscribe", "list-unsubscribe-post", "feedback-id", "cfbl-address", "cfbl-feedback-id",
+        "tls-report-domain", "tls-report-submitter",
     ]
     private static let body = BodyHasher.Request(form: .relaxed, lengthOctets: nil)
 
@@ -30,6 +31,7 @@ package struct DKIMSigner: Sendable {
     package init(_ keys: [DKIMSigningKey] = []) { keysByDomain = Dictionary(grouping: keys, by: \.domain) }
 
     package var isEmpty: Bool { keysByDomain.isEmpty }
+    package var domains: [String] { keysByDomain.keys.sorted() }
 
     /// The keys of the domain, or else of its nearest parent that has some. DMARC's relaxed alignment accepts both.
     package func keys(for author: Domain) -> [DKIMSigningKey] {

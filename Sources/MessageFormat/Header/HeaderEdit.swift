@@ -31,6 +31,8 @@ package struct HeaderEdit: Sendable {
     package private(set) var fromCount = 0
     package private(set) var hasDate = false
     package private(set) var hasMessageID = false
+    /// It has the field `TLS-Required: No` (RFC 8689 §3).
+    package private(set) var waivesTLS = false
     /// Indexes in `scan.fields` of what goes.
     package private(set) var removed: [Int] = []
     /// The header stands wholly in the first.
@@ -59,6 +61,10 @@ package struct HeaderEdit: Sendable {
                 if HeaderRules.spamFields.contains(where: { name.equalsIgnoringCase($0.utf8) }) {
                     removed.append(index)
                 }
+            case .other
+            where field.nameOctets.count == 12
+                && pieces[0][field.nameOctets].equalsIgnoringCase("tls-required".utf8):
+                waivesTLS = unfolded(pieces[0][field.valueOctets])[...].equalsIgnoringCase("no".utf8)
             case .contentType, .sender, .other: break
             }
         }

@@ -5,6 +5,7 @@ import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
 import SourceWatch
+import TransportSecurity
 
 extension PlanReader {
     func signer() -> DKIMSigner {
@@ -19,6 +20,21 @@ extension PlanReader {
                 "\(path) has no key, so no mail is signed; run `chappe dkim new DOMAIN`")
         }
         return DKIMSigner(keys)
+    }
+
+    func security(signer: DKIMSigner) -> TransportSecuritySettings {
+        let security = configuration.delivery.security
+        if let sender = security.reportSender, signer.keys(for: sender.domain).isEmpty {
+            note(
+                .warning, "delivery.tls-reports.from",
+                "recipients ignore reports without a DKIM signature; run `chappe dkim new \(sender.domain)`")
+        }
+        if !security.daneOnly.isEmpty, configuration.dns.trustAnchorFile == nil {
+            note(
+                .error, "delivery.tls-policies.require-dane",
+                "DANE needs DNSSEC; remove `dns.trust-anchor: none`")
+        }
+        return security
     }
 
     /// This node's addresses and pools, with the logins at their proxies.

@@ -13,6 +13,7 @@ package import QueueStorage
 import RoutingPolicy
 package import SMTPProtocol
 package import SMTPTransport
+import TransportSecurity
 
 /// The settings of each part of the node, derived from a configuration before any part is changed.
 ///
@@ -51,7 +52,7 @@ package struct NodePlan: Sendable {
         }
         self.configuration = configuration
         self.listeners = listeners
-        intake = Self.intake(configuration, accounts, pools, delivery.signer)
+        intake = Self.intake(configuration, accounts, pools, delivery)
         self.delivery = delivery
         self.delivery.readers = { [relay = intake.relay] in relay.reportReaders(of: $0) }
         var ownDomains = DomainTable<Bool>()
@@ -125,6 +126,8 @@ package struct NodePlan: Sendable {
         options.greetingText = listener.greeting
         options.tls = listener.tls
         options.requiresTLS = listener.requiresTLS
+        options.offersRequireTLS = listener.offersRequireTLS && listener.tls != .none
+        options.verp = listener.kind == .mx ? .understood : .offered
         options.allowsClearAuthentication = listener.allowsClearAuthentication
         options.lineEnds = listener.lineEnds
         // Only own scripts and devices get this tolerance. From other clients it would allow SMTP smuggling.
@@ -166,7 +169,8 @@ package struct NodePlan: Sendable {
     // MARK: Intake
 
     private static func intake(
-        _ configuration: Configuration, _ accounts: [Account], _ pools: PoolChoice?, _ signer: DKIMSigner
+        _ configuration: Configuration, _ accounts: [Account], _ pools: PoolChoice?,
+        _ delivery: DeliverySettings
     ) -> IntakePolicy {
         var relay = configuration.relay
         for account in accounts where !account.senders.isEmpty {
@@ -200,7 +204,9 @@ package struct NodePlan: Sendable {
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
             judge: MailAuthenticationJudge(
-                configuration.filter.authentication, hostname: serverName), pools: pools, signer: signer)
+                configuration.filter.authentication, hostname: serverName), pools: pools,
+            signer: delivery.signer, senderRewriting: delivery.senderRewriting,
+            verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }))
     }
 
     // MARK: Delivery
@@ -241,6 +247,8 @@ package struct NodePlan: Sendable {
         }
         settings.pools = reader.pools(logins: settings.credentials)
         settings.signer = reader.signer()
+        settings.senderRewriting = reader.senderRewriting(signer: settings.signer)
+        settings.security = reader.security(signer: settings.signer)
         settings.providers = ProviderRules(wished.providers.map { (suffix: $0.key, name: $0.value) })
         settings.retry = wished.retry
         settings.limits = wished.concurrency

@@ -1,6 +1,7 @@
 package import MailValues
 package import QueueEngine
 import RoutingPolicy
+import TransportSecurity
 
 /// How the node delivers mail. The next hops are in `Configuration.relay.routes`.
 package struct DeliveryConfiguration: Sendable, Equatable {
@@ -32,6 +33,8 @@ package struct DeliveryConfiguration: Sendable, Equatable {
     package var eightBitByDomain: [Domain: EightBitRule] = [:]
     package var doubleBounceRecipient: Mailbox?
     package var fullReturnOctets = 64 * 1024
+    var security = TransportSecuritySettings()
+    var verpSenders: [Mailbox] = []
     package init() {}
 
     /// The owner is the whole configuration, because `delivery.tls` is stored with the routes.
@@ -39,6 +42,7 @@ package struct DeliveryConfiguration: Sendable, Equatable {
         SettingTable<Configuration> {
             connectionSettings.embedded(at: \Configuration.delivery)
             tlsSetting
+            TransportSecuritySettings.settings.embedded(at: \Configuration.delivery.security)
             messageSettings.embedded(at: \Configuration.delivery)
         }
     }
@@ -134,6 +138,9 @@ package struct DeliveryConfiguration: Sendable, Equatable {
             Setting(
                 "return-message-up-to", \.fullReturnOctets, .size(from: "0B", to: "16MiB"),
                 "largest message that a bounce includes in full, if the sender requested that")
+            Setting(
+                "verp-senders", list: \.verpSenders, .mailbox,
+                "senders whose address names the recipient in each copy (VERP); see runbooks/forwarding.md")
         }
     }
 }

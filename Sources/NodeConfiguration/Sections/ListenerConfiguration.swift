@@ -23,6 +23,7 @@ package struct ListenerConfiguration: Sendable {
     package var proxyPeers = NetworkSet()
     package var xclientPeers = NetworkSet()
     package var offersDSN: Bool
+    var offersRequireTLS = true
     package var authors = AuthorRule.own
     package var lineEnds = SessionOptions.LineEndPolicy.repair
     package var earlyTalkers = SessionOptions.EarlyTalkerPolicy.refuse
@@ -110,6 +111,9 @@ extension ListenerConfiguration {
                 "dsn", \.offersDSN, .flag,
                 "offer delivery status notifications (RFC 3461); default: true except for mx")
             Setting(
+                "offer-requiretls", \.offersRequireTLS, .flag,
+                "let senders demand verified TLS on every hop (RFC 8689)")
+            Setting(
                 "authors", \.authors, .choice,
                 """
                 Addresses that an account may use in the From header. MAIL FROM must always be one of its \
@@ -122,7 +126,7 @@ extension ListenerConfiguration {
             Setting(
                 "line-endings", \.lineEnds, .words(["repair": .repair, "refuse": .refuse]),
                 """
-                Messages with a bare CR or LF: repair (each becomes CRLF) or refuse. With repair, an `inside` \
+                Messages with a bare CR or LF: repair (each becomes CRLF; a CR in the header becomes a space) or refuse. With repair, an `inside` \
                 listener also accepts commands that end in LF.
                 """)
             Setting(

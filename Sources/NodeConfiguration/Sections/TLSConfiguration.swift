@@ -60,7 +60,7 @@ package struct TLSConfiguration: Sendable, Equatable {
                 .example("tls/clients.pem"), .comparedByContent)
             Setting(
                 "server-authorities", optional: \.serverAuthoritiesFile, .file(),
-                "CA certificates (PEM) for verifying next hops with `tls: verify`. Default: the system's CA store.",
+                "CA certificates (PEM) for `tls: verify`, MTA-STS and REQUIRETLS. Default: the system's CA store.",
                 .example("tls/servers.pem"), .needsRestart, .comparedByContent)
         }
     }

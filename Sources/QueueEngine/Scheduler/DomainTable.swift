@@ -1,6 +1,6 @@
 import MailValues
 
-/// The number of a (domain, pool) pair in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
+/// The number of a domain with its pool and TLS requirement in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
 package struct DomainIndex: Hashable, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -12,7 +12,7 @@ struct ReadyList: Sendable {
     var last: Slot = noSlot
 }
 
-/// The entries of one pool for one destination domain.
+/// The entries for one destination domain that have the same pool and TLS requirement.
 struct DomainRecord: Sendable {
     var domain: Domain
     /// Urgent, ordinary and patient mail (RFC 6710 §3 has nineteen priorities; three lists keep every step
@@ -25,9 +25,11 @@ struct DomainRecord: Sendable {
     var heldCount: UInt32 = 0
     var inFlightCount: UInt32 = 0
     let pool: PoolID
+    let tls: TLSRequirement
     var isUsed = true
 
-    init(domain: Domain, pool: PoolID) {
+    init(domain: Domain, pool: PoolID, tls: TLSRequirement = .standard) {
+        self.tls = tls
         self.domain = domain
         self.pool = pool
     }
@@ -50,7 +52,7 @@ struct DomainRecord: Sendable {
 /// Domains by number: an entry holds four octets instead of a name.
 struct DomainTable: Sendable {
     private(set) var records: ContiguousArray<DomainRecord> = []
-    /// One dictionary per pool, so that a lookup hashes only the name.
+    /// One dictionary per pool and TLS requirement, so that a lookup hashes only the name.
     private var numbers: [[Domain: UInt32]] = []
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
@@ -61,22 +63,27 @@ struct DomainTable: Sendable {
         _modify { yield &records[Int(index)] }
     }
 
-    func number(of domain: Domain, pool: PoolID) -> UInt32? {
-        Int(pool.rawValue) < numbers.count ? numbers[Int(pool.rawValue)][domain] : nil
+    private static func place(_ pool: PoolID, _ tls: TLSRequirement) -> Int {
+        Int(pool.rawValue) * (Int(TLSRequirement.waived.rawValue) + 1) + Int(tls.rawValue)
     }
 
-    mutating func intern(_ domain: Domain, pool: PoolID) -> UInt32 {
-        if let known = self.number(of: domain, pool: pool) { return known }
+    func number(of domain: Domain, pool: PoolID, tls: TLSRequirement = .standard) -> UInt32? {
+        let place = Self.place(pool, tls)
+        return place < numbers.count ? numbers[place][domain] : nil
+    }
+
+    mutating func intern(_ domain: Domain, pool: PoolID, tls: TLSRequirement) -> UInt32 {
+        if let known = self.number(of: domain, pool: pool, tls: tls) { return known }
         let number: UInt32
         if let reused = free.popLast() {
-            records[Int(reused)] = DomainRecord(domain: domain, pool: pool)
+            records[Int(reused)] = DomainRecord(domain: domain, pool: pool, tls: tls)
             number = reused
         } else {
             number = UInt32(records.count)
-            records.append(DomainRecord(domain: domain, pool: pool))
+            records.append(DomainRecord(domain: domain, pool: pool, tls: tls))
         }
-        while numbers.count <= Int(pool.rawValue) { numbers.append([:]) }
-        numbers[Int(pool.rawValue)][domain] = number
+        while numbers.count <= Self.place(pool, tls) { numbers.append([:]) }
+        numbers[Self.place(pool, tls)][domain] = number
         idleCount += 1
         return number
     }
@@ -96,7 +103,7 @@ struct DomainTable: Sendable {
         for index in records.indices where records[index].isUsed && records[index].entryCount == 0 {
             let number = UInt32(index)
             guard mayForget(DomainIndex(rawValue: number)) else { continue }
-            numbers[Int(records[index].pool.rawValue)][records[index].domain] = nil
+            numbers[Self.place(records[index].pool, records[index].tls)][records[index].domain] = nil
             records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)

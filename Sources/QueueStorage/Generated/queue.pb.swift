@@ -380,6 +380,18 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
     set {_uniqueStorage()._pool = newValue}
   }
 
+  /// 0 standard, 1 REQUIRETLS, 2 "TLS-Required: No".
+  var tls: UInt32 {
+    get {_storage._tls}
+    set {_uniqueStorage()._tls = newValue}
+  }
+
+  /// The two VERP delimiters. Empty: no VERP.
+  var verp: String {
+    get {_storage._verp}
+    set {_uniqueStorage()._verp = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -684,7 +696,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -715,6 +727,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _headOctets: UInt32 = 0
     var _digestAfterHead: Data = Data()
     var _pool: String = String()
+    var _tls: UInt32 = 0
+    var _verp: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -753,6 +767,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _headOctets = source._headOctets
       _digestAfterHead = source._digestAfterHead
       _pool = source._pool
+      _tls = source._tls
+      _verp = source._verp
     }
   }
 
@@ -799,6 +815,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 26: try { try decoder.decodeSingularUInt32Field(value: &_storage._headOctets) }()
         case 27: try { try decoder.decodeSingularBytesField(value: &_storage._digestAfterHead) }()
         case 28: try { try decoder.decodeSingularStringField(value: &_storage._pool) }()
+        case 29: try { try decoder.decodeSingularUInt32Field(value: &_storage._tls) }()
+        case 30: try { try decoder.decodeSingularStringField(value: &_storage._verp) }()
         default: break
         }
       }
@@ -895,6 +913,12 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       if !_storage._pool.isEmpty {
         try visitor.visitSingularStringField(value: _storage._pool, fieldNumber: 28)
       }
+      if _storage._tls != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._tls, fieldNumber: 29)
+      }
+      if !_storage._verp.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._verp, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -932,6 +956,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._headOctets != rhs_storage._headOctets {return false}
         if _storage._digestAfterHead != rhs_storage._digestAfterHead {return false}
         if _storage._pool != rhs_storage._pool {return false}
+        if _storage._tls != rhs_storage._tls {return false}
+        if _storage._verp != rhs_storage._verp {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -18,6 +18,7 @@ import SMTPProtocol
 import SMTPTransport
 import SourceWatch
 import Synchronization
+import TLSPolicies
 import Telemetry
 
 extension RelayNode: AdminBackend, HealthSource {
@@ -31,7 +32,7 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         let server = AdminServer(
             settings, backend: self, cluster: self,
-            operations: filter.operations + quarantine.operations + sourceWatch.operations,
+            operations: filter.operations + quarantine.operations + sourceWatch.operations + tlsOperations,
             onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }
@@ -219,7 +220,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        return problems + filter.problems + quarantine.problems + sourceWatch.problems
+        return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 
     // MARK: Configuration

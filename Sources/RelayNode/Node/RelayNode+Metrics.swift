@@ -49,6 +49,7 @@ extension RelayNode {
         metrics.attempts[.expired].increment(by: now.expired - before.expired)
         metrics.dialFailures.increment(by: now.connectionsFailed - before.connectionsFailed)
         metrics.possibleDuplicates.increment(by: now.possibleDuplicates - before.possibleDuplicates)
+        metrics.policyFailures.increment(by: now.policyFailures - before.policyFailures)
         metrics.clearFallbacks.increment(by: now.clearFallbacks - before.clearFallbacks)
         metrics.reportsSent.increment(by: now.reports - before.reports)
         metrics.doubleBounces.increment(by: now.doubleBounces - before.doubleBounces)

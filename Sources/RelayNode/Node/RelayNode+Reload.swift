@@ -11,6 +11,7 @@ import Quarantine
 import SMTPTransport
 import SourceWatch
 import Synchronization
+import TLSPolicies
 import Telemetry
 
 extension RelayNode {
@@ -74,6 +75,7 @@ extension RelayNode {
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)
         sourceWatch.adopt(plan.configuration.outbound.sources, hostname: plan.configuration.hostname)
+        tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
         dispatcher.apply(plan.delivery)
         sessions.withLock { sessions in
             for listener in plan.listeners where sessions[listener.configuration.name] != nil {

@@ -21,7 +21,9 @@ import SMTPProtocol
 import SMTPTransport
 import SourceWatch
 import Synchronization
+import TLSPolicies
 import Telemetry
+import WebTransport
 
 /// The node: the one place where all parts meet.
 ///
@@ -50,6 +52,8 @@ package final class RelayNode: Sendable {
     let eventFile: EventFile?
     let metrics = NodeMetrics()
     let dispatcher: Dispatcher
+    private let web: CurlClient
+    let tlsPolicies: PolicyService
     let knowledge: SharedKnowledge
     let filter: MailFilter
     let quarantine: QuarantineService
@@ -151,6 +155,13 @@ package final class RelayNode: Sendable {
             // What `dns.hosts` says of a name counts more, and the resolver knows it.
             DNSName.normalized(name).flatMap(own.addresses(of:)) == nil ? system.addresses(of: name) : nil
         }
+        web = CurlClient(
+            authoritiesFile: configuration.tls.serverAuthoritiesFile, userAgent: "Chappe/\(NodeVersion.text)")
+        tlsPolicies = PolicyService(
+            .init(store: store, resolver: resolver, web: web, events: events, clock: { WallClock.now() }),
+            metrics: metrics.registry)
+        tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
+        seams.policies = tlsPolicies
         dispatcher = Dispatcher(
             settings: plan.delivery, seams: seams,
             executors: lanes.all, seed: .random(in: 0...UInt64.max))
@@ -245,6 +256,7 @@ package final class RelayNode: Sendable {
         let filtering = Task { await filter.run() }
         let quarantining = Task { await quarantine.run(bar: intake.bar) }
         let watching = Task { await sourceWatch.run() }
+        let reporting = Task { await tlsPolicies.run(reportOutbox) }
         let watchdog = Task { await keepWatchdog() }
         publishInsideAddress()
         let reminding = Task { await remindOfLocalOrders() }
@@ -267,6 +279,7 @@ package final class RelayNode: Sendable {
         tell("stopping", listeners: false)
         await closeListeners(forGood: true)
         dispatcher.stop(grace: grace)
+        web.close()
         await server.drain(grace: grace)
         filtering.cancel()
         quarantining.cancel()
@@ -278,6 +291,8 @@ package final class RelayNode: Sendable {
         await delivery.value
         watching.cancel()
         await watching.value
+        reporting.cancel()
+        await reporting.value
         watchdog.cancel()
         reminding.cancel()
         adminServers.cancel()

@@ -70,7 +70,7 @@ extension ClientSession {
         let isWanted: Bool
         switch target.tls {
         case .none: isWanted = false
-        case .may, .require, .verify: isWanted = tls == nil
+        case .may, .require, .verify, .dane: isWanted = tls == nil
         }
         guard isWanted else { return authenticateOrFinish(now: now, &actions) }
         if offer.startTLS {

@@ -13,6 +13,17 @@ package struct DialTarget: Sendable, Equatable {
         case require
         /// Encrypted, and the certificate chains to a trusted authority and bears one of the names.
         case verify(names: [String])
+        /// Encrypted, and the certificate matches one of the TLSA records, given in wire form (RFC 7672 §3). The
+        /// first name is the TLSA base domain.
+        case dane(records: [[UInt8]], names: [String])
+
+        /// Whether a session in this mode proves who the host is.
+        package var authenticatesHost: Bool {
+            switch self {
+            case .none, .may, .require: false
+            case .verify, .dane: true
+            }
+        }
     }
 
     package var address: IPAddress
@@ -70,8 +81,10 @@ package enum DialError: Error, Sendable, Equatable {
     case refused(Reply, during: String)
     /// The host offers no STARTTLS and the mode asks for it.
     case tlsNotOffered
-    /// Handshake or certificate; `detail` is for the log.
+    /// The handshake failed; `detail` is for the log.
     case tlsFailed(detail: String)
+    /// The mode demands a verified certificate, and the host's is not acceptable.
+    case certificateRefused(CertificateFault, detail: String)
     /// It broke off or broke the rules before the session stood.
     case broken(detail: String)
     /// Our own patience ended before the session stood; `detail` says what was waited for, and how long.
@@ -79,6 +92,9 @@ package enum DialError: Error, Sendable, Equatable {
     /// The host takes the password only without encryption, and the target does not allow that.
     case clearPasswordNotAllowed
 }
+
+/// Why a host's certificate is not acceptable.
+package enum CertificateFault: Sendable, Equatable { case expired, wrongName, notTrusted, noMatchingTLSA }
 
 /// What the peer offers (its EHLO reply after TLS).
 package struct PeerCapabilities: Sendable, Equatable {
@@ -88,6 +104,7 @@ package struct PeerCapabilities: Sendable, Equatable {
     package var chunking = false
     package var dsn = false
     package var enhancedStatusCodes = false
+    package var requireTLS = false
     /// SIZE; 0: no fixed limit; nil: not offered.
     package var size: UInt64?
     /// LIMITS RCPTMAX and MAILMAX (RFC 9422).
@@ -122,6 +139,8 @@ package struct OutboundTransaction: Sendable, Equatable {
     package var smtpUTF8: Bool
     package var dsnReturn: MailCommand.Return?
     package var dsnEnvelopeID: String?
+    /// Sent only if the peer offers REQUIRETLS. The caller has checked that the host is authenticated.
+    package var requiresTLS = false
 
     package init(
         reversePath: ReversePath, recipients: [Recipient], sizeOctets: Int, body: MailCommand.Body? = nil,
@@ -191,7 +210,7 @@ extension DialError: CustomStringConvertible {
         case .notConnected(let detail): "no connection: \(detail)"
         case .refused(let reply, let command): "refused at \(command): \(reply)"
         case .tlsNotOffered: "the host offers no TLS, and TLS is required"
-        case .tlsFailed(let detail): "TLS failed: \(detail)"
+        case .tlsFailed(let detail), .certificateRefused(_, let detail): "TLS failed: \(detail)"
         case .broken(let detail), .timedOut(let detail): detail
         case .clearPasswordNotAllowed: "the host accepts the password only without encryption"
         }

@@ -22,6 +22,7 @@ struct EnvelopeCommands: Sendable {
         }
         if peer.eightBitMIME && transaction.body == .eightBitMIME { octets.append(" BODY=8BITMIME") }
         if peer.smtpUTF8 && transaction.smtpUTF8 { octets.append(" SMTPUTF8") }
+        if peer.requireTLS && transaction.requiresTLS { octets.append(" REQUIRETLS") }  // RFC 8689 §2
         if peer.dsn {
             switch transaction.dsnReturn {
             case .full: octets.append(" RET=FULL")

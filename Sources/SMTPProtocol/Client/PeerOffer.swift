@@ -29,6 +29,7 @@ struct PeerOffer: Sendable, Equatable {
             case "CHUNKING": capabilities.chunking = true
             case "DSN": capabilities.dsn = true
             case "ENHANCEDSTATUSCODES": capabilities.enhancedStatusCodes = true
+            case "REQUIRETLS": capabilities.requireTLS = true
             case "STARTTLS": startTLS = true
             // RFC 1870 §4: no number, or 0, means that no fixed limit is known.
             case "SIZE": capabilities.size = raw.first.flatMap(Self.number) ?? 0

@@ -10,6 +10,8 @@ enum ExtensionCatalog {
         EnhancedStatusCodesExtension.self,
         LimitsExtension.self,
         StartTLSExtension.self,
+        RequireTLSExtension.self,
+        VERPExtension.self,
         AuthExtension.self,
         XclientExtension.self,
     ]

@@ -138,6 +138,10 @@ package struct MailCommand: Sendable, Equatable {
     package var dsnEnvelopeID: String?
     /// AUTH= (RFC 4954 §5), decoded; `<>` as the empty string.
     package var authorization: String?
+    /// REQUIRETLS (RFC 8689 §2).
+    package var requiresTLS = false
+    /// XVERP.
+    package var verp: VERPDelimiters?
 
     package init(
         reversePath: ReversePath, declaredSize: UInt64? = nil, body: Body? = nil, smtpUTF8: Bool = false,

@@ -195,6 +195,9 @@ extension ServerSession {
         }
         do throws(CommandError) {
             let command = try parseMail(arguments)
+            guard !command.requiresTLS || facts.tls != nil else {  // RFC 8689 §2
+                return refuse(.startTLSFirst, .mail(command.reversePath), &actions)
+            }
             let declared = command.declaredSize ?? 0
             guard declared <= UInt64(settings.limits.messageOctets) else {  // RFC 1870 §6.1
                 return refuse(.messageTooLarge, .mail(command.reversePath), &actions)

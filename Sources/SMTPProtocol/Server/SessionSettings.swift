@@ -14,6 +14,9 @@ package struct SessionOptions: Sendable, Equatable {
     /// A client that talks before it is greeted.
     package enum EarlyTalkerPolicy: UInt8, Sendable { case refuse, allow }
 
+    /// The parameter XVERP: an error, understood, or also announced in the reply to EHLO.
+    package enum VERPMode: UInt8, Sendable { case off, understood, offered }
+
     /// Our name in the greeting and in the reply to EHLO.
     package var hostname: Domain
     /// What follows the name in the greeting.
@@ -23,6 +26,9 @@ package struct SessionOptions: Sendable, Equatable {
     package var tls = TLSMode.none
     /// MAIL only after TLS (530).
     package var requiresTLS = false
+    /// REQUIRETLS is offered in encrypted sessions.
+    package var offersRequireTLS = false
+    package var verp = VERPMode.off
     /// Mechanisms of AUTH, in upper case, best first: SCRAM-SHA-256-PLUS SCRAM-SHA-256 PLAIN LOGIN EXTERNAL;
     /// none: AUTH is not offered. `-PLUS` and EXTERNAL are offered only where the session's TLS supports
     /// them.

@@ -133,6 +133,9 @@ final class ClientHandler: ConnectionHandler, @unchecked Sendable {
     func closed(_ reason: CloseReason) {
         markUnusable()
         connection = nil
+        if case .tls(.certificateRefused(let fault, let detail)) = reason {
+            failOpening(.certificateRefused(fault, detail: detail))
+        }
         if isConnected { handle(.disconnected(detail: reason.description)) }
         if handshake != nil, let proxy = target.proxy {
             failOpening(.notConnected(detail: "the proxy \(proxy): \(reason)"))

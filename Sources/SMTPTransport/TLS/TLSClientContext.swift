@@ -8,6 +8,8 @@ package final class TLSClientContext: Sendable {
     private let lax: LibraryContext
     private let encrypting: LibraryContext
     private let verifying: LibraryContext
+    /// Trusts no authority, so only a TLSA record can authenticate a host.
+    private let dane: LibraryContext
 
     /// Reads the system's authorities, about thirty milliseconds.
     package init(settings: TLSClientSettings = TLSClientSettings()) throws(TLSConfigurationError) {
@@ -17,12 +19,17 @@ package final class TLSClientContext: Sendable {
         encrypting = try LibraryContext(.client, oldest: .v12, securityLevel: 1)
         verifying = try LibraryContext(.client, oldest: .v12, securityLevel: 2)
         SSL_CTX_set_verify(verifying.raw, SSL_VERIFY_PEER, nil)
+        dane = try LibraryContext(.client, oldest: .v12, securityLevel: 1)
+        guard SSL_CTX_dane_enable(dane.raw) > 0 else { throw .library(reason: LibraryErrors.take()) }
+        // RFC 7672 §3.2.1
+        SSL_CTX_dane_set_flags(dane.raw, UInt(DANE_FLAG_NO_DANE_EE_NAMECHECKS))
+        SSL_CTX_set_verify(dane.raw, SSL_VERIFY_PEER, nil)
         switch settings.authorities {
         case .system: try verifying.trustSystem()
         case .only(let authorities): try verifying.trust(authorities)
         }
         guard let identity = settings.identity else { return }
-        for context in [lax, encrypting, verifying] { try context.use(identity) }
+        for context in [lax, encrypting, verifying, dane] { try context.use(identity) }
     }
 
     func raw(for mode: DialTarget.TLSMode) -> OpaquePointer {
@@ -30,6 +37,7 @@ package final class TLSClientContext: Sendable {
         case .none, .may: lax.raw
         case .require: encrypting.raw
         case .verify: verifying.raw
+        case .dane: dane.raw
         }
     }
 }

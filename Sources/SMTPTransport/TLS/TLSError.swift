@@ -1,4 +1,5 @@
 internal import COpenSSL
+package import SMTPProtocol
 
 /// A certificate, key or authority that the operator gave cannot be used. Ours to mend; no peer hears of it.
 package enum TLSConfigurationError: Error, Equatable, CustomStringConvertible {
@@ -45,7 +46,7 @@ package enum TLSError: Error, Equatable, CustomStringConvertible {
     /// No common version or cipher, a malformed record, an alert; waiting seldom helps.
     case handshakeFailed(detail: String)
     /// The peer's certificate does not chain to an authority or does not bear the name.
-    case certificateRefused(detail: String)
+    case certificateRefused(CertificateFault, detail: String)
     /// The connection ended during the handshake.
     case connectionLost
     /// A record after the handshake was not authentic, or an alert came.
@@ -55,7 +56,7 @@ package enum TLSError: Error, Equatable, CustomStringConvertible {
 
     package var detail: String {
         switch self {
-        case .handshakeFailed(let detail), .certificateRefused(let detail), .broken(let detail): detail
+        case .handshakeFailed(let detail), .certificateRefused(_, let detail), .broken(let detail): detail
         case .connectionLost: "connection lost during the TLS handshake"
         }
     }

@@ -56,17 +56,34 @@ final class TLSSession {
     convenience init?(
         connecting context: TLSClientContext, name: String, mode: DialTarget.TLSMode, bindsLogins: Bool = true
     ) {
-        var verified: [String]?
-        if case .verify(let names) = mode { verified = names }
         self.init(
-            raw: context.raw(for: mode), keeping: context, namesCount: verified != nil,
+            raw: context.raw(for: mode), keeping: context, namesCount: mode.authenticatesHost,
             bindsLogins: bindsLogins)
         SSL_set_connect_state(raw)
+        if case .dane(let records, let names) = mode {
+            guard expect(records, names) else { return nil }
+            return
+        }
         // RFC 6066 §3: a literal address is no server name.
         if PeerName(name) == .host {
             guard chappe_SSL_set_tlsext_host_name(raw, name) == 1 else { return nil }
         }
-        if let verified { guard expect(verified) else { return nil } }
+        if case .verify(let names) = mode { guard expect(names) else { return nil } }
+    }
+
+    /// The base domain becomes the SNI name (RFC 7672 §8.1). False if OpenSSL can read none of the records.
+    private func expect(_ records: [[UInt8]], _ names: [String]) -> Bool {
+        guard let base = names.first, SSL_dane_enable(raw, base) > 0,
+            names.dropFirst().allSatisfy({ SSL_add1_host(raw, $0) == 1 })
+        else { return false }
+        // RFC 7672 §3.2.3: without DNS names, the common name counts.
+        SSL_set_hostflags(raw, UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
+        let addedCount = records.count { record in
+            let data = Array(record.dropFirst(3))
+            return !data.isEmpty
+                && SSL_dane_tlsa_add(raw, record[0], record[1], record[2], data, data.count) > 0
+        }
+        return addedCount > 0
     }
 
     /// RFC 9525 §6.3: names of the subject alternative name only, a wildcard only as the whole left-most
@@ -116,9 +133,20 @@ final class TLSSession {
         let verification = SSL_get_verify_result(raw)
         if SSL_get_verify_mode(raw) & SSL_VERIFY_PEER != 0 && namesCount && verification != X509_V_OK {
             return .failed(
-                .certificateRefused(detail: String(cString: X509_verify_cert_error_string(verification))))
+                .certificateRefused(
+                    Self.fault(CInt(verification)),
+                    detail: String(cString: X509_verify_cert_error_string(verification))))
         }
         return .failed(.handshakeFailed(detail: error.detail))
+    }
+
+    private static func fault(_ verification: CInt) -> CertificateFault {
+        switch verification {
+        case X509_V_ERR_CERT_HAS_EXPIRED: .expired
+        case X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH: .wrongName
+        case X509_V_ERR_DANE_NO_MATCH: .noMatchingTLSA
+        default: .notTrusted
+        }
     }
 
     /// Decrypts as much as possible. `needsInput` is the usual end; `done` means that the buffer is full.

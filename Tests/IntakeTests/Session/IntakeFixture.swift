@@ -46,6 +46,8 @@ final class IntakeFixture: Sendable {
         var holdsMessages = false
         var pools: PoolChoice?
         var signer = DKIMSigner()
+        var senderRewriting: SenderRewriting?
+        var verpSenders: Set<String> = []
         var slowing = Slowing()
         /// The store that intake sees, made of the queue in memory.
         var store: (MemoryQueue) -> any QueueStore = { $0 }
@@ -89,7 +91,8 @@ final class IntakeFixture: Sendable {
             hostname: Self.host, postmaster: Self.postmaster,
             relay: RelayPolicy(Self.relay(wishes)), listeners: ["door": listener],
             headerRules: rules, sessionLimits: wishes.sessionLimits, hopLimit: wishes.hopLimit,
-            chunkOctets: wishes.chunkOctets, judge: wishes.judge, pools: wishes.pools, signer: wishes.signer)
+            chunkOctets: wishes.chunkOctets, judge: wishes.judge, pools: wishes.pools, signer: wishes.signer,
+            senderRewriting: wishes.senderRewriting, verpSenders: wishes.verpSenders)
     }
 
     /// Relays for 192.0.2.0/24, takes mail for example.test, and shares 203.0.113.0/24 with strangers.

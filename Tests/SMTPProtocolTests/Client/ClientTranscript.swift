@@ -166,6 +166,7 @@ struct ClientPlayer {
         case .notConnected(let detail): "notConnected(\(detail))"
         case .refused(let reply, let command): "refused(\(reply), during: \"\(command)\")"
         case .tlsNotOffered: "tlsNotOffered"
+        case .certificateRefused(_, let detail): "certificateRefused(detail: \"\(detail)\")"
         case .tlsFailed(let detail): "tlsFailed(detail: \"\(detail)\")"
         case .broken(let detail): "broken(detail: \"\(detail)\")"
         case .timedOut(let detail): "timedOut(\(detail))"

@@ -69,6 +69,7 @@ struct Transcript: CustomStringConvertible, Sendable {
         switch words[0] {
         case "starttls": options.tls = .startTLS
         case "implicit": options.tls = .implicit
+        case "requiretls-and-verp": (options.offersRequireTLS, options.verp) = (true, .offered)
         case "requires-tls": options.requiresTLS = true
         case "auth": options.authenticationMechanisms = Array(words.dropFirst())
         case "clear-auth": options.allowsClearAuthentication = true

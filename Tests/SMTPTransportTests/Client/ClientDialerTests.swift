@@ -169,7 +169,7 @@ struct ClientDialerTests {
         await connection.quit()
         let strict = await failure(
             dialer(try TLSClientContext()), target(server.port, tls: .verify(names: ["mx.example.org"])))
-        guard case .tlsFailed = strict else {
+        guard case .certificateRefused = strict else {
             Issue.record("a certificate of an unknown authority was taken: \(String(describing: strict))")
             return
         }

@@ -45,7 +45,7 @@ import Testing
             server: .fixture([TLSFixtures.stranger]), client: .fixture(),
             mode: .verify(names: ["client.example.test"]))
         pair.carry()
-        guard case .certificateRefused(let detail)? = pair.client.seen.errors.first else {
+        guard case .certificateRefused(_, let detail)? = pair.client.seen.errors.first else {
             Issue.record("not refused: \(pair.client.seen.errors)")
             return
         }

@@ -1,0 +1,152 @@
+package import DNSRecords
+import FoundationEssentials
+package import MailValues
+package import QueueEngine
+import Synchronization
+package import Telemetry
+package import TransportSecurity
+
+/// Downloads and caches MTA-STS policies, counts TLS sessions, and sends the daily reports. It lives as long as the node.
+///
+/// Policies and counts are notes in the queue's store, so they survive a restart. Each node has its own.
+package final class PolicyService: DomainPolicies {
+    /// What the service uses of its node.
+    package struct Seams: Sendable {
+        package let store: any QueueStore
+        package let resolver: any DNSResolver
+        package let web: any WebClient
+        package let events: any EventSink
+        package let clock: @Sendable () -> Timestamp
+
+        package init(
+            store: any QueueStore, resolver: any DNSResolver, web: any WebClient, events: any EventSink,
+            clock: @escaping @Sendable () -> Timestamp
+        ) {
+            self.store = store
+            self.resolver = resolver
+            self.web = web
+            self.events = events
+            self.clock = clock
+        }
+    }
+
+    /// How reports get into the queue.
+    package struct Outbox: Sendable {
+        let nextID: @Sendable (Timestamp) -> QueueID
+        let signed: @Sendable (NewMessage) -> NewMessage
+        let feed: any MessageFeed
+
+        package init(
+            nextID: @escaping @Sendable (Timestamp) -> QueueID,
+            signed: @escaping @Sendable (NewMessage) -> NewMessage,
+            feed: any MessageFeed
+        ) {
+            self.nextID = nextID
+            self.signed = signed
+            self.feed = feed
+        }
+    }
+
+    struct State {
+        var settings = TransportSecuritySettings()
+        /// Strangers name the web servers, so internal addresses must not be reachable.
+        var isDialable: @Sendable (IPAddress) -> Bool = { _ in false }
+        var policies = PolicyCache()
+        var tallies = Tallies()
+    }
+
+    static let roundInterval = Duration.seconds(60)
+    /// Lookups and downloads that the background work runs at the same time.
+    static let jobsMost = 8
+
+    let seams: Seams
+    let state = Mutex(State())
+
+    /// Reads the stored policies and counts, and waits for the disk.
+    package init(_ seams: Seams, metrics: MetricRegistry) {
+        self.seams = seams
+        let policies: [CachedPolicy] = notes(under: CachedPolicy.notePrefix)
+        let tallies: [Tally] = notes(under: Tally.notePrefix)
+        state.withLock { ($0.policies, $0.tallies) = (PolicyCache(policies), Tallies(tallies)) }
+        metrics.gauge("chappe_mta_sts_policies", "Cached MTA-STS policies.") { [weak self] in
+            Double(self?.state.withLock { $0.policies.entries.count } ?? 0)
+        }
+    }
+
+    /// Must be called before delivery starts, and at each reload.
+    package func adopt(
+        _ settings: TransportSecuritySettings, isDialable: @escaping @Sendable (IPAddress) -> Bool
+    ) {
+        state.withLock { ($0.settings, $0.isDialable) = (settings, isDialable) }
+    }
+
+    /// The background work, until the task is cancelled.
+    package func run(_ outbox: Outbox) async {
+        while (try? await Task.sleep(for: Self.roundInterval)) != nil { await round(outbox) }
+        await storeTallies()
+    }
+
+    func round(_ outbox: Outbox) async {
+        await dropUnwantedTallies()
+        _ = await sendReports(outbox) { [now = seams.clock()] in $0.due <= now }
+        await refreshPolicies()
+    }
+
+    // MARK: Shared by policies and reports
+
+    /// Runs `jobsMost` at a time, and starts no more once the task is cancelled.
+    func each<Item: Sendable, Outcome: Sendable>(
+        of items: [Item], _ job: @escaping @Sendable (Item) async -> Outcome
+    ) async -> [Outcome] {
+        await withTaskGroup(of: Outcome.self) { group in
+            var outcomes: [Outcome] = []
+            for (index, item) in items.enumerated() {
+                if index >= Self.jobsMost, let outcome = await group.next() { outcomes.append(outcome) }
+                _ = group.addTaskUnlessCancelled { await job(item) }
+            }
+            return await group.reduce(into: outcomes) { $0.append($1) }
+        }
+    }
+
+    /// Looks the host up with the node's resolver, and connects only to public addresses.
+    func answer(
+        from url: WebAddress, upload: (type: String, octets: [UInt8])? = nil
+    ) async throws(WebError) -> WebAnswer {
+        async let v4 = try? seams.resolver.addressesV4(url.host).values
+        async let v6 = try? seams.resolver.addressesV6(url.host).values
+        let isDialable = state.withLock { $0.isDialable }
+        let addresses = await [v4, v6].flatMap { ($0 ?? []).filter(isDialable).prefix(4) }
+        guard !Task.isCancelled else { throw .notTried }
+        guard !addresses.isEmpty else { throw .failed(detail: "\(url.host) has no public address") }
+        var request = WebRequest(url, addresses: addresses)
+        (request.upload, request.answerOctetsLongest) = (upload, STSPolicy.octetsLongest)
+        return try await seams.web.answer(to: request)
+    }
+
+    func log(_ what: String, about domain: String, _ add: (inout Event) -> Void) {
+        var event = Event(.tls, at: seams.clock())
+        event.add("event", what)
+        event.add("domain", domain)
+        add(&event)
+        seams.events.write(event.encoded())
+    }
+
+    static func json(_ value: some Encodable) -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        do { return Array(try encoder.encode(value)) } catch {
+            preconditionFailure("texts and integers are JSON")
+        }
+    }
+
+    /// A note that cannot be read is left out: a policy is downloaded again, and a report is optional.
+    private func notes<Value: Decodable>(under prefix: String) -> [Value] {
+        var values: [Value] = []
+        let decoder = JSONDecoder()
+        try? seams.store.notes(under: Array(prefix.utf8)) { _, octets in
+            if let value = try? decoder.decode(Value.self, from: Data(octets)) { values.append(value) }
+            return true
+        }
+        return values
+    }
+}
