@@ -110,6 +110,8 @@ class Message:
 class Sink:
     """Takes all mail on 127.0.0.1:`port`. `refuse` may answer a recipient with a reply of its own."""
 
+    context = None  # for STARTTLS
+
     def __init__(self, port, offers=("PIPELINING", "8BITMIME", "SMTPUTF8", "SIZE 104857600", "DSN",
                                      "ENHANCEDSTATUSCODES", "CHUNKING"), host="127.0.0.1", keep=True, refuse=None):
         self.offers, self.keep, self.refuse = offers, keep, refuse
@@ -226,6 +228,9 @@ class Talk:
             self.data()
         elif word == "BDAT":
             self.chunk(text.split())
+        elif text.upper() == "STARTTLS" and self.sink.context:
+            self.say("220 2.0.0 go on")
+            self.peer = self.sink.context.wrap_socket(self.peer, server_side=True)
         elif word == "QUIT":
             self.say("221 2.0.0 bye")
             return False
