@@ -92,6 +92,8 @@ let engines: [Target] = [
     library(2, "Membership", on: ["MailValues", "Convergence", "Cryptography", protobuf]),
     // Pools of source addresses
     library(2, "SourceAddresses", on: ["MailValues", "SMTPProtocol"]),
+    // Limits for providers and tenants, warm-up
+    library(2, "Pacing", on: ["MailValues"]),
     // Envelopes, scheduling, concurrency limits
     library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol"]),
 ]
@@ -347,6 +349,7 @@ let suites: [Target] = [
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
+    tests("PacingTests", on: ["Pacing"]),
     tests("QueueEngineTests", on: ["QueueEngine"]),
     tests("ContentRulesTests", on: ["ContentRules"]),
     tests("SpamModelTests", on: ["SpamModel", "SmallFiles"]),

@@ -1,0 +1,73 @@
+package import MailValues
+
+/// The mail that shares one set of limits.
+package struct PaceKey: Sendable, Hashable {
+    package enum Origin: Sendable, Hashable, LosslessStringConvertible {
+        /// The node's standard addresses, for mail without a pool.
+        case standard
+        case address(IPAddress)
+        case tenant(String)
+
+        package init?(_ description: String) {
+            if description == "standard" {
+                self = .standard
+            } else if description.hasPrefix("tenant ") {
+                self = .tenant(String(description.dropFirst(7)))
+            } else if let address = IPAddress(description) {
+                self = .address(address)
+            } else {
+                return nil
+            }
+        }
+
+        package var description: String {
+            switch self {
+            case .standard: "standard"
+            case .address(let address): address.description
+            case .tenant(let name): "tenant \(name)"
+            }
+        }
+    }
+
+    package let origin: Origin
+    package let provider: String
+    /// The operator has named the host in a route.
+    package let isRoute: Bool
+
+    package init(_ origin: Origin, provider: String, isRoute: Bool = false) {
+        self.origin = origin
+        self.provider = provider
+        self.isRoute = isRoute
+    }
+
+    /// For texts: `from 192.0.2.1 to google`.
+    package var phrase: String {
+        origin == .standard ? "to \(provider)" : "from \(origin) to \(provider)"
+    }
+}
+
+/// Why mail cannot go now.
+package struct PaceWait: Sendable, Equatable {
+    package enum Cause: Sendable, Equatable {
+        case rate(Rate)
+        case connectionRate(Rate)
+        case warmUp(Rate, day: Int)
+        case pause
+    }
+
+    package var until: Timestamp
+    package var cause: Cause
+    /// The rule that set the limit.
+    package var rule: String?
+
+    package func text(for key: PaceKey) -> String {
+        let limit =
+            switch cause {
+            case .rate(let rate): "the limit of \(rate) messages"
+            case .connectionRate(let rate): "the limit of \(rate) connections"
+            case .warmUp(let rate, let day): "the warm-up limit of \(rate) messages (day \(day))"
+            case .pause: "the pause"
+            }
+        return "\(limit) \(key.phrase)" + (rule.map { ", set by the rule \($0)" } ?? "")
+    }
+}

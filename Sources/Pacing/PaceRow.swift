@@ -1,0 +1,71 @@
+package import MailValues
+
+/// One source address, or one tenant, at one provider. It is a line of `chappe dest ls`. Times are UTC.
+package struct PaceRow: Sendable, Equatable, Codable {
+    package struct Use: Sendable, Equatable, Codable {
+        package var rate: String
+        package var count: Int
+    }
+
+    package struct Rule: Sendable, Equatable, Codable {
+        package var name: String
+        package var reply: String
+        package var until: String
+    }
+
+    package var provider: String
+    /// An address, `standard`, or `tenant NAME`.
+    package var source: String
+    package var connections = 0
+    package var connectionLimit: Int?
+    package var messagesPerConnection: Int?
+    /// Entries that are due.
+    package var ready = 0
+    package var rates: [Use] = []
+    package var warmUpDay: Int?
+    package var rules: [Rule] = []
+    package var waitsFor: String?
+}
+
+/// The answer to `chappe dest`.
+package struct PaceOverview: Sendable, Equatable, Codable {
+    package var rows: [PaceRow]
+    /// For `resume`: the rules that it ended.
+    package var endedRules: Int?
+
+    package init(rows: [PaceRow], endedRules: Int? = nil) {
+        self.rows = rows
+        self.endedRules = endedRules
+    }
+}
+
+extension Pacer {
+    package var keys: [PaceKey] { Array(lanes.keys) }
+
+    /// - Parameter ahead: How far the wall clock is ahead of `now`.
+    package func row(_ key: PaceKey, now: Timestamp, ahead: Duration) -> PaceRow {
+        let (lane, limits) = (lanes[key] ?? PaceLane(), limits(for: key, now: now))
+        var row = PaceRow(provider: key.provider, source: key.origin.description)
+        (row.connectionLimit, row.messagesPerConnection) = (limits.connections, limits.messagesPerConnection)
+        row.rates = limits.rates.map {
+            .init(rate: "\($0)", count: lane.messages[$0]?.count(at: now.milliseconds) ?? 0)
+        }
+        row.warmUpDay = warmUp(key, lane, now: now)?.day
+        row.rules = lane.restrictions.filter { $0.until > now }.map {
+            .init(
+                name: $0.rule.name, reply: $0.reply.description.printable(limit: 500),
+                until: ($0.until + ahead).rfc3339)
+        }
+        row.waitsFor = obstacle(for: key, now: now, ahead: ahead)
+        return row
+    }
+
+    /// What the next message waits for, in words.
+    package func obstacle(for key: PaceKey, now: Timestamp, ahead: Duration) -> String? {
+        if let wait = wait(for: key, now: now) ?? waitToConnect(for: key, now: now) {
+            return "\(wait.text(for: key)), until \((wait.until + ahead).rfc3339)"
+        }
+        guard let free = freeConnections(for: key, now: now), free <= 0 else { return nil }
+        return "the limit of \(limits(for: key, now: now).connections ?? 0) open connections \(key.phrase)"
+    }
+}

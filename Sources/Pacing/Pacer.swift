@@ -1,0 +1,223 @@
+package import MailValues
+
+/// Counts messages and connections for each `PaceKey`, and decides whether more may go. It does no I/O.
+///
+/// Its limits apply to this node. They are exact for the cluster if each source address belongs to one node.
+package struct Pacer: Sendable {
+    /// A server may count a connection a little longer than the client has it.
+    package static let closingTime = Duration.milliseconds(100)
+    package static let notePrefix = Array("pace/".utf8)
+
+    package private(set) var settings: PaceSettings
+    /// False if nothing is configured. Then nothing needs to be counted.
+    package private(set) var isActive: Bool
+    private(set) var lanes: [PaceKey: PaceLane] = [:]
+    private var unstored: Set<PaceKey> = []
+
+    package init(_ settings: PaceSettings) {
+        self.settings = settings
+        isActive = !settings.isEmpty
+    }
+
+    /// The counts go on. A rule that was changed or removed no longer restricts anything.
+    package mutating func adopt(_ settings: PaceSettings) {
+        (self.settings, isActive) = (settings, !settings.isEmpty)
+        for key in lanes.keys { lanes[key]?.restrictions.removeAll { !settings.rules.contains($0.rule) } }
+    }
+
+    // MARK: Asking
+
+    /// Nil if one more message may go now. Of several limits, the one that ends last.
+    package func wait(for key: PaceKey, now: Timestamp) -> PaceWait? {
+        guard let lane = lanes[key] else { return nil }
+        var waits = Self.waits(configured(key).rates, lane.messages, now: now, PaceWait.Cause.rate)
+        if let (rate, day) = warmUp(key, lane, now: now) {
+            waits += Self.waits([rate], lane.messages, now: now) { .warmUp($0, day: day) }
+            // The next day allows more.
+            if let index = waits.indices.last, case .warmUp = waits[index].cause, let since = lane.warmSince {
+                waits[index].until = min(waits[index].until, since + .milliseconds(Int64(day) * Rate.day))
+            }
+        }
+        for restriction in lane.restrictions where restriction.until > now {
+            var more = Self.waits(restriction.rule.limits.rates, lane.messages, now: now, PaceWait.Cause.rate)
+            if restriction.rule.pauses { more = [PaceWait(until: restriction.until, cause: .pause)] }
+            waits += more.map { $0.set(by: restriction) }
+        }
+        return waits.max { $0.until < $1.until }
+    }
+
+    /// Nil if the rate of connections allows one more.
+    package func waitToConnect(for key: PaceKey, now: Timestamp) -> PaceWait? {
+        guard let lane = lanes[key] else { return nil }
+        var waits = Self.waits(
+            configured(key).connectionRates, lane.openings, now: now, PaceWait.Cause.connectionRate)
+        for restriction in lane.restrictions where restriction.until > now {
+            waits += Self.waits(
+                restriction.rule.limits.connectionRates, lane.openings, now: now,
+                PaceWait.Cause.connectionRate
+            )
+            .map { $0.set(by: restriction) }
+        }
+        return waits.max { $0.until < $1.until }
+    }
+
+    /// The configured limits, with those of the warm-up and of the rules in force.
+    package func limits(for key: PaceKey, now: Timestamp) -> PaceLimits {
+        var limits = configured(key)
+        let lane = lanes[key] ?? PaceLane()
+        if let (rate, _) = warmUp(key, lane, now: now) { limits.rates.append(rate) }
+        for restriction in lane.restrictions where restriction.until > now {
+            let more = restriction.rule.limits
+            limits.connections = [limits.connections, more.connections].compactMap { $0 }.min()
+            limits.messagesPerConnection = [limits.messagesPerConnection, more.messagesPerConnection]
+                .compactMap { $0 }.min()
+            limits.rates += more.rates
+            limits.connectionRates += more.connectionRates
+        }
+        return limits
+    }
+
+    /// How many more connections are allowed; negative if a limit was lowered. Nil without a limit.
+    package func freeConnections(for key: PaceKey, now: Timestamp) -> Int? {
+        limits(for: key, now: now).connections.map { $0 - (lanes[key]?.connections(at: now) ?? 0) }
+    }
+
+    /// How many more messages the rates allow now. Nil without a rate.
+    package func freeMessages(for key: PaceKey, now: Timestamp) -> Int? {
+        limits(for: key, now: now).rates.map {
+            $0.count - (lanes[key]?.messages[$0]?.count(at: now.milliseconds) ?? 0)
+        }.min()
+    }
+
+    package func isConnected(_ key: PaceKey) -> Bool { lanes[key]?.connectionCount ?? 0 > 0 }
+
+    package func isPaused(_ key: PaceKey, now: Timestamp) -> Bool {
+        lanes[key]?.restrictions.contains { $0.rule.pauses && $0.until > now } == true
+    }
+
+    // MARK: Counting
+
+    package mutating func sent(_ key: PaceKey, now: Timestamp) {
+        let rates = limits(for: key, now: now).rates
+        guard !rates.isEmpty else { return }
+        var lane = lanes.removeValue(forKey: key) ?? PaceLane()
+        if lane.warmSince == nil, isInWarmUp(key) { lane.warmSince = now }
+        lane.messages.add(at: now.milliseconds, for: rates)
+        if lane.hasLongMemory { unstored.insert(key) }
+        lanes[key] = lane
+    }
+
+    package mutating func connecting(_ key: PaceKey, now: Timestamp) {
+        lanes[key, default: PaceLane()].connectionCount += 1
+        reconnecting(key, now: now)
+    }
+
+    /// A counted connection is replaced by another.
+    package mutating func reconnecting(_ key: PaceKey, now: Timestamp) {
+        let rates = limits(for: key, now: now).connectionRates
+        lanes[key]?.openings.add(at: now.milliseconds, for: rates)
+    }
+
+    /// Must follow each `connecting` once, when the socket is closed.
+    package mutating func disconnected(_ key: PaceKey, now: Timestamp) {
+        lanes[key]?.connectionCount -= 1
+        lanes[key]?.closings.removeAll { $0 <= now }
+        lanes[key]?.closings.append(now + Self.closingTime)
+    }
+
+    // MARK: Rules
+
+    /// Applies the first rule that matches a refusal. A rule that is in force starts its time again.
+    ///
+    /// - Returns: The rule, if it was not in force before.
+    package mutating func learn(from reply: Reply, _ key: PaceKey, now: Timestamp) -> ReplyRule? {
+        guard let rule = settings.rules.first(where: { $0.matches(reply, from: key.provider) }) else {
+            return nil
+        }
+        let others = lanes[key]?.restrictions.filter { $0.until > now } ?? []
+        let restriction = PaceLane.Restriction(rule: rule, reply: reply, until: now + rule.duration)
+        lanes[key, default: PaceLane()].restrictions = others.filter { $0.rule != rule } + [restriction]
+        return others.contains { $0.rule == rule } ? nil : rule
+    }
+
+    /// Ends the rules in force for a provider, and returns how many there were.
+    package mutating func resume(provider: String, now: Timestamp) -> Int {
+        var count = 0
+        for key in lanes.keys where key.provider == provider {
+            count += lanes[key]?.restrictions.count { $0.until > now } ?? 0
+            lanes[key]?.restrictions = []
+        }
+        return count
+    }
+
+    // MARK: Storing
+
+    /// The notes that changed since the last call. A nil value deletes the note.
+    package mutating func takeNotes(ahead: Duration) -> [(key: [UInt8], value: [UInt8]?)] {
+        exchange(&unstored, with: []).map { key in
+            lanes[key]?.isStored = true
+            let name = "\(key.isRoute ? "route" : "mx")\n\(key.provider)\n\(key.origin)"
+            return (Self.notePrefix + name.utf8, lanes[key]?.note(ahead: ahead.wholeMilliseconds))
+        }
+    }
+
+    package mutating func restore(key: [UInt8], note: [UInt8], ahead: Duration, now: Timestamp) {
+        let parts = key.dropFirst(Self.notePrefix.count).split(separator: 0x0A).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard parts.count == 3, let origin = PaceKey.Origin(parts[2]) else { return }
+        lanes[PaceKey(origin, provider: parts[1], isRoute: parts[0] == "route")] = PaceLane(
+            note: note, ahead: ahead.wholeMilliseconds, now: now)
+    }
+
+    /// Forgets the lanes that no limit depends on.
+    package mutating func forgetIdle(now: Timestamp) {
+        for (key, lane) in lanes where lane.isIdle(at: now) && !(lane.warmSince != nil && isInWarmUp(key)) {
+            lanes[key] = nil
+            if lane.isStored { unstored.insert(key) } else { unstored.remove(key) }
+        }
+    }
+
+    // MARK: Limits
+
+    private func configured(_ key: PaceKey) -> PaceLimits {
+        if case .tenant(let name) = key.origin {
+            return PaceLimits(
+                rates: (settings.tenants[name] ?? settings.tenants[PaceSettings.defaultName])?.rates ?? [])
+        }
+        return settings.limits[key.provider]
+            ?? (key.isRoute ? nil : settings.limits[PaceSettings.defaultName]) ?? PaceLimits()
+    }
+
+    private func isInWarmUp(_ key: PaceKey) -> Bool {
+        if case .address(let address) = key.origin {
+            settings.warmUpAddresses.contains(address)
+        } else {
+            false
+        }
+    }
+
+    /// The first day is 1.
+    func warmUp(_ key: PaceKey, _ lane: PaceLane, now: Timestamp) -> (rate: Rate, day: Int)? {
+        guard isInWarmUp(key) else { return nil }
+        let passed = Int(max(0, now.milliseconds - (lane.warmSince ?? now).milliseconds) / Rate.day)
+        guard passed < settings.warmUpPlan.count else { return nil }
+        return (Rate(settings.warmUpPlan[passed], milliseconds: Rate.day), passed + 1)
+    }
+
+    private static func waits(
+        _ rates: [Rate], _ counts: SlidingCounts, now: Timestamp, _ cause: (Rate) -> PaceWait.Cause
+    ) -> [PaceWait] {
+        rates.compactMap { rate in
+            counts[rate]?.freeAt(limit: rate.count, now: now.milliseconds).map {
+                PaceWait(until: Timestamp(milliseconds: $0), cause: cause(rate))
+            }
+        }
+    }
+}
+
+extension PaceWait {
+    fileprivate func set(by restriction: PaceLane.Restriction) -> PaceWait {
+        PaceWait(until: min(until, restriction.until), cause: cause, rule: restriction.rule.name)
+    }
+}

@@ -1,0 +1,59 @@
+/// Counts events in a sliding period, in bounded memory. Times are milliseconds.
+///
+/// Events that are close together share a bucket, which counts until its last event is old enough. So the count is never
+/// too low, and a limit is used to about 95 %. A token bucket would allow twice the limit in one period.
+struct SlidingCount: Sendable, Equatable {
+    struct Bucket: Sendable, Equatable {
+        var first: Int64
+        var last: Int64
+        var count: Int
+    }
+
+    private static let bucketsPerPeriod: Int64 = 32
+    /// The receiver sees each event a little later, and not always by the same amount.
+    private static let margin: Int64 = 20
+
+    let period: Int64
+    /// Oldest first.
+    private(set) var buckets: [Bucket] = []
+
+    mutating func add(at now: Int64) {
+        if let newest = buckets.last, now - newest.first < period / Self.bucketsPerPeriod {
+            buckets[buckets.count - 1] = Bucket(
+                first: newest.first, last: max(now, newest.last), count: newest.count + 1)
+            return
+        }
+        buckets.removeFirst(buckets.prefix { end(of: $0) <= now }.count)
+        buckets.append(Bucket(first: now, last: now, count: 1))
+    }
+
+    func count(at now: Int64) -> Int { buckets.reduce(0) { $0 + (end(of: $1) > now ? $1.count : 0) } }
+
+    /// When the count falls below the limit; nil if it is below now.
+    func freeAt(limit: Int, now: Int64) -> Int64? {
+        var newer = 0
+        for bucket in buckets.reversed() where end(of: bucket) > now {
+            newer += bucket.count
+            if newer >= limit { return end(of: bucket) }
+        }
+        return nil
+    }
+
+    private func end(of bucket: Bucket) -> Int64 { bucket.last + period + Self.margin }
+}
+
+/// One count for each period that some rate uses.
+struct SlidingCounts: Sendable, Equatable {
+    private(set) var all: [SlidingCount] = []
+
+    init(_ all: [SlidingCount] = []) { self.all = all }
+
+    mutating func add(at now: Int64, for rates: [Rate]) {
+        for rate in rates where self[rate] == nil { all.append(SlidingCount(period: rate.milliseconds)) }
+        for index in all.indices { all[index].add(at: now) }
+    }
+
+    subscript(rate: Rate) -> SlidingCount? { all.first { $0.period == rate.milliseconds } }
+
+    func isEmpty(at now: Int64) -> Bool { all.allSatisfy { $0.count(at: now) == 0 } }
+}
