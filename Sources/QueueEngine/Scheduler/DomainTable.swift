@@ -1,6 +1,6 @@
 import MailValues
 
-/// The number of a domain with its pool and TLS requirement in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
+/// The number of a domain with its pool, TLS requirement and tenant in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
 package struct DomainIndex: Hashable, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -12,7 +12,7 @@ struct ReadyList: Sendable {
     var last: Slot = noSlot
 }
 
-/// The entries for one destination domain that have the same pool and TLS requirement.
+/// The entries for one destination domain that have the same pool, TLS requirement and tenant.
 struct DomainRecord: Sendable {
     var domain: Domain
     /// Urgent, ordinary and patient mail (RFC 6710 §3 has nineteen priorities; three lists keep every step
@@ -26,9 +26,11 @@ struct DomainRecord: Sendable {
     var inFlightCount: UInt32 = 0
     let pool: PoolID
     let tls: TLSRequirement
+    let tenant: UInt16
     var isUsed = true
 
-    init(domain: Domain, pool: PoolID, tls: TLSRequirement = .standard) {
+    init(domain: Domain, pool: PoolID, tls: TLSRequirement = .standard, tenant: UInt16 = 0) {
+        self.tenant = tenant
         self.tls = tls
         self.domain = domain
         self.pool = pool
@@ -51,9 +53,17 @@ struct DomainRecord: Sendable {
 
 /// Domains by number: an entry holds four octets instead of a name.
 struct DomainTable: Sendable {
+    private struct TenantKey: Hashable {
+        let domain: Domain
+        let place: Int
+        let tenant: UInt16
+    }
+
     private(set) var records: ContiguousArray<DomainRecord> = []
     /// One dictionary per pool and TLS requirement, so that a lookup hashes only the name.
     private var numbers: [[Domain: UInt32]] = []
+    /// Instead of `numbers`, for mail that has a tenant.
+    private var tenantNumbers: [TenantKey: UInt32] = [:]
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
     private(set) var idleCount = 0
@@ -72,20 +82,28 @@ struct DomainTable: Sendable {
         return place < numbers.count ? numbers[place][domain] : nil
     }
 
-    mutating func intern(_ domain: Domain, pool: PoolID, tls: TLSRequirement) -> UInt32 {
-        if let known = self.number(of: domain, pool: pool, tls: tls) { return known }
+    mutating func intern(_ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16) -> UInt32 {
+        let key = TenantKey(domain: domain, place: Self.place(pool, tls), tenant: tenant)
+        if let known = tenant == 0 ? self.number(of: domain, pool: pool, tls: tls) : tenantNumbers[key] {
+            return known
+        }
         let number: UInt32
         if let reused = free.popLast() {
-            records[Int(reused)] = DomainRecord(domain: domain, pool: pool, tls: tls)
+            records[Int(reused)] = DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant)
             number = reused
         } else {
             number = UInt32(records.count)
-            records.append(DomainRecord(domain: domain, pool: pool, tls: tls))
+            records.append(DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant))
         }
-        while numbers.count <= Self.place(pool, tls) { numbers.append([:]) }
-        numbers[Self.place(pool, tls)][domain] = number
+        set(number, for: key)
         idleCount += 1
         return number
+    }
+
+    private mutating func set(_ number: UInt32?, for key: TenantKey) {
+        guard key.tenant == 0 else { return tenantNumbers[key] = number }
+        while numbers.count <= key.place { numbers.append([:]) }
+        numbers[key.place][key.domain] = number
     }
 
     mutating func entryAdded(_ index: UInt32) {
@@ -103,7 +121,11 @@ struct DomainTable: Sendable {
         for index in records.indices where records[index].isUsed && records[index].entryCount == 0 {
             let number = UInt32(index)
             guard mayForget(DomainIndex(rawValue: number)) else { continue }
-            numbers[Self.place(records[index].pool, records[index].tls)][records[index].domain] = nil
+            let record = records[index]
+            set(
+                nil,
+                for: TenantKey(
+                    domain: record.domain, place: Self.place(record.pool, record.tls), tenant: record.tenant))
             records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)

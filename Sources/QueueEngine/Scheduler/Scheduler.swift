@@ -1,6 +1,6 @@
 package import MailValues
 
-/// The in-memory schedule of all queue entries, by due time and by (domain, pool, TLS requirement).
+/// The in-memory schedule of all queue entries, by due time and by (domain, pool, TLS requirement, tenant).
 ///
 /// It holds no sites or hosts. They are looked up when an entry is due, so startup needs no DNS. An entry is
 /// waiting, ready, in flight or held. A message id is added only once, so that new mail can arrive while the
@@ -40,6 +40,8 @@ package struct Scheduler: Sendable {
         package var isHeld: Bool
         package var pool: PoolID
         package var tls = TLSRequirement.standard
+        /// 0 means none.
+        package var tenant: UInt16 = 0
 
         package init(
             deadline: Timestamp, noticeAt: Timestamp? = nil, sizeOctets: Int, priority: Int8 = 0,
@@ -67,7 +69,7 @@ package struct Scheduler: Sendable {
     package mutating func add(
         _ id: QueueID, terms: Terms, domain: Domain, due: Timestamp?, failures: Int = 0, now: Timestamp
     ) -> (slot: Slot, domain: DomainIndex, isReady: Bool) {
-        let number = domains.intern(domain, pool: terms.pool, tls: terms.tls)
+        let number = domains.intern(domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant)
         var record = EntryRecord()
         record.idHigh = id.high
         record.idLow = id.low
@@ -177,6 +179,7 @@ package struct Scheduler: Sendable {
     package func domain(_ index: DomainIndex) -> Domain { domains[index.rawValue].domain }
     package func pool(_ index: DomainIndex) -> PoolID { domains[index.rawValue].pool }
     package func tls(_ index: DomainIndex) -> TLSRequirement { domains[index.rawValue].tls }
+    package func tenant(_ index: DomainIndex) -> UInt16 { domains[index.rawValue].tenant }
     package func index(of domain: Domain, pool: PoolID = .standard) -> DomainIndex? {
         domains.number(of: domain, pool: pool).map(DomainIndex.init)
     }
