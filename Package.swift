@@ -129,7 +129,7 @@ let flows: [Target] = [
         3, "Delivery",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "MailAuthentication",
-            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "QueueEngine", deque,
+            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", deque,
         ]),
     // From a DNS list's answer to an address that is no longer used
     library(
@@ -211,7 +211,7 @@ let services: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "MailAuthentication",
-            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "QueueEngine", "ContentRules",
+            "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", "ContentRules",
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", yams,
@@ -282,7 +282,8 @@ let programs: [Target] = [
         on: [
             "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
             "SenderPolicy", "VirusProtocols", "Filtering", "Reputation", "RoutingPolicy", "Membership",
-            "MailAuthentication", "TransportSecurity", "SourceAddresses", "QueueEngine", "SpamModel",
+            "MailAuthentication", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine",
+            "SpamModel",
             "OpenRelays", "FilterPolicy",
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",

@@ -1,6 +1,7 @@
 package import MailAuthentication
 package import MailValues
 package import MessageFormat
+package import Pacing
 package import QueueEngine
 package import RoutingPolicy
 package import SMTPProtocol
@@ -44,6 +45,7 @@ package struct DeliverySettings: Sendable {
     package var providers = ProviderRules()
     package var retry = RetrySchedule()
     package var limits = ConcurrencyLimits()
+    package var pace = PaceSettings()
     package var eightBit = EightBitRule.asItIs
     package var eightBitByDomain: [Domain: EightBitRule] = [:]
 

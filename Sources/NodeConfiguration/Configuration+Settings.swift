@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import RoutingPolicy
 
 extension Configuration {
@@ -56,6 +57,10 @@ extension Configuration {
                 Pools of source addresses; see runbooks/source-addresses.md. Mail for `relay.domains` and LMTP \
                 deliveries use no pool.
                 """, .shownBefore("dns"))
+            Setting(
+                "pace", group: PaceSettings.settings,
+                "Limits for outgoing mail by provider; see runbooks/pace.md. Each node counts its own mail.",
+                .shownBefore("dns"))
             Setting(
                 "dkim", group: dkimSettings, "DKIM signatures; see runbooks/dkim.md.", .shownBefore("dns"))
             Setting(

@@ -1,4 +1,5 @@
 package import MailValues
+import Pacing
 package import RoutingPolicy
 
 /// All settings of a node, read and checked. `Configuration.settings` declares and documents them.
@@ -29,6 +30,7 @@ package struct Configuration: Sendable {
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
     var srs = SRSConfiguration()
+    var pace = PaceSettings()
     package var dns = DNSConfiguration()
     package var queue = QueueConfiguration()
     package var admin = AdminConfiguration()

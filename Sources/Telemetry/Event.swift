@@ -4,7 +4,7 @@ package import MailValues
 package enum EventKind: String, Sendable, CaseIterable {
     case reception, rejection, delivery, deferral, bounce, expiration, relayed
     case hold, release, deletion, amendment, handover
-    case gate, filter, quarantine, source, tls
+    case gate, filter, quarantine, source, tls, pace
     case dsn, doubleBounce, session, authentication, configuration, lifecycle, store, admin, cluster
 }
 

@@ -632,6 +632,34 @@ outbound:
     return-over: 1h                # after a listing, the weight rises in steps during this time
     refusal-pause: 30m             # how long an address is not used for a provider that replies that it is blocked
 
+# Limits for outgoing mail by provider; see runbooks/pace.md. Each node counts its own mail.
+pace:
+  # Limits for each source address at a provider. A key is a name from `delivery.providers`, a suffix of MX host names,
+  # the host of a route, or `default` for all other MX hosts. A rate such as 10/s, 100/10m or 5000/d holds in any period
+  # of that length.
+  #limits:
+  #  google: {connections: 10, rates: [20/s, 50000/d]}
+  #  orange.fr: {connections: 2, messages-per-connection: 100, connection-rates: [30/m]}
+
+  # Stricter limits for a source address after a provider's refusal. A rule matches if the reply has one of its `codes`
+  # and contains one of its `texts`; the first match applies. During a pause, a pool uses its other addresses.
+  #rules:
+  #  too-fast: {providers: [google], codes: [4.7.28], connections: 1, rates: [1/s], for: 30m}
+  #  complaints: {texts: [user complaints], pause: true, for: 2h}
+
+  # Senders that take turns at each provider, and their rates there. If this is set, each other account is a tenant too,
+  # with the rates of `default`.
+  #tenants:
+  #  shop: {accounts: [shop], sender-domains: [shop.example.org], rates: [5/s]}
+  #  default: {rates: [1000/h]}
+
+  # New addresses of a pool. Mail beyond the plan leaves from the others.
+  warm-up:
+    addresses: []                  # addresses from `outbound.addresses`
+    plan: [50, 100, 200, 400, 800, 1500, 3000, 6000, 12000, 25000, 50000, 100000] # messages in 24 hours to each
+                                                                                  # provider, for each day since the
+                                                                                  # first one
+
 # DKIM signatures; see runbooks/dkim.md.
 dkim:
   # The node signs its clients' mail with each key DOMAIN/SELECTOR.key in this directory whose domain is in From.

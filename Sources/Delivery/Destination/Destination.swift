@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
@@ -40,13 +41,15 @@ final class Destination: Sendable {
     let provider: String?
     let key: SiteKey
     let target: SourceTable.Target
+    /// The name that selects its limits in `PaceSettings`.
+    let paceProvider: String
 
     init(
         ranks: [[NextHop]], language: DialTarget.Language = .smtp, tls: RouteTLS, implicitTLS: Bool = false,
         credentials: DialTarget.Credentials? = nil, credentialsName: String? = nil,
         allowsClearCredentials: Bool = false, isFromDNS: Bool, needsRequireTLS: Bool = false,
         isReported: Bool = false, followsPolicies: Bool = false, isComplete: Bool = true,
-        provider: String? = nil, key: SiteKey
+        provider: String? = nil, routeProvider: String? = nil, key: SiteKey
     ) {
         self.needsRequireTLS = needsRequireTLS
         self.isReported = isReported
@@ -67,6 +70,12 @@ final class Destination: Sendable {
             provider: provider ?? ranks.first?.map(\.name).min() ?? "",
             hasV4: addresses.contains(where: \.isV4),
             hasV6: addresses.contains { !$0.isV4 })
+        paceProvider = routeProvider.map(SourceTable.Target.name) ?? target.provider
+    }
+
+    func paceKey(from source: SourceAddress) -> PaceKey {
+        PaceKey(
+            source.address.map { .address($0) } ?? .standard, provider: paceProvider, isRoute: !isFromDNS)
     }
 
     func mode(for host: NextHop) -> DialTarget.TLSMode {

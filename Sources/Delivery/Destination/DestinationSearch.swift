@@ -331,6 +331,7 @@ struct DestinationSearch: Sendable {
                 credentials: credentials, credentialsName: route.credentials,
                 allowsClearCredentials: route.allowsClearCredentials, isFromDNS: false,
                 needsRequireTLS: isStrict, isComplete: hops.count == route.hosts.count,
+                routeProvider: route.hosts.lazy.compactMap { settings.providers.provider(of: $0.host) }.first,
                 key: SiteKey(ranks: ranks.map { $0.map { "\($0.name):\($0.port)" } }, manner: manner)),
             timeToLive: min(max(life, Self.shortestLife), Self.longestLife))
     }

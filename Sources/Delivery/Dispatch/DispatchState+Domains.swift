@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 
 extension DispatchState {
@@ -11,6 +12,7 @@ extension DispatchState {
         _ domain: DomainIndex, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
     ) {
         guard !isStopping, scheduler.readyCount(of: domain) > 0 else { return }
+        if pacer.isActive, waitsForTenant(domain, now: now, &effects) { return }
         let knowledge = domains[Int(domain.rawValue)]
         switch knowledge.kind {
         case .unknown: resolve(domain, now: now, &effects)
@@ -181,6 +183,9 @@ extension DispatchState {
         if case .resting(let until) = sites[site].concurrency.permission(now: now) {
             suspend(domain, until: until, now: now, &effects)
             return
+        }
+        if let until = paceRestEnd(sites[site].paceKey, now: now) {
+            return suspend(domain, until: until, now: now, &effects)
         }
         if !domains[Int(domain.rawValue)].isQueued {
             domains[Int(domain.rawValue)].isQueued = true

@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 import SMTPProtocol
 import SourceAddresses
@@ -100,18 +101,22 @@ extension DispatchState {
         sites[site].tickets = [:]
     }
 
-    /// Nil if the destination is dead for every address.
+    /// Nil if the destination is dead or paused for every address.
     private mutating func nextSite(
         for domain: DomainIndex, _ destination: Destination, _ rotation: Rotation, now: Timestamp
     ) -> Int? {
         for _ in 0..<Self.picksMost {
             let address = rotation.next(&domains[Int(domain.rawValue)].turn)
             let site = site(for: destination, from: .fixed(address))
-            if sites[site].restEnd ?? now <= now { return site }
+            if sites[site].restEnd ?? now <= now,
+                !pacer.isActive || paceRestEnd(sites[site].paceKey, now: now) == nil
+            {
+                return site
+            }
         }
         let start = Int(domains[Int(domain.rawValue)].turn) % rotation.addresses.count
         let awake = (rotation.addresses[start...] + rotation.addresses[..<start]).first {
-            restEnd(destination, from: $0) ?? now <= now
+            restEnd(destination, from: $0, now: now) ?? now <= now
         }
         return awake.map { site(for: destination, from: .fixed($0)) }
     }
@@ -152,12 +157,14 @@ extension DispatchState {
 
     /// When the first address may try the destination again; nil if one may now.
     private func restEnd(_ destination: Destination, _ rotation: Rotation, now: Timestamp) -> Timestamp? {
-        let first = rotation.addresses.map { restEnd(destination, from: $0) ?? now }.min()
+        let first = rotation.addresses.map { restEnd(destination, from: $0, now: now) ?? now }.min()
         return first ?? now > now ? first : nil
     }
 
-    private func restEnd(_ destination: Destination, from address: IPAddress) -> Timestamp? {
-        siteNumbers[destination.key.from(.fixed(address))].flatMap { sites[$0].restEnd }
+    private func restEnd(_ destination: Destination, from address: IPAddress, now: Timestamp) -> Timestamp? {
+        let dead = siteNumbers[destination.key.from(.fixed(address))].flatMap { sites[$0].restEnd }
+        return [dead, paceRestEnd(destination.paceKey(from: .fixed(address)), now: now)].compactMap { $0 }
+            .max()
     }
 
     private func noAddress(for domain: DomainIndex, _ destination: Destination) -> HostFailure {

@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
@@ -25,6 +26,7 @@ extension DispatchState {
         retireWorkers(&effects) { address, _, _ in
             settings.pools.sources[address] != before.pools.sources[address]
         }
+        if settings.pace != before.pace { adoptPace(&effects) }
         let affectsAll = settings.connectsDifferently(than: before)
         guard affectsAll || settings.mayRouteElsewhere(than: before) else { return [] }
         var rerouted: Set<DomainIndex> = []
@@ -128,7 +130,7 @@ extension DeliverySettings {
     fileprivate func connectsDifferently(than other: DeliverySettings) -> Bool {
         hostName != other.hostName || helloName != other.helloName || ownNames != other.ownNames
             || ownAddresses != other.ownAddresses || sourceV4 != other.sourceV4 || sourceV6 != other.sourceV6
-            || addressFamilies != other.addressFamilies || port != other.port
+            || addressFamilies != other.addressFamilies || port != other.port || pace != other.pace
     }
 
     /// Whether a setting changed that may affect single domains.

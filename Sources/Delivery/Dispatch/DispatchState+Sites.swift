@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 
 extension DispatchState {
@@ -9,7 +10,7 @@ extension DispatchState {
     ) {
         guard mayDeliver else { return }
         while let place = sites[site].idle.indices.last {
-            guard let work = take(site) else { return }
+            guard let work = takeToSend(site, now: now) else { return }
             let worker = sites[site].idle.remove(at: idlePlace(site, near: executorIndex) ?? place)
                 .worker
             guard case .idle = workers[worker].phase else {
@@ -42,6 +43,7 @@ extension DispatchState {
         }
         while ready > sites[site].concurrency.opening {
             guard case .open(let share) = sites[site].concurrency.permission(now: now) else { return }
+            guard !pacer.isActive || mayConnect(site, claimed: claimed, now: now) else { return }
             guard hasCapacity(share, site) else {
                 wait(site, for: share)
                 return
@@ -94,6 +96,7 @@ extension DispatchState {
         }
         let worker = workers.insert(
             Worker(site: site, share: share, phase: .opening(since: now, place), provider: provider))
+        if pacer.isActive { countConnection(of: worker, now: now) }
         effects.append(.start(.serve(worker: worker)))
     }
 
@@ -216,7 +219,7 @@ extension DispatchState {
     }
 
     /// Empties the site's queue. The next ticks suspend the entries.
-    private mutating func rest(_ site: Int, now: Timestamp) {
+    mutating func rest(_ site: Int, now: Timestamp) {
         if sites[site].isPooled { return revokeTickets(of: site) }
         for domain in sites[site].queue {
             domains[Int(domain.rawValue)].isQueued = false

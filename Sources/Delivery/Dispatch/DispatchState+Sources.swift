@@ -45,7 +45,7 @@ extension DispatchState {
             { revokeTickets(of: site) }
             retireUnusable(&effects)
         }
-        return workers[worker].isRetired
+        return !sources.isUsable(address, for: target)
     }
 
     /// Ends the connections of pools for which `isOver` is true, each after its current message.
@@ -58,11 +58,16 @@ extension DispatchState {
             guard let address = sites[site].source.address,
                 isOver(address, sites[site].destination.target, sources)
             else { continue }
-            workers[worker].isRetired = true
-            switch workers[worker].phase {
-            case .idle, .awaitingRecord: close(worker, &effects)
-            case .opening, .busy, .ended: break
-            }
+            retire(worker, &effects)
+        }
+    }
+
+    /// Ends a connection after its current message.
+    mutating func retire(_ worker: Int, _ effects: inout Effects) {
+        workers[worker].isRetired = true
+        switch workers[worker].phase {
+        case .idle, .awaitingRecord: close(worker, &effects)
+        case .opening, .busy, .ended: break
         }
     }
 

@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 
 extension DispatchState {
@@ -45,6 +46,7 @@ extension DispatchState {
                 domains[Int(domain.rawValue)].isInWakeQueue = false
                 wake(domain, now: now, &effects)
             }
+            if pacer.isActive { resumePaced(isRound: isRound, now: now, &effects) }
             closeDueGroups(now: now, &effects)
             startSettlers(&effects)
             isMore = isMore || !wakeQueue.isEmpty

@@ -19,7 +19,7 @@ extension DispatchState {
             if willWait { workers[worker].phase = .awaitingRecord }
             return .wait
         }
-        if mayDeliver, let work = take(workers[worker].site) { return .work(work) }
+        if mayDeliver, let work = takeToSend(workers[worker].site, now: now) { return .work(work) }
         if willWait { makeIdle(worker, now: now) }
         return .wait
     }
@@ -36,7 +36,7 @@ extension DispatchState {
         case .awaitingRecord:
             if isStopping {
                 close(worker, &effects)
-            } else if mayDeliver, let work = take(workers[worker].site) {
+            } else if mayDeliver, let work = takeToSend(workers[worker].site, now: now) {
                 workers[worker].phase = .busy
                 effects.append(.deliver(work, worker: worker))
             } else {

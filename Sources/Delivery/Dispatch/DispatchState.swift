@@ -1,5 +1,6 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 import SourceAddresses
 
@@ -32,6 +33,9 @@ struct DispatchState: ~Copyable, Sendable {
     var siteNumbers: [SiteKey: Int] = [:]
     var workers = Slots<Worker>()
     var sources: SourceTable
+    var pacer: Pacer
+    var tenants: Tenants
+    var paceWaits = PaceWaits()
     /// Why the mail of a pool cannot go to a domain, as of its last attempt.
     var obstacles: [DomainIndex: HostFailure] = [:]
 
@@ -86,6 +90,7 @@ struct DispatchState: ~Copyable, Sendable {
         self.settings = settings
         schedules = [settings.retry]
         sources = SourceTable(settings.pools)
+        (pacer, tenants) = (Pacer(settings.pace), Tenants(settings.pace))
         random = SplitMix(seed: seed)
         fresh = FreshCache(octetLimit: settings.freshOctetLimit)
         let limits = settings.limits
@@ -143,6 +148,10 @@ struct DispatchState: ~Copyable, Sendable {
             pool: PoolID(rawValue: UInt16(sources.number(of: envelope.pool))))
         // RFC 8689 §5: a bounce must not be lost because its way back lacks REQUIRETLS.
         terms.tls = envelope.tls == .required && envelope.reversePath == .null ? .standard : envelope.tls
+        if pacer.isActive {
+            terms.tenant = tenants.number(
+                account: envelope.origin.account, sender: envelope.reversePath.mailbox?.domain)
+        }
         let recipients = envelope.recipients
         let isOneDomain = recipients.dropFirst().allSatisfy {
             $0.mailbox.domain == recipients[0].mailbox.domain
@@ -176,7 +185,8 @@ struct DispatchState: ~Copyable, Sendable {
         ahead: Duration, ready: inout [DomainIndex]
     ) -> Slot {
         let storedDue = start.due(notBefore: envelope.notBefore)
-        var start = start
+        var (start, terms) = (start, terms)
+        if terms.tenant != 0, settings.isOwnDomain(domain) { terms.tenant = 0 }
         start.earliest = retryDue(start.earliest, now: now + ahead)
         let added = scheduler.add(
             envelope.id, terms: terms, domain: domain,

@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
@@ -9,20 +10,31 @@ extension Dispatcher {
     func deliver(_ work: Work, _ session: inout SiteSession) async {
         guard let envelope = load(work, worker: session.worker) else { return }
         var pending = envelope.waitingIndices(for: work.domain)
+        if session.paceKey != nil, pending.count > 1 {
+            // A limit may end the attempt early, so those that failed before must not always come first.
+            pending =
+                pending.filter { !envelope.recipients[$0].wasAsked }
+                + pending.filter { envelope.recipients[$0].wasAsked }.shuffled()
+        }
         var results: [RecipientResult] = []
         var hostCount = 0
+        var isPaced = false
         let content: any ContentSource =
             work.fresh.map { FreshContent($0.content) } ?? StoredContent(envelope, in: seams.store)
         while !pending.isEmpty, let connection = session.connection {
             let reading = await transact(envelope, &pending, &results, connection, content, work, &session)
             guard let reading else { break }
             switch reading.next {
-            case .settled where envelope.verp != nil && !pending.isEmpty:
-                session.messageCount += 1
-                guard let used = session.connection, isSpent(used, after: session.messageCount) else { break }
-                await used.quit()
-                session.position = 0
-                _ = await reopen(&session, for: &pending, &results, nil)
+            case .settled where !pending.isEmpty && (envelope.verp != nil || session.paceKey != nil):
+                guard let limit = await prepareTransaction(of: work, &session, for: &pending, &results) else {
+                    break
+                }
+                isPaced =
+                    results.contains { $0.kind != .deferred }
+                    || pending.contains { !envelope.recipients[$0].wasAsked }
+                results += exchange(&pending, with: []).map {
+                    envelope.recipients[$0].result($0, waitingFor: limit)
+                }
             case .settled: break
             case .newConnection where results.isEmpty:
                 leave(&session)
@@ -32,6 +44,11 @@ extension Dispatcher {
             case .newConnection:
                 session.position = 0
                 if await !reopen(&session, for: &pending, &results, nil) { break }
+            case .nextHost(let failure) where !mayRepeat(work, session),
+                .otherHost(let failure) where !mayRepeat(work, session):
+                results += exchange(&pending, with: []).map {
+                    RecipientResult(index: $0, kind: .deferred, failure)
+                }
             case .nextHost(let failure):
                 if await !reopen(&session, for: &pending, &results, failure) { break }
             case .otherHost(let failure):
@@ -42,11 +59,35 @@ extension Dispatcher {
         session.messageCount += 1
         if !session.handshakes.isEmpty { countHandshakes(of: &session, for: work.domain) }
         let isMoved = session.poolAddress.map { review(&results, of: work, from: $0, worker: session.worker) }
-        record(work, envelope, results, session, retriesAtOnce: isMoved == true)
+        record(work, envelope, results, session, retriesAtOnce: isMoved == true || isPaced)
     }
 
-    private func isSpent(_ connection: any ClientConnection, after messageCount: Int) -> Bool {
-        (1...messageCount).contains(messageLimit(of: connection))
+    /// Applies the limits to a further transaction of one entry. Returns the limit that forbids it.
+    private func prepareTransaction(
+        of work: Work, _ session: inout SiteSession, for pending: inout [Int],
+        _ results: inout [RecipientResult]
+    ) async -> String? {
+        guard let used = session.connection else { return nil }
+        let isSpent = (1...session.messageCount + 1).contains(messageLimit(of: used, session.paceKey))
+        let (worker, now) = (session.worker, seams.clock.now)
+        // A counted connection is replaced only by the dispatcher, which knows the limits for connections.
+        let limit =
+            isSpent && session.paceKey != nil
+            ? "the limit of messages per connection"
+            : state.withLock { $0.takeTransaction(of: work, worker: worker, now: now) }
+        if let limit { return limit }
+        session.messageCount += 1
+        guard isSpent else { return nil }
+        await used.quit()
+        session.position = 0
+        _ = await reopen(&session, for: &pending, &results, nil)
+        return nil
+    }
+
+    private func mayRepeat(_ work: Work, _ session: SiteSession) -> Bool {
+        guard session.paceKey != nil else { return true }
+        let (worker, now) = (session.worker, seams.clock.now)
+        return state.withLock { $0.takeRepetition(of: work, worker: worker, now: now) }
     }
 
     /// One transaction for as many of `pending` as fit. Nil: nothing was left that can be sent.
@@ -84,6 +125,12 @@ extension Dispatcher {
             pending.removeAll()
             if !outcome.connectionUsable { leave(&session) }
             return nil
+        }
+        if let key = session.paceKey {
+            learn(
+                from: outcome.recipients.compactMap {
+                    if case .refused(let reply, _) = $0 { reply } else { nil }
+                }, key)
         }
         if let code = peer.startTLSRefusal {
             session.encryption = .failed(detail: "the host answers STARTTLS with \(code)")

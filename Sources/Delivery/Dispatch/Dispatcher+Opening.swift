@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import SMTPProtocol
 import TransportSecurity
 
@@ -33,6 +34,9 @@ extension Dispatcher {
                 return nil
             case .failed(let failure):
                 failures.append(failure)
+                if let key = session.paceKey, !failure.failure.isLocalReply {
+                    learn(from: [failure.failure.reply], key)
+                }
                 if state.withLock({ $0.isOpeningCancelled(session.worker) }) {
                     return OpenFailure(failure: failure.failure)
                 }
@@ -55,12 +59,12 @@ extension Dispatcher {
 
     private func open(at position: Int, _ session: inout SiteSession) async -> Opening {
         var (target, policy) = (session.plan.targets[position], session.plan.policies[position])
-        var result = await dial(target, session)
+        var result = await dial(target, &session)
         if session.destination.isReported { session.note(result, at: target, policy) }
         if policy == .sts(isEnforced: false), result.dialError?.tlsFailure != nil {
             // RFC 8461 §5: in testing mode, the mail is delivered as if there were no policy.
             (target.tls, policy) = (session.destination.configuredMode(for: target.hostName), .none)
-            result = await dial(target, session)
+            result = await dial(target, &session)
         }
         var tlsFailure: String?
         if let detail = result.dialError?.tlsObstacle, target.tls == .may, !target.implicitTLS,
@@ -71,7 +75,7 @@ extension Dispatcher {
             tlsFailure = detail
             state.withLock { $0.counters.clearFallbacks += 1 }
             target.tls = .none
-            result = await dial(target, session)
+            result = await dial(target, &session)
         }
         if let credentials = session.destination.credentialsName {
             state.withLock {
@@ -114,8 +118,13 @@ extension Dispatcher {
     }
 
     private func dial(
-        _ target: DialTarget, _ session: SiteSession
+        _ target: DialTarget, _ session: inout SiteSession
     ) async -> Result<any ClientConnection, DialError> {
+        session.dialCount += 1
+        if let key = session.paceKey, session.dialCount > 1 {
+            let now = seams.clock.now
+            state.withLock { $0.pacer.reconnecting(key, now: now) }
+        }
         let dialer = seams.dialer
         let task = Task<any ClientConnection, any Error>(executorPreference: session.executor) {
             try await dialer.dial(target)

@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import QueueEngine
 import SMTPProtocol
 import SourceAddresses
@@ -14,6 +15,9 @@ struct SiteSession {
     /// `DispatchState.settingsNumber` when it began.
     let settingsNumber: Int
     let executor: (any TaskExecutor)?
+    /// Set if the `Pacer` counts the connection.
+    let paceKey: PaceKey?
+    var dialCount = 0
     /// The next address to dial.
     var position = 0
     var connection: (any ClientConnection)?
@@ -42,16 +46,23 @@ struct SiteSession {
 extension Dispatcher {
     /// One connection from its opening to its end.
     func serve(_ worker: Int, at executorIndex: Int?) async {
-        let (destination, plan, source, settingsNumber) = state.withLock { state in
+        let (destination, plan, source, settingsNumber, paceKey) = state.withLock { state in
             let site = state.sites[state.workers[worker].site]
             let plan = DialPlan(
                 site.destination, from: site.source, settings: state.settings, using: &state.random)
-            return (site.destination, plan, site.source, state.settingsNumber)
+            return (site.destination, plan, site.source, state.settingsNumber, state.workers[worker].paceKey)
         }
         var session = SiteSession(
             worker: worker, destination: destination, plan: plan, poolAddress: source.address,
             settingsNumber: settingsNumber,
-            executor: executorIndex.map { executors[$0] })
+            executor: executorIndex.map { executors[$0] }, paceKey: paceKey)
+        // Only after QUIT, because the host counts the connection until then.
+        defer {
+            if let paceKey {
+                let now = seams.clock.now
+                state.withLock { $0.disconnected(paceKey, now: now) }
+            }
+        }
         if let failure = await open(&session) {
             countHandshakes(ofFailed: &session)
             let now = seams.clock.now
@@ -76,7 +87,7 @@ extension Dispatcher {
             handles[worker] = WorkerHandles.Handles(connection: connection)
             state.opened(worker, at: executorIndex, now: now, &effects)
         }
-        let messageLimit = messageLimit(of: connection)
+        let messageLimit = messageLimit(of: connection, paceKey)
         while let work = await nextWork(for: worker) {
             guard session.connection?.isUsable == true else {
                 putBack(work)
@@ -98,10 +109,16 @@ extension Dispatcher {
         }
     }
 
-    /// The lower of our limit and the host's MAILMAX (RFC 9422 §4.1); 0 means none.
-    func messageLimit(of connection: any ClientConnection) -> Int {
-        let limit = state.withLock { $0.settings.limits.messagesPerConnection }
-        return [limit, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
+    /// The lowest of our limits and the host's MAILMAX (RFC 9422 §4.1); 0 means none.
+    func messageLimit(of connection: any ClientConnection, _ paceKey: PaceKey?) -> Int {
+        let now = seams.clock.now
+        let (limit, paced) = state.withLock { state in
+            let paced =
+                if let paceKey { state.pacer.limits(for: paceKey, now: now).messagesPerConnection ?? 0 } else
+                { 0 }
+            return (state.settings.limits.messagesPerConnection, paced)
+        }
+        return [limit, paced, connection.capabilities.mailMaximum ?? 0].filter { $0 > 0 }.min() ?? 0
     }
 
     private func nextWork(for worker: Int) async -> Work? {

@@ -1,5 +1,6 @@
 package import DNSRecords
 package import MailValues
+import Pacing
 package import QueueEngine
 package import SMTPProtocol
 import Synchronization
@@ -61,6 +62,7 @@ package final class Dispatcher: MessageFeed {
 
     /// Delivers until `stop` was called and what was in flight has ended.
     package func run() async {
+        loadPace()
         await withDiscardingTaskGroup { group in
             group.addTask { await self.keepTime() }
             var turn = 0
@@ -73,6 +75,7 @@ package final class Dispatcher: MessageFeed {
                 }
             }
         }
+        await storePace()
     }
 
     /// Stops new attempts and resets the remaining connections after `grace`. Then `run` returns.
@@ -173,6 +176,7 @@ package final class Dispatcher: MessageFeed {
 
     /// Ticks until shutdown is complete.
     private func keepTime() async {
+        var paceStoredAt = seams.clock.now
         while true {
             let now = seams.clock.now
             let mayDeliver = mayDeliver
@@ -181,8 +185,16 @@ package final class Dispatcher: MessageFeed {
                 state.tick(now: now, ahead: ahead, mayDeliver: mayDeliver, &effects)
             }
             retryRecords(now: now)
-            if state.withLock({ $0.isStopping && $0.hasNothingRunning }) { break }
-            if isMore { await Task.yield() } else { await seams.clock.sleep(until: now + Self.tick) }
+            if now - paceStoredAt >= Self.paceStoreInterval {
+                paceStoredAt = now
+                if let notes = paceNotes() { seams.store.commit(notes, lane: lane) { _ in } }
+            }
+            let (isOver, paceEnd) = state.withLock {
+                ($0.isStopping && $0.hasNothingRunning, $0.paceWaits.next)
+            }
+            if isOver { break }
+            let next = paceEnd.flatMap { $0 > now ? min($0, now + Self.tick) : nil } ?? now + Self.tick
+            if isMore { await Task.yield() } else { await seams.clock.sleep(until: next) }
         }
         jobsIn.finish()
     }

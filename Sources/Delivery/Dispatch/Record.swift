@@ -41,7 +41,7 @@ struct Record: Sendable {
         var work: Work
         var results: [RecipientResult]
         var place: AttemptPlace
-        /// The host blocks the source address, and the pool has taken it out of use.
+        /// The pool has taken the source address out of use, or only a limit has deferred some recipients.
         var retriesAtOnce = false
     }
 

@@ -1,7 +1,9 @@
 import DequeModule
 import MailValues
+import Pacing
 import QueueEngine
 import RoutingPolicy
+import SourceAddresses
 
 /// One set of hosts as seen from one source address, with its health, waiting domains and idle connections.
 struct Site: Sendable {
@@ -16,6 +18,8 @@ struct Site: Sendable {
     var idle: [Idle] = []
     /// The site is in one of the queues for a connection limit.
     var isWaiting = false
+    /// The site is in `PaceWaits.forConnection`.
+    var waitsForPace = false
     /// Domains whose mail goes here. It stays 0 for an address of a pool.
     var domainCount = 0
     var lastFailure: HostFailure?
@@ -24,6 +28,8 @@ struct Site: Sendable {
 
     var key: SiteKey { destination.key.from(source) }
     var provider: ProviderKey? { destination.provider.map { ProviderKey(name: $0, source: source) } }
+
+    var paceKey: PaceKey { destination.paceKey(from: source) }
 
     var isPooled: Bool { source != .standard }
     /// Nil unless the site is dead.

@@ -1,4 +1,5 @@
 import MailValues
+import Pacing
 import QueueEngine
 
 /// One connection, from the decision to open it until its last outcome is recorded.
@@ -18,13 +19,16 @@ struct Worker: Sendable {
     var share: SiteConcurrency.Share
     var phase: Phase
     var provider: ProviderKey?
+    /// Set if the `Pacer` counts this connection.
+    var paceKey: PaceKey?
+    var startedAt = Timestamp(milliseconds: 0)
     /// Outcomes that the store has not confirmed yet.
     var unrecordedCount = 0
     /// The connection attempt was cancelled.
     var isCancelled = false
     /// The attempt was cancelled to let another site connect. This does not count as a failure of the site.
     var isPreempted = false
-    /// Its source address is no longer used. The connection ends after the current message.
+    /// Its source address is no longer used, or a limit needs its place. The connection ends after the current message.
     var isRetired = false
     /// The executor that runs the worker.
     var executorIndex: Int?

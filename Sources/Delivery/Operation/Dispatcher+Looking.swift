@@ -62,10 +62,16 @@ extension Dispatcher {
     }
 
     private func item(of envelope: Envelope) -> QueueItem {
+        let (now, ahead) = (seams.clock.now, seams.clock.ahead)
         let (views, obstacle) = state.withLock { state in
             let slots = state.scheduler.slots(of: envelope.id)
             let resting = slots.first { state.scheduler.view($0).place == .waiting }
-            return (slots.map { state.scheduler.view($0) }, resting.flatMap { state.lastFailure(of: $0) })
+            let due = slots.first { state.scheduler.view($0).place == .ready }
+            var obstacle = resting.flatMap { state.lastFailure(of: $0) }
+            if obstacle == nil, let slot = due ?? resting {
+                obstacle = state.paceObstacle(of: slot, now: now, ahead: ahead)
+            }
+            return (slots.map { state.scheduler.view($0) }, obstacle)
         }
         // What was offered to another node rests here as if held, and no order about it is taken.
         let isHeld = envelope.hold != nil || envelope.offered != nil || views.contains { $0.place == .held }
@@ -75,7 +81,7 @@ extension Dispatcher {
         return QueueItem(
             envelope: envelope, state: kind,
             nextAttempt: views.filter { $0.place == .waiting }.map(\.due).min().map {
-                $0 + seams.clock.ahead
+                $0 + ahead
             },
             obstacle: obstacle.map { ($0.reply, $0.host) })
     }

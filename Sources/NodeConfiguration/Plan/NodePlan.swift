@@ -252,6 +252,7 @@ package struct NodePlan: Sendable {
         settings.providers = ProviderRules(wished.providers.map { (suffix: $0.key, name: $0.value) })
         settings.retry = wished.retry
         settings.limits = wished.concurrency
+        settings.pace = configuration.pace
         settings.eightBit = rule(wished.eightBit)
         settings.eightBitByDomain = wished.eightBitByDomain.mapValues(rule)
         settings.doubleBounceRecipient = wished.doubleBounceRecipient

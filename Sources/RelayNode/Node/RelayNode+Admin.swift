@@ -32,7 +32,8 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         let server = AdminServer(
             settings, backend: self, cluster: self,
-            operations: filter.operations + quarantine.operations + sourceWatch.operations + tlsOperations,
+            operations: filter.operations + quarantine.operations + sourceWatch.operations + tlsOperations
+                + paceOperations,
             onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }

@@ -58,7 +58,7 @@ enum MessageHistory {
             return Table.harmless("It is held\(hold); \(rest).")
         case .active: return "It is being delivered; \(rest)."
         case .waiting, .deferred:
-            let obstacle = entry.obstacleText.map { " Its destination is unavailable: \($0)." } ?? ""
+            let obstacle = entry.obstacleText.map { " It cannot be sent now: \($0)." } ?? ""
             return Table.harmless(
                 "It is in the queue, next attempt \(Wording.wait(until: entry.nextAttempt, now: now)); \(rest)."
                     + obstacle)

@@ -43,8 +43,9 @@ final class DispatchDriver {
 
     // MARK: Mail and lookups
 
-    func mail(_ number: Int, to domains: [String], pool: Int) {
-        let envelope = envelope(number, to: domains, pool: pool)
+    func mail(_ number: Int, to domains: [String], pool: Int, account: String? = nil) {
+        var envelope = envelope(number, to: domains, pool: pool)
+        envelope.origin.account = account
         step {
             state.arrived(
                 envelope, content: [], at: nil, mayDeliver: mayDeliver, now: now, ahead: wallAhead, &$0)
@@ -80,8 +81,7 @@ final class DispatchDriver {
     }
 
     func failed(_ worker: Int) {
-        connections[worker] = nil
-        step { state.openingFailed(worker, Self.failure, isRefusalByAll: false, now: now, &$0) }
+        disconnect(worker) { state.openingFailed(worker, Self.failure, isRefusalByAll: false, now: now, &$0) }
     }
 
     func answered(_ worker: Int, isDelivered: Bool) {
@@ -101,8 +101,14 @@ final class DispatchDriver {
             connections[worker]?.phase = .closing
             step { state.putBack(work, now: now, &$0) }
         }
+        disconnect(worker) { state.closed(worker, now: now, &$0) }
+    }
+
+    private func disconnect(_ worker: Int, _ report: (inout Effects) -> Void) {
+        let paceKey = state.workers[worker].paceKey
         connections[worker] = nil
-        step { state.closed(worker, now: now, &$0) }
+        step(report)
+        if let paceKey { state.disconnected(paceKey, now: now) }
     }
 
     // MARK: The store, time and settings

@@ -1,0 +1,162 @@
+import DequeModule
+import MailValues
+package import Pacing
+import QueueEngine
+import SourceAddresses
+import Telemetry
+
+extension Dispatcher {
+    /// A crash forgets the messages of this time, so a daily limit can be exceeded by that many.
+    static let paceStoreInterval = Duration.seconds(5)
+    /// Different refusals of one attempt that are compared with the rules.
+    private static let repliesMost = 8
+
+    /// Each source address and tenant at each provider with mail or a limit in use. The longest queue comes first.
+    package func paceOverview(provider: String?) -> PaceOverview {
+        let (now, ahead) = (seams.clock.now, seams.clock.ahead)
+        let (pacer, loads) = state.withLock { ($0.pacer, $0.paceLoads) }
+        let name = provider.map(SourceTable.Target.name)
+        let rows = Set(pacer.keys + loads.keys).filter { name ?? $0.provider == $0.provider }.map { key in
+            var row = pacer.row(key, now: now, ahead: ahead)
+            (row.connections, row.ready) = loads[key] ?? (0, 0)
+            return row
+        }
+        return PaceOverview(
+            rows: rows.sorted { ($1.ready, $0.provider, $0.source) < ($0.ready, $1.provider, $1.source) })
+    }
+
+    /// Ends the rules in force for a provider, and retries its mail.
+    package func resumePace(provider: String, by who: String) -> PaceOverview {
+        let (name, now) = (SourceTable.Target.name(provider), seams.clock.now)
+        let (count, domains) = state.withLock {
+            ($0.pacer.resume(provider: name, now: now), $0.domains(of: name))
+        }
+        if count > 0 {
+            retryDeferred(of: domains)
+            var event = Event(.pace, at: seams.clock.wallTime)
+            event.add("provider", name)
+            event.add("state", "resumed")
+            event.add("by", who)
+            seams.events.write(event.encoded())
+        }
+        return PaceOverview(rows: paceOverview(provider: name).rows, endedRules: count)
+    }
+
+    /// Compares a host's refusals with the rules.
+    func learn(from replies: [Reply], _ key: PaceKey) {
+        var seen: Set<Reply> = []
+        for reply in replies where seen.count < Self.repliesMost && seen.insert(reply).inserted {
+            let now = seams.clock.now
+            guard let rule = state.withLock({ $0.pacer.learn(from: reply, key, now: now) }) else { continue }
+            var event = Event(.pace, at: seams.clock.wallTime)
+            event.add("provider", key.provider)
+            event.add("source", key.origin.description)
+            event.add("state", rule.pauses ? "paused" : "slowed")
+            event.add("rule", rule.name)
+            event.add("seconds", .number(rule.duration.components.seconds))
+            event.add("reply", reply.eventText)
+            seams.events.write(event.encoded())
+        }
+    }
+
+    // MARK: The store
+
+    /// If the notes cannot be read, the counts begin again.
+    func loadPace() {
+        let (now, ahead) = (seams.clock.now, seams.clock.ahead)
+        try? seams.store.notes(under: Pacer.notePrefix) { key, note in
+            state.withLock { $0.pacer.restore(key: key, note: note, ahead: ahead, now: now) }
+            return true
+        }
+    }
+
+    /// Nil if nothing has changed.
+    func paceNotes() -> [QueueChange]? {
+        let (now, ahead) = (seams.clock.now, seams.clock.ahead)
+        let notes = state.withLock { state in
+            state.pacer.forgetIdle(now: now)
+            return state.pacer.takeNotes(ahead: ahead)
+        }
+        return notes.isEmpty ? nil : notes.map { .note(key: $0.key, value: $0.value) }
+    }
+
+    func storePace() async {
+        if let notes = paceNotes() { try? await seams.store.commit(notes) }
+    }
+}
+
+extension DispatchState {
+    /// The limit that an entry waits for. For a pool: the first one, if all its addresses wait.
+    mutating func paceObstacle(of slot: Slot, now: Timestamp, ahead: Duration) -> HostFailure? {
+        let domain = scheduler.domainIndex(slot)
+        guard pacer.isActive, let destination = destination(of: domain) else { return nil }
+        var addresses = [SourceAddress.standard]
+        if case .pooled = domains[Int(domain.rawValue)].kind {
+            addresses = sources.rotation(of: poolNumber(domain), to: destination.target).addresses.map {
+                .fixed($0)
+            }
+        }
+        let pacer = pacer
+        let limits = addresses.map {
+            pacer.obstacle(for: destination.paceKey(from: $0), now: now, ahead: ahead)
+        }
+        let ofTenant = tenantKey(domain, destination).flatMap {
+            pacer.obstacle(for: $0, now: now, ahead: ahead)
+        }
+        guard let text = ofTenant ?? (limits.contains(nil) ? nil : limits.first ?? nil) else { return nil }
+        return HostFailure(
+            reply: Reply(451, .congestion, "Waiting for \(text)"), host: nil, isLocalReply: true)
+    }
+
+    fileprivate var paceLoads: [PaceKey: (connections: Int, ready: Int)] {
+        var loads: [PaceKey: (connections: Int, ready: Int)] = [:]
+        for site in sites.places where sites.holds(site) {
+            var ready = 0
+            for domain in sites[site].queue {
+                ready += min(scheduler.readyCount(of: domain), sites[site].tickets[domain] ?? .max)
+            }
+            guard ready > 0 || sites[site].concurrency.isInUse else { continue }
+            loads[sites[site].paceKey, default: (0, 0)].connections += sites[site].concurrency.open
+            loads[sites[site].paceKey]?.ready += ready
+        }
+        for domain in paceWaits.domains.keys {
+            guard let destination = destination(of: domain), let key = tenantKey(domain, destination) else {
+                continue
+            }
+            loads[key, default: (0, 0)].ready += scheduler.readyCount(of: domain)
+        }
+        return loads
+    }
+
+    fileprivate func domains(of provider: String) -> Set<DomainIndex> {
+        var found: Set<DomainIndex> = []
+        for place in domains.indices {
+            let domain = DomainIndex(rawValue: UInt32(place))
+            if destination(of: domain)?.paceProvider == provider { found.insert(domain) }
+        }
+        return found
+    }
+}
+
+extension EnhancedStatus {
+    /// RFC 3463 §3.5: mail system congestion. Here, a limit of this node.
+    static let congestion = EnhancedStatus(4, 4, 5)
+}
+
+extension Recipient {
+    /// The last attempt ended with something other than a limit of this node.
+    var wasAsked: Bool {
+        progress.lastReply.map { $0.enhanced != .congestion || progress.lastHost != nil } ?? false
+    }
+
+    /// An earlier refusal stays visible.
+    func result(_ index: Int, waitingFor limit: String) -> RecipientResult {
+        guard wasAsked, let reply = progress.lastReply else {
+            return RecipientResult(
+                index: index, kind: .deferred, reply: Reply(451, .congestion, "Waiting for \(limit)"))
+        }
+        return RecipientResult(
+            index: index, kind: .deferred,
+            HostFailure(reply: reply, host: progress.lastHost, isLocalReply: true))
+    }
+}

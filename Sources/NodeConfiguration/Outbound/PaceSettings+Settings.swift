@@ -1,0 +1,181 @@
+import Cryptography
+import MailValues
+import Pacing
+import SourceAddresses
+import SourceWatch
+
+extension PaceSettings {
+    /// Limits of one list. More than a few periods tell nothing new, and each costs time for every message.
+    private static let ratesMost = 8
+
+    /// The owner is the whole configuration, because limits refer to providers and addresses.
+    static var settings: SettingTable<Configuration> {
+        SettingTable<Configuration> {
+            Setting<Configuration>(
+                custom: "limits",
+                """
+                Limits for each source address at a provider. A key is a name from `delivery.providers`, a suffix of MX \
+                host names, the host of a route, or `default` for all other MX hosts. A rate such as 10/s, 100/10m or \
+                5000/d holds in any period of that length.
+                """, .example(),
+                showing: [
+                    .yaml("google: {connections: 10, rates: [20/s, 50000/d]}"),
+                    .yaml(
+                        "orange.fr: {connections: 2, messages-per-connection: 100, connection-rates: [30/m]}"),
+                ]
+            ) { section, name, configuration in
+                let table = section.section(name)
+                for (name, _) in table.keys(.text) {
+                    let entry = table.section(name)
+                    let provider = configuration.provider(name, in: table, at: name)
+                    configuration.pace.limits[provider] = limits(in: entry)
+                    entry.finish()
+                }
+            }
+            Setting<Configuration>(
+                custom: "rules",
+                """
+                Stricter limits for a source address after a provider's refusal. A rule matches if the reply has one of \
+                its `codes` and contains one of its `texts`; the first match applies. During a pause, a pool uses its \
+                other addresses.
+                """, .example(),
+                showing: [
+                    .yaml(
+                        "too-fast: {providers: [google], codes: [4.7.28], connections: 1, rates: [1/s], for: 30m}"
+                    ),
+                    .yaml("complaints: {texts: [user complaints], pause: true, for: 2h}"),
+                ]
+            ) { section, name, configuration in
+                let table = section.section(name)
+                for (name, _) in table.keys(.listName) {
+                    let rule = rule(name, in: table.section(name), &configuration)
+                    configuration.pace.rules.append(rule)
+                }
+            }
+            Setting<Configuration>(
+                custom: "tenants",
+                """
+                Senders that take turns at each provider, and their rates there. If this is set, each other account is a \
+                tenant too, with the rates of `default`.
+                """, .example(),
+                showing: [
+                    .yaml("shop: {accounts: [shop], sender-domains: [shop.example.org], rates: [5/s]}"),
+                    .yaml("default: {rates: [1000/h]}"),
+                ]
+            ) { readTenants($0.section($1), into: &$2.pace) }
+            Setting<Configuration>(
+                "warm-up", group: warmUpSettings,
+                "New addresses of a pool. Mail beyond the plan leaves from the others.")
+        }
+    }
+
+    private static var warmUpSettings: SettingTable<Configuration> {
+        SettingTable<Configuration> {
+            Setting(
+                "addresses", list: \.pace.warmUpAddresses, .address, "addresses from `outbound.addresses`")
+            Setting(
+                "plan", list: \.pace.warmUpPlan, .count(1...Rate.countMost),
+                "messages in 24 hours to each provider, for each day since the first one")
+            Setting<Configuration>(step: { section, configuration in
+                for address in configuration.pace.warmUpAddresses
+                where configuration.outbound.sources.addresses[address] == nil {
+                    section.error("addresses", "names \(address), which is not in `outbound.addresses`")
+                }
+                if configuration.pace.warmUpPlan.isEmpty { section.error("plan", "needs at least one day") }
+            })
+        }
+    }
+
+    private static func limits(in section: Section) -> PaceLimits {
+        var limits = PaceLimits(
+            connections: section.value("connections", .count(1...100_000)), rates: rates("rates", in: section)
+        )
+        limits.messagesPerConnection = section.value("messages-per-connection", .count(1...1_000_000))
+        limits.connectionRates = rates("connection-rates", in: section)
+        return limits
+    }
+
+    private static func rates(_ name: String, in section: Section) -> [Rate] {
+        let rates = section.values(
+            name,
+            SettingKind("a rate such as 10/s, 100/10m or 5000/d, with a period of 1s to 31d") { Rate($0) })
+        if rates.count > ratesMost { section.error(name, "has more than \(ratesMost) rates; remove some") }
+        return rates
+    }
+
+    private static func rule(
+        _ name: String, in section: Section, _ configuration: inout Configuration
+    ) -> ReplyRule {
+        let code = SettingKind<String>.text.limited("a code such as 421 or 4.7.28") { text in
+            let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { UInt16($0) }
+            return parts.count == 1
+                ? (400...599).contains(parts[0] ?? 0) : parts.count == 3 && !parts.contains(nil)
+        }
+        var rule = ReplyRule(name: name)
+        rule.providers = section.values("providers", .text).map {
+            configuration.provider($0, in: section, at: "providers")
+        }
+        rule.codes = section.values("codes", code)
+        rule.phrases = section.values("texts", .text).map {
+            $0.lowercased().split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        }
+        rule.pauses = section.value("pause", .flag) ?? false
+        rule.limits = limits(in: section)
+        rule.duration = section.value("for", .duration(from: "1s", to: "7d")) ?? rule.duration
+        if !section.has("codes"), !section.has("texts") || rule.phrases.contains("") {
+            section.error(
+                "texts", "is missing, so the rule would match every refusal; give `texts` or `codes`")
+        }
+        if !rule.pauses, rule.limits.isEmpty {
+            section.error(
+                "pause", "is missing, and the rule has no limit; give `pause: true`, `connections` or `rates`"
+            )
+        }
+        section.finish()
+        return rule
+    }
+
+    private static func readTenants(_ table: Section, into pace: inout PaceSettings) {
+        var taken: Set<String> = []
+        for (name, _) in table.keys(.listName) {
+            let section = table.section(name)
+            var tenant = Tenant()
+            tenant.accounts = section.values("accounts", .text).map { PreparedName($0)?.text ?? $0 }
+            tenant.senderDomains = section.values("sender-domains", .domain)
+            tenant.rates = rates("rates", in: section)
+            for member in tenant.accounts + tenant.senderDomains.map({ "@\($0)" })
+            where !taken.insert(member).inserted {
+                table.error(name, "names `\(member)`, which already has a tenant")
+            }
+            section.finish()
+            pace.tenants[name] = tenant
+        }
+    }
+}
+
+extension Configuration {
+    /// The name under which delivery knows a provider. A suffix of host names becomes a provider of its own.
+    fileprivate mutating func provider(_ text: String, in section: Section, at setting: String) -> String {
+        let name = String(text.lowercased().drop { $0 == "." })
+        let isKnown = delivery.providers.values.contains { $0.lowercased() == name }
+        guard name != PaceSettings.defaultName, !isKnown else { return name }
+        guard name.contains(".") || name.contains(":") || name == "localhost" else {
+            section.error(
+                setting,
+                "names the unknown provider `\(name)`; add it to `delivery.providers`, or write a suffix of MX host names"
+            )
+            return name
+        }
+        // The hosts keep the provider that they already belong to.
+        let owner = delivery.providers.filter { name == $0.key || name.hasSuffix("." + $0.key) }.max {
+            $0.key.count < $1.key.count
+        }
+        if let owner, owner.value != name {
+            section.error(
+                setting, "names \(name), which belongs to the provider `\(owner.value)`; write that name")
+        } else {
+            delivery.providers[name] = name
+        }
+        return SourceTable.Target.name(name)
+    }
+}

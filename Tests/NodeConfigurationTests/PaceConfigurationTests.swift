@@ -1,0 +1,43 @@
+import ConfigurationSupport
+import MailValues
+import Pacing
+import Testing
+
+@testable import NodeConfiguration
+
+@Suite("The section pace")
+struct PaceConfigurationTests {
+    private func text(_ pace: String) -> String {
+        ConfigurationFixture.text("\ndelivery: {providers: {google.com: google}}\npace: {\(pace)}")
+    }
+
+    @Test("a suffix of host names becomes a provider")
+    func providers() throws {
+        let configuration = try ConfigurationFixture.parse(
+            text("limits: {Google: {connections: 3}, .Orange.fr: {rates: [10 / Min, 5000/day]}}"))
+        #expect(configuration.pace.limits["google"] == PaceLimits(connections: 3))
+        #expect(configuration.pace.limits["orange.fr"]?.rates.map(\.description) == ["10/m", "5000/d"])
+        #expect(configuration.delivery.providers["orange.fr"] == "orange.fr")
+    }
+
+    @Test(
+        "a mistake is named with its remedy",
+        arguments: [
+            ("limits: {gogle: {connections: 1}}", "unknown provider `gogle`"),
+            ("limits: {google.com: {connections: 1}}", "belongs to the provider `google`"),
+            ("limits: {google: {rates: 10}}", "a rate such as 10/s"),
+            ("limits: {google: {rates: 10/32d}}", "a period of 1s to 31d"),
+            (
+                "limits: {google: {rates: [1/1s,1/2s,1/3s,1/4s,1/5s,1/6s,1/7s,1/8s,1/9s]}}",
+                "more than 8 rates"
+            ),
+            ("rules: {a: {pause: true}}", "would match every refusal"),
+            ("rules: {a: {codes: 421}}", "the rule has no limit"),
+            ("tenants: {a: {accounts: x}, b: {accounts: x}}", "already has a tenant"),
+            ("warm-up: {addresses: 192.0.2.9}", "not in `outbound.addresses`"),
+        ])
+    func mistakes(pace: String, message: String) {
+        let problems = ConfigurationFixture.problems(text(pace))
+        #expect(problems.contains { $0.contains(message) }, "\(problems)")
+    }
+}
