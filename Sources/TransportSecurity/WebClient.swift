@@ -61,7 +61,7 @@ package struct WebAnswer: Sendable, Equatable {
 package enum WebError: Error, Sendable, Equatable, CustomStringConvertible {
     case certificateRefused(detail: String)
     case failed(detail: String)
-    /// This node is stopping, or has too many requests running. It says nothing about the server.
+    /// A local cause: a stop, too many requests, no free descriptor, or an unreadable CA file.
     case notTried
 
     package var description: String {

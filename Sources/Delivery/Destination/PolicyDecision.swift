@@ -18,7 +18,7 @@ struct PolicyDecision {
     let requirement: TLSRequirement
     let usesDANE: Bool
     let usesSTS: Bool
-    /// Not if the policies do not apply. So a report, which waives TLS, never counts in the next one (RFC 8460 §3).
+    /// False if the policies do not apply. Reports waive them, so their own sessions are not reported (RFC 8460 §3).
     let isReported: Bool
     private let requiresDANE: Bool
     private let configured: RouteTLS

@@ -45,7 +45,7 @@ extension DispatchState {
 
     // MARK: Look-ups
 
-    /// Mail usually uses the expired result until the new one arrives. A TLS policy may have changed for long, though.
+    /// Mail may use an expired result only briefly, because the domain may have published a TLS policy since.
     private func isTooOld(_ destination: Destination, until: Timestamp, now: Timestamp) -> Bool {
         destination.followsPolicies && until + DestinationSearch.shortestLife <= now
     }

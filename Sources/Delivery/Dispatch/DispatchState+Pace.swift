@@ -9,7 +9,7 @@ struct PaceWaits: Sendable {
     var sites: [Int: Timestamp] = [:]
     /// Domains whose tenant has reached its limit.
     var domains: [DomainIndex: Timestamp] = [:]
-    /// Sites without a connection that wait for one of their provider's, first come first. It may hold stale numbers.
+    /// Sites that wait for their provider's connection limit, oldest first. Some may no longer exist.
     var forConnection: [PaceKey: Deque<Int>] = [:]
     /// The earliest time in `sites` and `domains`, or earlier.
     var next: Timestamp?

@@ -46,7 +46,7 @@ package struct SenderRewriting: Sendable {
         if let fields = Self.fields(of: local, tag: "srs1", count: 3),
             Self.has(tag: "srs0", "srs0" + fields[2])
         {
-            // Without that separator, the hash would also fit an SRS0 address of the sender's choice.
+            // The separator limits the SRS0 addresses that this hash also fits to those with `=`, `+` or `-`.
             text = signed("SRS1", [fields[1], fields[2]])
         } else if Self.has(tag: "srs0", local) {
             text = signed("SRS1", [host.name, String(decoding: local.utf8.dropFirst(4), as: UTF8.self)])
