@@ -67,7 +67,8 @@ package enum WebError: Error, Sendable, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .certificateRefused(let detail), .failed(let detail): detail
-        case .notTried: "the node is stopping, or runs too many downloads"
+        case .notTried:
+            "the node is stopping, runs too many downloads, or cannot read `tls.server-authorities`"
         }
     }
 }

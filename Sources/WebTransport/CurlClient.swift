@@ -1,3 +1,5 @@
+internal import CCurl
+import MailValues
 import Synchronization
 import Threads
 package import TransportSecurity
@@ -34,9 +36,19 @@ package final class CurlClient: WebClient {
     }
 
     private func result(of request: WebRequest) -> Result<WebAnswer, WebError> {
-        let transfer = CurlTransfer(request, authoritiesFile: authoritiesFile, userAgent: userAgent) {
-            self.state.withLock { $0.isClosed }
+        let handle = CurlHandle(
+            authoritiesFile: authoritiesFile, timeout: request.timeout,
+            answerOctetsLongest: request.answerOctetsLongest
+        ) { self.state.withLock { $0.isClosed } }
+        guard let handle, !request.addresses.isEmpty else { return .failure(.notTried) }
+        let addresses = request.addresses.map { $0.isV4 ? "\($0)" : "[\($0)]" }.joined(separator: ",")
+        handle.set(CURLOPT_URL, request.url.description)
+        handle.set(CURLOPT_RESOLVE, list: ["\(request.url.host):\(request.url.port):\(addresses)"])
+        handle.set(CURLOPT_USERAGENT, userAgent)
+        if let upload = request.upload {
+            handle.setUpload(upload.octets)
+            handle.setUploadType(upload.type)
         }
-        return transfer?.perform() ?? .failure(.notTried)
+        return handle.perform()
     }
 }
