@@ -4,7 +4,10 @@ import QueueEngine
 extension LeavingNode {
     /// Starts all work that the current state allows.
     mutating func advance(now: Uptime, _ actions: inout [Action]) {
-        if epochState == .old, phase != .staying || receivers.values.contains(where: { !$0.marks.isEmpty }) {
+        // A mark that is being written gets the epoch that is current when the write ends.
+        if epochState == .old, marksUnderWay == 0,
+            phase != .staying || pass != nil || receivers.values.contains(where: { !$0.marks.isEmpty })
+        {
             epoch += 1
             epochState = .writing
             // A new epoch ends all sessions.
@@ -21,9 +24,11 @@ extension LeavingNode {
         if phase == .confirming || phase == .transferringReceipts, !isEverythingTaken { phase = .sending }
         keepSessions(now: now, &actions)
         switch phase {
-        case .staying: settle(&actions)
+        case .staying:
+            advancePass(now: now, &actions)
+            settle(&actions)
         case .sending:
-            offer(now: now, &actions)
+            for receiver in receivers.keys.sorted() { offer(to: receiver, now: now, &actions) }
             moveFree(now: now, &actions)
             unmarkStranded(now: now, &actions)
             mark(now: now, &actions)
@@ -49,28 +54,31 @@ extension LeavingNode {
 
     // MARK: Offers
 
-    /// Offers each receiver the messages marked for it, as far as its window allows.
-    private mutating func offer(now: Uptime, _ actions: inout [Action]) {
-        for receiver in receivers.keys.sorted() {
-            guard case .open(var open) = receivers[receiver]?.link, accepts(receiver, open, now: now) else {
-                continue
-            }
-            while let id = receivers[receiver]?.nextReady(
-                windowMessages: limits.windowMessages, windowOctets: limits.windowOctets),
-                let mark = receivers[receiver]?.marks[id]
-            {
-                if receivers[receiver]?.outstanding.isEmpty == true { open.lastReply = now }
-                receivers[receiver]?.set(id, .offered(count: open.nextCount))
-                actions.append(
-                    .send(
-                        .offer(
-                            HandoverFrame.Offer(
-                                session: open.session, nonce: open.nonce, count: open.nextCount, id: id,
-                                epoch: mark.epoch)), to: receiver))
-                open.nextCount += 1
-            }
-            receivers[receiver]?.link = .open(open)
+    /// Offers a receiver the messages marked for it, as far as its window allows.
+    mutating func offer(to receiver: NodeID, now: Uptime, _ actions: inout [Action]) {
+        guard case .open(var open) = receivers[receiver]?.link, accepts(receiver, open, now: now) else {
+            return
         }
+        while let id = receivers[receiver]?.nextReady(
+            windowMessages: limits.windowMessages, windowOctets: limits.windowOctets),
+            let mark = receivers[receiver]?.marks[id]
+        {
+            if receivers[receiver]?.outstanding.isEmpty == true { open.lastReply = now }
+            receivers[receiver]?.set(id, .offered(count: open.nextCount))
+            actions.append(
+                .send(
+                    .offer(
+                        HandoverFrame.Offer(
+                            session: open.session, nonce: open.nonce, count: open.nextCount, id: id,
+                            epoch: mark.epoch)), to: receiver))
+            open.nextCount += 1
+        }
+        receivers[receiver]?.link = .open(open)
+    }
+
+    func isAccepting(_ receiver: NodeID, now: Uptime) -> Bool {
+        guard case .open(let open) = receivers[receiver]?.link else { return false }
+        return accepts(receiver, open, now: now)
     }
 
     private func accepts(_ receiver: NodeID, _ open: ReceiverState.Link.Open, now: Uptime) -> Bool {
@@ -100,16 +108,19 @@ extension LeavingNode {
             capacity.messages >= min(limits.markBatch / 2, queue.readyCount) || marksUnderWay == 0
         {
             let batch = queue.take(min(limits.markBatch, capacity.messages), octets: capacity.octets)
-            for message in batch {
-                marking[message.id] = message.octets
-                receivers[capacity.receiver]?.markingOctets += message.octets
-            }
-            receivers[capacity.receiver]?.markingCount += batch.count
-            firstMarks.merge(batch.map { ($0.id, $0) }) { $1 }
-            marksUnderWay += 1
-            actions.append(
-                .mark(batch.map(\.id), Envelope.Handover(capacity.receiver, epoch: epoch), isAgain: false))
+            mark(batch, for: capacity.receiver, &actions)
         }
+    }
+
+    mutating func mark(_ batch: [Message], for receiver: NodeID, _ actions: inout [Action]) {
+        for message in batch {
+            marking[message.id] = message.octets
+            receivers[receiver]?.markingOctets += message.octets
+        }
+        receivers[receiver]?.markingCount += batch.count
+        firstMarks.merge(batch.map { ($0.id, $0) }) { $1 }
+        marksUnderWay += 1
+        actions.append(.mark(batch.map(\.id), Envelope.Handover(receiver, epoch: epoch), isAgain: false))
     }
 
     /// If a receiver accepts nothing now, marks its free messages for another receiver.
@@ -120,7 +131,7 @@ extension LeavingNode {
             move(ids, to: capacity.receiver, &actions)
         }
         for receiver in receivers.keys.sorted() where receivers[receiver]?.hasFree == true {
-            let isStuck = isStuck(receiver, now: now)
+            let isStuck = !isAccepting(receiver, now: now)
             while let capacity = capacityToMark(now: now, but: receiver) {
                 let limit = min(limits.markBatch, capacity.messages)
                 let ids =
@@ -135,11 +146,6 @@ extension LeavingNode {
                 receivers[receiver]?.stay()
             }
         }
-    }
-
-    private func isStuck(_ receiver: NodeID, now: Uptime) -> Bool {
-        guard case .open(let open) = receivers[receiver]?.link else { return true }
-        return !accepts(receiver, open, now: now)
     }
 
     private func capacityToMark(
@@ -208,7 +214,7 @@ extension LeavingNode {
 
     // MARK: Removing marks
 
-    /// After a cancelled leave: unmarks the free messages, and deletes those that a receiver has stored.
+    /// After a pass or a cancelled leave: unmarks the free messages, and deletes those that a receiver has stored.
     private mutating func settle(_ actions: inout [Action]) {
         unmarkUncertain(&actions)
         for receiver in receivers.keys.sorted() {
@@ -225,7 +231,7 @@ extension LeavingNode {
 
     /// If no member accepts mail, this node resumes delivery of the free messages of receivers that are gone.
     private mutating func unmarkStranded(now: Uptime, _ actions: inout [Action]) {
-        guard receivers.keys.allSatisfy({ isStuck($0, now: now) }) else { return }
+        guard !receivers.keys.contains(where: { isAccepting($0, now: now) }) else { return }
         unmarkUncertain(&actions)
         for receiver in receivers.keys.sorted() where receivers[receiver]?.status.isGone == true {
             unmarkFree(of: receiver, &actions)

@@ -116,6 +116,7 @@ extension LeavingNode {
             case .damaged: receivers[receiver]?.postpone(id, until: now + limits.delayWhenFull)
             }
             counters.refused += 1
+            receivers[receiver]?.passAfter = now + limits.retryInterval
         }
         receivers[receiver]?.link = .open(open)
     }
@@ -146,7 +147,9 @@ extension LeavingNode {
             guard let state = receivers[receiver] else { continue }
             switch state.link {
             case .closed:
-                guard wantsSession(state), let peer = peer(for: receiver, after: nil) else { continue }
+                guard wantsSession(state) || pass?.receiver == receiver,
+                    let peer = peer(for: receiver, after: nil)
+                else { continue }
                 open(receiver, peer: peer, now: now, &actions)
             case .opening(let session, let peer, let asked):
                 guard now - asked >= limits.retryInterval else { continue }

@@ -8,7 +8,8 @@ package import QueueEngine
 /// receipts, or its eviction. A timeout never does (`cluster/models/`). A message that was handed over also
 /// stays in this store, so it is on two disks until the leave ends.
 ///
-/// The machine also resolves the marks that remain from a cancelled or interrupted leave.
+/// The machine also resolves the marks that remain from a cancelled or interrupted leave, and passes single
+/// messages to other members.
 package struct LeavingNode: Sendable {
     package enum Phase: Sendable, Equatable {
         /// No leave is running. Marks of an earlier leave are resolved.
@@ -49,6 +50,7 @@ package struct LeavingNode: Sendable {
     var failedUnmarks: [QueueID] = []
     var failedRemovals: [QueueID] = []
     var receiptTransfer = ReceiptTransfer()
+    var pass: Pass?
     package internal(set) var counters = HandoverCounters()
 
     /// - Parameter epoch: The stored epoch, or 0.
@@ -97,6 +99,8 @@ package struct LeavingNode: Sendable {
         /// A new message is queued: a delivery report, or one that this node was still receiving from
         /// another.
         case arrived(Message)
+        /// Move these messages to one of `passReceivers`. Some or all of them may stay.
+        case pass([Message], to: NodeID)
         case epochWritten
         /// The marks are on disk, except for messages being delivered (`busy`) or no longer queued (`gone`).
         case marked(NodeID, [QueueID], busy: [QueueID], gone: [QueueID])
@@ -162,6 +166,7 @@ package struct LeavingNode: Sendable {
             add(message)
             phase = .sending
         case (.arrived, _): break
+        case (.pass(let messages, let receiver), _): beginPass(messages, to: receiver, now: now)
         case (.epochWritten, _): epochState = .written
         case (.marked(let receiver, let ids, let busy, let gone), _):
             marked(receiver, ids, busy: busy, gone: gone, now: now)
@@ -189,8 +194,9 @@ package struct LeavingNode: Sendable {
 
     private mutating func begin(_ actions: inout [Action]) {
         phase = .stoppingIntake
-        // Each leave has its own epoch.
-        epochState = .old
+        // Each leave has its own epoch. One that is being written has not been used yet.
+        if epochState == .written { epochState = .old }
+        pass = nil
         isQueueRead = false
         queue = HandoverQueue()
         actions += [.closeToOffers(true), .stopIntake]
@@ -209,7 +215,7 @@ package struct LeavingNode: Sendable {
         queue.add(message)
     }
 
-    private func isKnown(_ id: QueueID) -> Bool {
+    func isKnown(_ id: QueueID) -> Bool {
         marking[id] != nil || unmarking.contains(id) || receivers.values.contains { $0.marks[id] != nil }
     }
 

@@ -27,6 +27,8 @@ package struct ReceiverState: Sendable {
     private(set) var movingCount = 0
     /// A comparison has found a receipt for every current mark.
     var isConfirmed = false
+    /// No pass begins earlier, because the last one was refused or not answered.
+    var passAfter = Uptime.longAgo
 
     package struct Mark: Sendable {
         package enum Status: Sendable, Equatable {

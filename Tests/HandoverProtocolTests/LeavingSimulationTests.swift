@@ -23,14 +23,19 @@ import Testing
     }
 
     /// Two minutes in which anything may happen, then peace: the leaving node must get away, and nothing be lost.
-    private static func story(seed: UInt64, nodes: Int) -> LeavingWorld {
+    private static func story(seed: UInt64, nodes: Int, passCount: Int = 0) -> LeavingWorld {
         let world = LeavingWorld(seed: seed, nodeCount: nodes)
         fill(world, 0, count: .random(in: 1...60, using: &world.random))
         fill(world, 1, count: .random(in: 0...10, using: &world.random))
         world.faults.loss = world.random.chance(0.5) ? 0.1 : 0
         world.faults.repetition = world.random.chance(0.5) ? 0.2 : 0
         world.faults.badWrites = world.random.chance(0.5) ? 0.05 : 0
-        world.after(1_000) { world[0].leave() }
+        world.after(passCount == 0 ? 1_000 : .random(in: 1_000...100_000, using: &world.random)) {
+            world[0].leave()
+        }
+        for number in 0..<passCount {
+            world.after(.random(in: 0...110_000, using: &world.random)) { world[number % nodes].pass() }
+        }
         for _ in 0..<Int.random(in: 0...8, using: &world.random) {
             let victim = Int.random(in: 0..<nodes, using: &world.random)
             let at = Int64.random(in: 500...60_000, using: &world.random)
@@ -88,6 +93,20 @@ import Testing
             let lack = Self.lack(world, nodes: nodes)
             #expect(lack == nil, "seed \(seed)")
             if lack != nil { return }
+        }
+    }
+
+    @Test(
+        "messages that are passed back and forth, also while nodes leave, keep one owner",
+        arguments: UInt64(0)..<4)
+    func passes(_ part: UInt64) {
+        for seed in (part * 10)..<(part * 10 + 10) {
+            let nodes = 3 + Int(seed % 2)
+            let world = Self.story(seed: seed, nodes: nodes, passCount: 600)
+            // A pass can still be open when the last node has left.
+            _ = world.run(.seconds(30))
+            #expect(Self.lack(world, nodes: nodes) == nil, "seed \(seed)")
+            #expect((0..<nodes).contains { world[$0].disk.epoch > 3 })
         }
     }
 

@@ -118,6 +118,14 @@ final class SimulatedNode {
         if isUp { handle(.leavingNode(.stay)) }
     }
 
+    /// Passes some messages to any member that can get them.
+    func pass() {
+        let receivers = machine.leavingNode.passReceivers(now: world.now).sorted()
+        guard isUp, let receiver = receivers.randomElement(using: &world.random) else { return }
+        let chosen = scheduled.sorted().filter { _ in world.random.chance(0.5) }
+        handle(.leavingNode(.pass(chosen.compactMap { disk.messages[$0].map(message) }, to: receiver)))
+    }
+
     func tell(_ other: SimulatedNode, _ status: MemberAvailability) {
         if isUp { handle(.member(other.id, status)) }
     }
