@@ -53,6 +53,10 @@ package struct PaceWait: Sendable, Equatable {
         case connectionRate(Rate)
         case warmUp(Rate, day: Int)
         case pause
+        /// Other members have all shares of the limits.
+        case share(holders: [String])
+        /// etcd has not granted a token yet.
+        case grant
     }
 
     package var until: Timestamp
@@ -67,7 +71,20 @@ package struct PaceWait: Sendable, Equatable {
             case .connectionRate(let rate): "the limit of \(rate) connections"
             case .warmUp(let rate, let day): "the warm-up limit of \(rate) messages (day \(day))"
             case .pause: "the pause"
+            case .share: "a member with a share of the limits"
+            case .grant: "etcd to grant a part of the rate"
             }
+        if case .share(let holders) = cause, !holders.isEmpty {
+            return "\(limit) \(key.phrase) (\(holders.joined(separator: ", ")))"
+        }
         return "\(limit) \(key.phrase)" + (rule.map { ", set by the rule \($0)" } ?? "")
+    }
+
+    /// If false, `until` is only the time to look again.
+    var hasKnownEnd: Bool {
+        switch cause {
+        case .rate, .connectionRate, .warmUp, .pause: true
+        case .share, .grant: false
+        }
     }
 }

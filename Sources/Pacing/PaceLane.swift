@@ -21,6 +21,9 @@ struct PaceLane: Sendable, Equatable {
     var warmSince: Timestamp?
     /// At most one for each rule.
     var restrictions: [Restriction] = []
+    /// For a tenant: one bit for each of its last recipients, set if the provider does not know the address.
+    var unknownRecipients: UInt32 = 0
+    var unknownKeptUntil: Timestamp?
     /// The store has a note for this lane.
     var isStored = false
 
@@ -31,7 +34,8 @@ struct PaceLane: Sendable, Equatable {
     func connections(at now: Timestamp) -> Int { connectionCount + closings.count { $0 > now } }
 
     func isIdle(at now: Timestamp) -> Bool {
-        connections(at: now) == 0 && !restrictions.contains { $0.until > now }
+        connections(at: now) == 0 && unknownKeptUntil ?? now <= now
+            && !restrictions.contains { $0.until > now }
             && messages.isEmpty(at: now.milliseconds) && openings.isEmpty(at: now.milliseconds)
     }
 }
@@ -39,13 +43,10 @@ struct PaceLane: Sendable, Equatable {
 /// The stored form has decimal numbers. The first line is the start of the warm-up, or empty. Each further line is a
 /// period, and then time and count of each bucket. Times are milliseconds since 1970.
 extension PaceLane {
-    private static let numberLargest: Int64 = 1 << 48
-
     /// - Parameter ahead: How far the wall clock is ahead of the pacer's clock, in milliseconds.
     func note(ahead: Int64) -> [UInt8] {
         let counts = messages.all.filter { $0.period >= Self.storedPeriodShortest }.map { count in
-            ([count.period] + count.buckets.flatMap { [$0.last + ahead, Int64($0.count)] }).map(String.init)
-                .joined(separator: " ")
+            ([count.period] + count.moved { $0 + ahead }.numbers).map(String.init).joined(separator: " ")
         }
         return Array(
             ([warmSince.map { "\($0.milliseconds + ahead)" } ?? ""] + counts).joined(separator: "\n").utf8)
@@ -53,22 +54,12 @@ extension PaceLane {
 
     /// What cannot be read is left out. A time in the future counts as now, because the clock was wrong.
     init(note: [UInt8], ahead: Int64, now: Timestamp) {
-        let lines = note.split(separator: 0x0A, omittingEmptySubsequences: false).map { line in
-            line.split(separator: 0x20).compactMap { Int64(String(decoding: $0, as: UTF8.self)) }
-                .filter { (1...Self.numberLargest).contains($0) }
-        }
+        let lines = StoredWord.lines(note).map { $0.compactMap(\.number).filter { $0 > 0 } }
         func time(_ stored: Int64) -> Int64 { min(stored - ahead, now.milliseconds) }
         self.init(warmSince: lines.first?.first.map { Timestamp(milliseconds: time($0)) }, isStored: true)
         messages = SlidingCounts(
-            lines.dropFirst().filter { $0.count % 2 == 1 }.map { numbers in
-                let buckets = stride(from: 1, to: numbers.count, by: 2).map { index in
-                    let last = time(numbers[index])
-                    // Its first event is not known, so no later event may join it.
-                    return SlidingCount.Bucket(
-                        first: last - numbers[0], last: last,
-                        count: min(Int(numbers[index + 1]), Rate.countMost))
-                }
-                return SlidingCount(period: numbers[0], buckets: buckets)
+            lines.dropFirst().filter { $0.count % 2 == 1 }.map {
+                SlidingCount(period: $0[0], numbers: $0[1...]).moved(time)
             })
     }
 }

@@ -25,6 +25,8 @@ package struct PaceRow: Sendable, Equatable, Codable {
     package var warmUpDay: Int?
     package var rules: [Rule] = []
     package var waitsFor: String?
+    /// The other nodes that use these limits. Without etcd, the numbers above are this node's share.
+    package var sharedWith: [String]?
 }
 
 /// The answer to `chappe dest`.
@@ -57,15 +59,25 @@ extension Pacer {
                 until: ($0.until + ahead).rfc3339)
         }
         row.waitsFor = obstacle(for: key, now: now, ahead: ahead)
+        row.sharedWith = Optional(holderNames(of: key)).flatMap { $0.isEmpty ? nil : $0 }
         return row
     }
 
     /// What the next message waits for, in words.
     package func obstacle(for key: PaceKey, now: Timestamp, ahead: Duration) -> String? {
-        if let wait = wait(for: key, now: now) ?? waitToConnect(for: key, now: now) {
-            return "\(wait.text(for: key)), until \((wait.until + ahead).rfc3339)"
+        // A node without a connection asks for no tokens.
+        if let wait = wait(for: key, now: now) ?? waitToConnect(for: key, now: now),
+            wait.cause != .grant || ownLimits(key, now: now).connections != 0
+        {
+            let text = wait.text(for: key)
+            return wait.hasKnownEnd ? "\(text), until \((wait.until + ahead).rfc3339)" : text
         }
         guard let free = freeConnections(for: key, now: now), free <= 0 else { return nil }
-        return "the limit of \(limits(for: key, now: now).connections ?? 0) open connections \(key.phrase)"
+        let (own, others) = (limits(for: key, now: now).connections ?? 0, holderNames(of: key))
+        guard let whole = settings.limits(for: key).connections, whole > own,
+            own == ownLimits(key, now: now).connections
+        else { return "the limit of \(own) open connections \(key.phrase)" }
+        return "the limit of \(whole) open connections \(key.phrase), of which this node has \(own)"
+            + (others.isEmpty ? "" : " (the others: \(others.joined(separator: ", ")))")
     }
 }

@@ -14,6 +14,14 @@ package struct PaceLimits: Sendable, Equatable {
     }
 
     package var isEmpty: Bool { self == PaceLimits() }
+
+    /// Of the limits that nodes can share. Nil if there is none.
+    var countSmallest: Int? {
+        let smallest = min(
+            connections ?? .max, rates.lazy.map(\.count).min() ?? .max,
+            connectionRates.lazy.map(\.count).min() ?? .max)
+        return smallest == .max ? nil : smallest
+    }
 }
 
 /// Stricter limits that apply for a while after a provider has given a certain reply.
@@ -53,6 +61,24 @@ package struct PaceSettings: Sendable, Equatable {
         package init() {}
     }
 
+    /// Slows a tenant down at a provider that does not know many of its recipients. Providers take that for a sign of
+    /// spam, and defer the mail of all tenants from the address.
+    package struct UnknownRecipients: Sendable, Equatable {
+        /// The recipients that are remembered.
+        package static let window = UInt32.bitWidth
+
+        /// Of the last `window` recipients. 0 switches the rule off.
+        package var count = 16
+        package var rates = [Rate(6, milliseconds: 60_000)]
+        package var duration = Duration.seconds(1800)
+
+        var rule: ReplyRule {
+            var rule = ReplyRule(name: "unknown-recipients")
+            (rule.limits.rates, rule.duration) = (rates, duration)
+            return rule
+        }
+    }
+
     /// The entry of `limits` and of `tenants` that applies if no other does.
     package static let defaultName = "default"
 
@@ -66,10 +92,42 @@ package struct PaceSettings: Sendable, Equatable {
     package var warmUpAddresses: [IPAddress] = []
     /// Messages in any 24 hours, for each day since the first message. Then the limit ends.
     package var warmUpPlan = [50, 100, 200, 400, 800, 1_500, 3_000, 6_000, 12_000, 25_000, 50_000, 100_000]
+    package var unknownRecipients = UnknownRecipients()
+    /// Each node has a public address of its own, so mail without a pool is counted on each node alone.
+    package var isPerNode = false
+    /// The source addresses that belong to one node.
+    package var nodeAddresses: Set<IPAddress> = []
 
     package init() {}
 
     package var isEmpty: Bool {
         limits.isEmpty && tenants.isEmpty && rules.isEmpty && warmUpAddresses.isEmpty
+    }
+
+    /// For all nodes together.
+    func limits(for key: PaceKey) -> PaceLimits {
+        if case .tenant(let name) = key.origin {
+            return PaceLimits(rates: (tenants[name] ?? tenants[Self.defaultName])?.rates ?? [])
+        }
+        return limits[key.provider] ?? (key.isRoute ? nil : limits[Self.defaultName]) ?? PaceLimits()
+    }
+
+    /// Whether the key has limits, and several nodes may send its mail.
+    func isShared(_ key: PaceKey) -> Bool {
+        let isOwn =
+            switch key.origin {
+            case .standard: isPerNode
+            case .address(let address): nodeAddresses.contains(address)
+            case .tenant: false
+            }
+        return !isOwn && limits(for: key).countSmallest != nil
+    }
+
+    /// Of all configured rates, in milliseconds.
+    var periodLongest: Int64 {
+        (limits.values.flatMap { $0.rates + $0.connectionRates } + tenants.values.flatMap(\.rates)).map(
+            \.milliseconds
+        )
+        .max() ?? 0
     }
 }

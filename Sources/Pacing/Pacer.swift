@@ -1,11 +1,20 @@
 package import MailValues
 
 /// Counts messages and connections for each `PaceKey`, and decides whether more may go. It does no I/O.
-///
-/// Its limits apply to this node. They are exact for the cluster if each source address belongs to one node.
 package struct Pacer: Sendable {
+    /// How this node gets its part of the limits that several nodes use.
+    enum Sharing: Sendable, Equatable {
+        case alone
+        case shares(MemberShares)
+        case grants
+    }
+
     /// A server may count a connection a little longer than the client has it.
     package static let closingTime = Duration.milliseconds(100)
+    /// If QUIT got no answer, the network may be cut, and the server has the connection until a retransmission arrives.
+    package static let unansweredClosingTime = Duration.seconds(60)
+    /// Mail without a share is woken when the shares change. This is only the fallback.
+    private static let shareWait = Duration.seconds(600)
     package static let notePrefix = Array("pace/".utf8)
 
     package private(set) var settings: PaceSettings
@@ -13,6 +22,9 @@ package struct Pacer: Sendable {
     package private(set) var isActive: Bool
     private(set) var lanes: [PaceKey: PaceLane] = [:]
     private var unstored: Set<PaceKey> = []
+    var sharing = Sharing.alone
+    var grants: [PaceKey: Grant] = [:]
+    var grantTerm = GrantTerm()
 
     package init(_ settings: PaceSettings) {
         self.settings = settings
@@ -22,15 +34,23 @@ package struct Pacer: Sendable {
     /// The counts go on. A rule that was changed or removed no longer restricts anything.
     package mutating func adopt(_ settings: PaceSettings) {
         (self.settings, isActive) = (settings, !settings.isEmpty)
-        for key in lanes.keys { lanes[key]?.restrictions.removeAll { !settings.rules.contains($0.rule) } }
+        let rules =
+            settings.rules + (settings.unknownRecipients.count > 0 ? [settings.unknownRecipients.rule] : [])
+        for key in lanes.keys { lanes[key]?.restrictions.removeAll { !rules.contains($0.rule) } }
     }
 
     // MARK: Asking
 
     /// Nil if one more message may go now. Of several limits, the one that ends last.
     package func wait(for key: PaceKey, now: Timestamp) -> PaceWait? {
-        guard let lane = lanes[key] else { return nil }
-        var waits = Self.waits(configured(key).rates, lane.messages, now: now, PaceWait.Cause.rate)
+        let own = ownLimits(key, now: now)
+        if own.connections == 0, sharing != .grants {
+            return PaceWait(until: now + Self.shareWait, cause: .share(holders: holderNames(of: key)))
+        }
+        let token = waitForToken(.messages, key, now: now)
+        guard let lane = lanes[key] else { return token }
+        var waits = Self.waits(own.rates, lane.messages, now: now, PaceWait.Cause.rate)
+        if let token { waits.append(token) }
         if let (rate, day) = warmUp(key, lane, now: now) {
             waits += Self.waits([rate], lane.messages, now: now) { .warmUp($0, day: day) }
             // The next day allows more.
@@ -48,9 +68,11 @@ package struct Pacer: Sendable {
 
     /// Nil if the rate of connections allows one more.
     package func waitToConnect(for key: PaceKey, now: Timestamp) -> PaceWait? {
-        guard let lane = lanes[key] else { return nil }
+        let token = waitForToken(.openings, key, now: now)
+        guard let lane = lanes[key] else { return token }
         var waits = Self.waits(
-            configured(key).connectionRates, lane.openings, now: now, PaceWait.Cause.connectionRate)
+            ownLimits(key, now: now).connectionRates, lane.openings, now: now, PaceWait.Cause.connectionRate)
+        if let token { waits.append(token) }
         for restriction in lane.restrictions where restriction.until > now {
             waits += Self.waits(
                 restriction.rule.limits.connectionRates, lane.openings, now: now,
@@ -61,9 +83,9 @@ package struct Pacer: Sendable {
         return waits.max { $0.until < $1.until }
     }
 
-    /// The configured limits, with those of the warm-up and of the rules in force.
+    /// This node's part of the configured limits, with those of the warm-up and of the rules in force.
     package func limits(for key: PaceKey, now: Timestamp) -> PaceLimits {
-        var limits = configured(key)
+        var limits = ownLimits(key, now: now)
         let lane = lanes[key] ?? PaceLane()
         if let (rate, _) = warmUp(key, lane, now: now) { limits.rates.append(rate) }
         for restriction in lane.restrictions where restriction.until > now {
@@ -84,9 +106,10 @@ package struct Pacer: Sendable {
 
     /// How many more messages the rates allow now. Nil without a rate.
     package func freeMessages(for key: PaceKey, now: Timestamp) -> Int? {
-        limits(for: key, now: now).rates.map {
+        let free = limits(for: key, now: now).rates.map {
             $0.count - (lanes[key]?.messages[$0]?.count(at: now.milliseconds) ?? 0)
         }.min()
+        return free.map { min($0, tokenCount(.messages, key, now: now) ?? .max) }
     }
 
     package func isConnected(_ key: PaceKey) -> Bool { lanes[key]?.connectionCount ?? 0 > 0 }
@@ -100,6 +123,7 @@ package struct Pacer: Sendable {
     package mutating func sent(_ key: PaceKey, now: Timestamp) {
         let rates = limits(for: key, now: now).rates
         guard !rates.isEmpty else { return }
+        if sharing == .grants { grants[key]?.tokens[.messages].use(now: now) }
         var lane = lanes.removeValue(forKey: key) ?? PaceLane()
         if lane.warmSince == nil, isInWarmUp(key) { lane.warmSince = now }
         lane.messages.add(at: now.milliseconds, for: rates)
@@ -116,13 +140,14 @@ package struct Pacer: Sendable {
     package mutating func reconnecting(_ key: PaceKey, now: Timestamp) {
         let rates = limits(for: key, now: now).connectionRates
         lanes[key]?.openings.add(at: now.milliseconds, for: rates)
+        if !rates.isEmpty { grants[key]?.tokens[.openings].use(now: now) }
     }
 
     /// Must follow each `connecting` once, when the socket is closed.
-    package mutating func disconnected(_ key: PaceKey, now: Timestamp) {
+    package mutating func disconnected(_ key: PaceKey, isAnswered: Bool = true, now: Timestamp) {
         lanes[key]?.connectionCount -= 1
         lanes[key]?.closings.removeAll { $0 <= now }
-        lanes[key]?.closings.append(now + Self.closingTime)
+        lanes[key]?.closings.append(now + (isAnswered ? Self.closingTime : Self.unansweredClosingTime))
     }
 
     // MARK: Rules
@@ -134,6 +159,29 @@ package struct Pacer: Sendable {
         guard let rule = settings.rules.first(where: { $0.matches(reply, from: key.provider) }) else {
             return nil
         }
+        return restrict(key, by: rule, after: reply, now: now)
+    }
+
+    /// Notes whether a provider knows a recipient of a tenant.
+    ///
+    /// - Parameter refusal: The reply to RCPT, unless the recipient was accepted.
+    /// - Returns: The rule about unknown recipients, if it was not in force before.
+    package mutating func noteRecipient(refusal: Reply?, _ key: PaceKey, now: Timestamp) -> ReplyRule? {
+        let (setting, unknown) = (
+            settings.unknownRecipients, refusal?.namesUnknownRecipient == true ? refusal : nil
+        )
+        guard setting.count > 0, unknown != nil || lanes[key] != nil else { return nil }
+        let history = (lanes[key]?.unknownRecipients ?? 0) << 1 | (unknown == nil ? 0 : 1)
+        lanes[key, default: PaceLane()].unknownRecipients = history
+        guard let unknown else { return nil }
+        lanes[key]?.unknownKeptUntil = now + setting.duration
+        guard history.nonzeroBitCount >= setting.count else { return nil }
+        return restrict(key, by: setting.rule, after: unknown, now: now)
+    }
+
+    private mutating func restrict(
+        _ key: PaceKey, by rule: ReplyRule, after reply: Reply, now: Timestamp
+    ) -> ReplyRule? {
         let others = lanes[key]?.restrictions.filter { $0.until > now } ?? []
         let restriction = PaceLane.Restriction(rule: rule, reply: reply, until: now + rule.duration)
         lanes[key, default: PaceLane()].restrictions = others.filter { $0.rule != rule } + [restriction]
@@ -146,6 +194,7 @@ package struct Pacer: Sendable {
         for key in lanes.keys where key.provider == provider {
             count += lanes[key]?.restrictions.count { $0.until > now } ?? 0
             lanes[key]?.restrictions = []
+            lanes[key]?.unknownRecipients = 0
         }
         return count
     }
@@ -180,13 +229,17 @@ package struct Pacer: Sendable {
 
     // MARK: Limits
 
-    private func configured(_ key: PaceKey) -> PaceLimits {
-        if case .tenant(let name) = key.origin {
-            return PaceLimits(
-                rates: (settings.tenants[name] ?? settings.tenants[PaceSettings.defaultName])?.rates ?? [])
+    /// This node's part of the configured limits. Without a share, it has no connections.
+    func ownLimits(_ key: PaceKey, now: Timestamp) -> PaceLimits {
+        var limits = settings.limits(for: key)
+        switch sharing {
+        case .shares(let shares) where settings.isShared(key):
+            return part(of: key, by: shares) ?? PaceLimits(connections: 0)
+        case .grants where settings.isShared(key):
+            limits.connections = limits.connections.map { min($0, grantedConnections(key, now: now)) }
+        case .alone, .shares, .grants: break
         }
-        return settings.limits[key.provider]
-            ?? (key.isRoute ? nil : settings.limits[PaceSettings.defaultName]) ?? PaceLimits()
+        return limits
     }
 
     private func isInWarmUp(_ key: PaceKey) -> Bool {
@@ -219,5 +272,13 @@ package struct Pacer: Sendable {
 extension PaceWait {
     fileprivate func set(by restriction: PaceLane.Restriction) -> PaceWait {
         PaceWait(until: min(until, restriction.until), cause: cause, rule: restriction.rule.name)
+    }
+}
+
+extension Reply {
+    /// The mailbox does not exist, has moved or is disabled (RFC 3463 §3.2 and §3.3).
+    fileprivate var namesUnknownRecipient: Bool {
+        guard let enhanced else { return [550, 551, 553].contains(code) }
+        return ["5.1.0", "5.1.1", "5.1.6", "5.1.10", "5.2.1"].contains(enhanced.description)
     }
 }

@@ -11,21 +11,23 @@ struct SlidingCount: Sendable, Equatable {
 
     private static let bucketsPerPeriod: Int64 = 32
     /// The receiver sees each event a little later, and not always by the same amount.
-    private static let margin: Int64 = 20
+    static let margin: Int64 = 20
 
     let period: Int64
     /// Oldest first.
     private(set) var buckets: [Bucket] = []
 
-    mutating func add(at now: Int64) {
+    mutating func add(at now: Int64, count: Int = 1) {
         if let newest = buckets.last, now - newest.first < period / Self.bucketsPerPeriod {
             buckets[buckets.count - 1] = Bucket(
-                first: newest.first, last: max(now, newest.last), count: newest.count + 1)
+                first: newest.first, last: max(now, newest.last), count: newest.count + count)
             return
         }
-        buckets.removeFirst(buckets.prefix { end(of: $0) <= now }.count)
-        buckets.append(Bucket(first: now, last: now, count: 1))
+        forgetOld(now: now)
+        buckets.append(Bucket(first: now, last: now, count: count))
     }
+
+    mutating func forgetOld(now: Int64) { buckets.removeFirst(buckets.prefix { end(of: $0) <= now }.count) }
 
     func count(at now: Int64) -> Int { buckets.reduce(0) { $0 + (end(of: $1) > now ? $1.count : 0) } }
 
@@ -42,16 +44,42 @@ struct SlidingCount: Sendable, Equatable {
     private func end(of bucket: Bucket) -> Int64 { bucket.last + period + Self.margin }
 }
 
+/// The stored form: time and count of each bucket.
+extension SlidingCount {
+    var numbers: [Int64] { buckets.flatMap { [$0.last, Int64($0.count)] } }
+
+    init(period: Int64, numbers: ArraySlice<Int64>) {
+        let buckets = stride(from: numbers.startIndex, to: numbers.endIndex - 1, by: 2).map { index in
+            // Its first event is not known, so no later event may join it.
+            Bucket(
+                first: numbers[index] - period, last: numbers[index],
+                count: min(Int(numbers[index + 1]), Rate.countMost))
+        }
+        self.init(period: period, buckets: buckets)
+    }
+
+    /// The same events on another clock.
+    func moved(_ move: (Int64) -> Int64) -> SlidingCount {
+        SlidingCount(
+            period: period,
+            buckets: buckets.map {
+                Bucket(first: move($0.last) - period, last: move($0.last), count: $0.count)
+            })
+    }
+}
+
 /// One count for each period that some rate uses.
 struct SlidingCounts: Sendable, Equatable {
     private(set) var all: [SlidingCount] = []
 
     init(_ all: [SlidingCount] = []) { self.all = all }
 
-    mutating func add(at now: Int64, for rates: [Rate]) {
+    mutating func add(at now: Int64, count: Int = 1, for rates: [Rate]) {
         for rate in rates where self[rate] == nil { all.append(SlidingCount(period: rate.milliseconds)) }
-        for index in all.indices { all[index].add(at: now) }
+        for index in all.indices { all[index].add(at: now, count: count) }
     }
+
+    mutating func forgetOld(now: Int64) { for index in all.indices { all[index].forgetOld(now: now) } }
 
     subscript(rate: Rate) -> SlidingCount? { all.first { $0.period == rate.milliseconds } }
 

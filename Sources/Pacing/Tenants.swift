@@ -33,7 +33,7 @@ package struct Tenants: Sendable {
         return UInt16(names.count - 1)
     }
 
-    package func key(of number: UInt16, provider: String) -> PaceKey? {
-        number == 0 ? nil : PaceKey(.tenant(names[Int(number)]), provider: provider)
+    package func key(of number: UInt16, provider: String, isRoute: Bool) -> PaceKey? {
+        number == 0 ? nil : PaceKey(.tenant(names[Int(number)]), provider: provider, isRoute: isRoute)
     }
 }

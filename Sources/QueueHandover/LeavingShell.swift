@@ -188,7 +188,7 @@ package actor LeavingShell {
         while !Task.isCancelled {
             inbox.put(.event(.tick))
             // A node that stays needs few ticks, because incoming frames wake the loop.
-            let pause = progress.phase == .staying ? tick * 4 : tick
+            let pause = progress.phase == .staying && !dispatcher.hasShares ? tick * 4 : tick
             try? await Task.sleep(for: pause, tolerance: pause / 4)
         }
     }
@@ -214,9 +214,21 @@ package actor LeavingShell {
         for input in inputs { take(input) }
         resolveUncertainWrites()
         adoptGathered()
-        outbox.flush(seams.send)
         recordHandedOver()
+        passUnshared()
+        outbox.flush(seams.send)
         publish()
+    }
+
+    /// Moves mail that this node has no share of the limits for.
+    private func passUnshared() {
+        guard dispatcher.hasUnsharedMail, case let receivers = machine.leavingNode.passReceivers(now: now),
+            let batch = dispatcher.unsharedMail(for: receivers, countMost: limits.windowMessages)
+        else { return }
+        let due = seams.wallTime()
+        handle(
+            .leavingNode(
+                .pass(batch.messages.map { .init($0.id, due: due, octets: $0.octets) }, to: batch.receiver)))
     }
 
     /// Writes an event for each message that a receiver has confirmed.

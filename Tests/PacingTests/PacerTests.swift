@@ -120,4 +120,33 @@ struct PacerTests {
                 == "the limit of 2/s messages from 0.0.0.1 to big, set by the rule slow")
         #expect(burst(&pacer, at: start + rule.duration, most: 99) == 99)
     }
+
+    @Test(
+        "a tenant is slowed down when half of its last recipients are unknown",
+        arguments: [
+            (Reply(550, EnhancedStatus(5, 1, 1), "No such user"), 2, 31),
+            (Reply(550, nil, "No such user"), 1, 16),
+            (Reply(550, EnhancedStatus(5, 1, 1), "No such user"), 3, nil),
+            (Reply(550, EnhancedStatus(5, 7, 1), "Spam"), 1, nil),
+        ] as [(Reply, Int, Int?)])
+    func unknownRecipients(reply: Reply, every: Int, slowedAfter: Int?) {
+        var pacer = pacer { $0.tenants["default"] = PaceSettings.Tenant() }
+        let tenant = PaceKey(.tenant("shop"), provider: "big")
+        let count = (1...200).first { number in
+            pacer.forgetIdle(now: start)
+            return pacer.noteRecipient(refusal: (number - 1) % every == 0 ? reply : nil, tenant, now: start)
+                != nil
+        }
+        #expect(count == slowedAfter)
+        #expect(pacer.limits(for: tenant, now: start).rates.isEmpty == (slowedAfter == nil))
+        #expect(pacer.limits(for: tenant, now: start + .seconds(1800)).rates.isEmpty)
+    }
+
+    @Test("a connection whose QUIT got no answer counts for a minute more")
+    func unansweredQuit() {
+        var pacer = pacer { $0.limits["default"] = PaceLimits(connections: 1) }
+        pacer.connecting(key, now: start)
+        pacer.disconnected(key, isAnswered: false, now: start)
+        #expect([59, 60].map { pacer.freeConnections(for: key, now: start + .seconds($0)) } == [0, 1])
+    }
 }

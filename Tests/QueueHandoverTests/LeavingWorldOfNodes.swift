@@ -3,6 +3,7 @@ import Delivery
 import Dispatch
 import Glibc
 import MailValues
+import Pacing
 import QueueEngine
 import QueueStorage
 import SMTPProtocol
@@ -18,10 +19,15 @@ final class LeavingWorldOfNodes: Sendable {
     let folder: String
     let link: LeavingLink
     let dialer: ScriptedDialer
+    private let pace: PaceSettings
     private let all = Mutex<[HandoverTestNode]>([])
     private let samples = Mutex<[QueueID: SampleMessage]>([:])
 
-    init(_ count: UInt8, _ weather: LeavingLink.Weather = LeavingLink.Weather()) throws {
+    init(
+        _ count: UInt8, _ weather: LeavingLink.Weather = LeavingLink.Weather(),
+        pace: PaceSettings = PaceSettings()
+    ) throws {
+        self.pace = pace
         var name = Array("/tmp/chappe-leaving-XXXXXX".utf8CString)
         try #require(mkdtemp(&name) != nil)
         folder = String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -51,10 +57,12 @@ final class LeavingWorldOfNodes: Sendable {
     }
 
     var delivery: DeliverySettings {
-        DeliverySettings(
+        var settings = DeliverySettings(
             hostName: Domain("relay.ours.example"),
             postmaster: Mailbox(localPart: "postmaster", domain: Domain("ours.example"))
         ) { $0.isPubliclyDialable }
+        settings.pace = pace
+        return settings
     }
 
     /// Messages of every kind, put into a node's queue.

@@ -201,6 +201,8 @@ extension DispatchState {
         _ domain: DomainIndex, until: Timestamp, now: Timestamp, _ effects: inout Effects
     ) {
         let spread = max((until - now) / 5, .seconds(1))
+        let unsharedKey = keyWithoutShare(domain)
+        if unsharedKey != nil { unshared.domains.insert(domain) }
         for _ in 0..<Self.suspensionBatch {
             guard let slot = scheduler.take(from: domain) else { return }
             if scheduler.isOverdue(slot, now: now) {
@@ -213,6 +215,7 @@ extension DispatchState {
                 until + spread * Double.random(in: 0...1, using: &random), scheduler.deadline(slot))
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)
             counters.suspended += 1
+            if let unsharedKey { unshared.add(scheduler.id(slot), unsharedKey) }
         }
         if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
     }

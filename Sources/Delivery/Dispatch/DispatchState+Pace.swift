@@ -46,7 +46,8 @@ extension DispatchState {
 
     private static func isLong(_ wait: PaceWait, now: Timestamp) -> Bool {
         switch wait.cause {
-        case .pause, .warmUp: true
+        case .pause, .warmUp, .share: true
+        case .grant: false
         case .rate, .connectionRate: wait.until - now > paceWaitLongest
         }
     }
@@ -125,7 +126,8 @@ extension DispatchState {
     }
 
     func tenantKey(_ domain: DomainIndex, _ destination: Destination) -> PaceKey? {
-        tenants.key(of: scheduler.tenant(domain), provider: destination.paceProvider)
+        tenants.key(
+            of: scheduler.tenant(domain), provider: destination.paceProvider, isRoute: !destination.isFromDNS)
     }
 
     func destination(of domain: DomainIndex) -> Destination? {
@@ -134,6 +136,11 @@ extension DispatchState {
         case .pooled(let destination, _): destination
         case .unknown, .never, .resting: nil
         }
+    }
+
+    mutating func sourceAddresses(of domain: DomainIndex, _ destination: Destination) -> [SourceAddress] {
+        guard case .pooled = domains[Int(domain.rawValue)].kind else { return [.standard] }
+        return sources.rotation(of: poolNumber(domain), to: destination.target).addresses.map { .fixed($0) }
     }
 
     // MARK: Connections
@@ -170,8 +177,8 @@ extension DispatchState {
     }
 
     /// The socket of a counted connection is closed.
-    mutating func disconnected(_ key: PaceKey, now: Timestamp) {
-        pacer.disconnected(key, now: now)
+    mutating func disconnected(_ key: PaceKey, isAnswered: Bool = true, now: Timestamp) {
+        pacer.disconnected(key, isAnswered: isAnswered, now: now)
         if let site = firstWaiting(for: key, now: now) { park(site, until: now + Pacer.closingTime) }
     }
 
@@ -193,7 +200,7 @@ extension DispatchState {
     }
 
     /// Ends connections beyond a lowered limit, and one connection for each provider where another site waits.
-    private mutating func freeConnections(now: Timestamp, _ effects: inout Effects) {
+    mutating func freeConnections(now: Timestamp, _ effects: inout Effects) {
         var counted: [PaceKey: [Int]] = [:]
         for worker in workers.places where workers.holds(worker) && !workers[worker].isRetired {
             if case .ended = workers[worker].phase { continue }
@@ -245,6 +252,7 @@ extension DispatchState {
         tenants.adopt(settings.pace)
         for domain in paceWaits.domains.keys.sorted(by: { $0.rawValue < $1.rawValue }) { wakeLater(domain) }
         (paceWaits.sites, paceWaits.domains, paceWaits.next) = ([:], [:], nil)
+        unshared = UnsharedMail()
         for worker in workers.places where workers.holds(worker) { retire(worker, &effects) }
     }
 

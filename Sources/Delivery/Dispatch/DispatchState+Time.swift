@@ -28,6 +28,7 @@ extension DispatchState {
             watchOpenings(now: now, &effects)
             watchLookUps(now: now)
             closeIdleConnections(now: now, &effects)
+            if pacer.isActive { resetUnclaimed(now: now, &effects) }
         }
         guard !isStopping else {
             if let abortAt, now >= abortAt { abortAll(&effects) }

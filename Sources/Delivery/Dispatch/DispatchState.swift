@@ -36,6 +36,9 @@ struct DispatchState: ~Copyable, Sendable {
     var pacer: Pacer
     var tenants: Tenants
     var paceWaits = PaceWaits()
+    var unshared = UnsharedMail()
+    /// The stored counts are in `pacer`.
+    var hasLoadedPace = false
     /// Why the mail of a pool cannot go to a domain, as of its last attempt.
     var obstacles: [DomainIndex: HostFailure] = [:]
 
@@ -112,6 +115,7 @@ struct DispatchState: ~Copyable, Sendable {
     ) {
         var ready: [DomainIndex] = []
         admit(envelope, content: content, now: now, ahead: ahead, ready: &ready)
+        if envelope.adopted != nil, pacer.hasShares { noteAdoption(of: envelope.id, now: now) }
         for domain in ready {
             if mayDeliver { wake(domain, near: executorIndex, now: now, &effects) } else { wakeLater(domain) }
         }

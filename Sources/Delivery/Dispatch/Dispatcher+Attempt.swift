@@ -131,6 +131,7 @@ extension Dispatcher {
                 from: outcome.recipients.compactMap {
                     if case .refused(let reply, _) = $0 { reply } else { nil }
                 }, key)
+            noteRecipients(outcome.recipients, of: work, at: session.destination)
         }
         if let code = peer.startTLSRefusal {
             session.encryption = .failed(detail: "the host answers STARTTLS with \(code)")

@@ -44,6 +44,9 @@ struct SiteSession {
 }
 
 extension Dispatcher {
+    /// A QUIT that takes this long has probably ended by its timeout.
+    private static let quitSlow = Duration.seconds(4)
+
     /// One connection from its opening to its end.
     func serve(_ worker: Int, at executorIndex: Int?) async {
         let (destination, plan, source, settingsNumber, paceKey) = state.withLock { state in
@@ -56,11 +59,13 @@ extension Dispatcher {
             worker: worker, destination: destination, plan: plan, poolAddress: source.address,
             settingsNumber: settingsNumber,
             executor: executorIndex.map { executors[$0] }, paceKey: paceKey)
+        var quitAt: Timestamp?
         // Only after QUIT, because the host counts the connection until then.
         defer {
             if let paceKey {
                 let now = seams.clock.now
-                state.withLock { $0.disconnected(paceKey, now: now) }
+                let isAnswered = now - (quitAt ?? now) < Self.quitSlow
+                state.withLock { $0.disconnected(paceKey, isAnswered: isAnswered, now: now) }
             }
         }
         if let failure = await open(&session) {
@@ -103,6 +108,7 @@ extension Dispatcher {
             state.closed(worker, now: now, &effects)
         }
         if let connection = session.connection, connection.isUsable {
+            quitAt = now
             await connection.quit()
         } else {
             session.connection?.abort()

@@ -88,7 +88,7 @@ package final class Dispatcher: MessageFeed {
     package func pause(_ isPaused: Bool) { self.isPaused.store(isPaused, ordering: .releasing) }
 
     /// Whether an attempt may begin, and could be recorded.
-    var mayDeliver: Bool {
+    package var mayDeliver: Bool {
         !isPaused.load(ordering: .acquiring) && seams.store.deliveryRefusal == nil
     }
 

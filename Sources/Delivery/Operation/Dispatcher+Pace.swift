@@ -2,6 +2,7 @@ import DequeModule
 import MailValues
 package import Pacing
 import QueueEngine
+import SMTPProtocol
 import SourceAddresses
 import Telemetry
 
@@ -48,15 +49,41 @@ extension Dispatcher {
         for reply in replies where seen.count < Self.repliesMost && seen.insert(reply).inserted {
             let now = seams.clock.now
             guard let rule = state.withLock({ $0.pacer.learn(from: reply, key, now: now) }) else { continue }
-            var event = Event(.pace, at: seams.clock.wallTime)
-            event.add("provider", key.provider)
-            event.add("source", key.origin.description)
-            event.add("state", rule.pauses ? "paused" : "slowed")
-            event.add("rule", rule.name)
-            event.add("seconds", .number(rule.duration.components.seconds))
-            event.add("reply", reply.eventText)
-            seams.events.write(event.encoded())
+            log(rule, key, after: reply)
         }
+    }
+
+    /// Counts the recipients of a tenant that the provider does not know.
+    func noteRecipients(
+        _ outcomes: [TransactionOutcome.RecipientOutcome], of work: Work, at destination: Destination
+    ) {
+        guard let key = state.withLock({ $0.tenantKey($0.scheduler.domainIndex(work.slot), destination) })
+        else { return }
+        let now = seams.clock.now
+        for outcome in outcomes {
+            let refusal: Reply?
+            switch outcome {
+            case .delivered: refusal = nil
+            case .refused(let reply, "RCPT") where reply.code >= 500: refusal = reply
+            case .refused, .lost: continue
+            }
+            if let rule = state.withLock({ $0.pacer.noteRecipient(refusal: refusal, key, now: now) }),
+                let refusal
+            {
+                log(rule, key, after: refusal)
+            }
+        }
+    }
+
+    private func log(_ rule: ReplyRule, _ key: PaceKey, after reply: Reply) {
+        var event = Event(.pace, at: seams.clock.wallTime)
+        event.add("provider", key.provider)
+        event.add("source", key.origin.description)
+        event.add("state", rule.pauses ? "paused" : "slowed")
+        event.add("rule", rule.name)
+        event.add("seconds", .number(rule.duration.components.seconds))
+        event.add("reply", reply.eventText)
+        seams.events.write(event.encoded())
     }
 
     // MARK: The store
@@ -68,6 +95,7 @@ extension Dispatcher {
             state.withLock { $0.pacer.restore(key: key, note: note, ahead: ahead, now: now) }
             return true
         }
+        state.withLock { $0.hasLoadedPace = true }
     }
 
     /// Nil if nothing has changed.
@@ -75,6 +103,9 @@ extension Dispatcher {
         let (now, ahead) = (seams.clock.now, seams.clock.ahead)
         let notes = state.withLock { state in
             state.pacer.forgetIdle(now: now)
+            state.unshared.adopted = state.unshared.adopted.filter {
+                $1.until > now && state.scheduler.knows($0)
+            }
             return state.pacer.takeNotes(ahead: ahead)
         }
         return notes.isEmpty ? nil : notes.map { .note(key: $0.key, value: $0.value) }
@@ -90,14 +121,8 @@ extension DispatchState {
     mutating func paceObstacle(of slot: Slot, now: Timestamp, ahead: Duration) -> HostFailure? {
         let domain = scheduler.domainIndex(slot)
         guard pacer.isActive, let destination = destination(of: domain) else { return nil }
-        var addresses = [SourceAddress.standard]
-        if case .pooled = domains[Int(domain.rawValue)].kind {
-            addresses = sources.rotation(of: poolNumber(domain), to: destination.target).addresses.map {
-                .fixed($0)
-            }
-        }
         let pacer = pacer
-        let limits = addresses.map {
+        let limits = sourceAddresses(of: domain, destination).map {
             pacer.obstacle(for: destination.paceKey(from: $0), now: now, ahead: ahead)
         }
         let ofTenant = tenantKey(domain, destination).flatMap {
@@ -108,12 +133,16 @@ extension DispatchState {
             reply: Reply(451, .congestion, "Waiting for \(text)"), host: nil, isLocalReply: true)
     }
 
-    fileprivate var paceLoads: [PaceKey: (connections: Int, ready: Int)] {
+    var paceLoads: [PaceKey: (connections: Int, ready: Int)] {
         var loads: [PaceKey: (connections: Int, ready: Int)] = [:]
         for site in sites.places where sites.holds(site) {
             var ready = 0
             for domain in sites[site].queue {
-                ready += min(scheduler.readyCount(of: domain), sites[site].tickets[domain] ?? .max)
+                let count = min(scheduler.readyCount(of: domain), sites[site].tickets[domain] ?? .max)
+                ready += count
+                if let key = tenantKey(domain, sites[site].destination) {
+                    loads[key, default: (0, 0)].ready += count
+                }
             }
             guard ready > 0 || sites[site].concurrency.isInUse else { continue }
             loads[sites[site].paceKey, default: (0, 0)].connections += sites[site].concurrency.open

@@ -124,6 +124,49 @@ struct PaceTests {
         #expect(provider.arrivals.count == 4 && provider.connectionsMost == 1)
     }
 
+    @Test(
+        "a message without a share is offered to a holder, but not while this node can deliver a part of it")
+    func unshared() throws {
+        let nodes = (UInt8(1)...2).map { NodeID(octets: [UInt8](repeating: $0, count: 32))! }
+        var settings = DeliverySettings.example
+        settings.pace.limits["big"] = PaceLimits(connections: 2)
+        let driver = DispatchDriver(settings: settings, seed: 1)
+        var (book, effects) = (ShareBook(own: nodes[0], members: []), Effects())
+        book.adopt(own: nodes[0], members: Set(nodes), wallTime: driver.now)
+        _ = driver.state.adopt(book.shares, now: driver.now, &effects)
+        driver.mail(1, to: ["big.example"], pool: 0)
+        driver.mail(2, to: ["big.example", "small.example"], pool: 0)
+        driver.mail(3, to: ["big.example"], pool: 0)
+        for domain in driver.lookUps {
+            let name = driver.state.scheduler.domain(domain).name
+            driver.found(domain, host: "mx." + name, provider: name == "big.example" ? "big" : nil)
+        }
+        func offered(to receivers: Set<NodeID>, after wait: Duration = .zero) -> [QueueID] {
+            driver.state.unsharedMail(for: receivers, countMost: 9, now: driver.now + wait)?.messages.map(
+                \.id) ?? []
+        }
+        #expect(offered(to: []).isEmpty && offered(to: [nodes[1]]).map(\.low) == [1, 3])
+        driver.state.noteAdoption(of: try #require(offered(to: [nodes[1]]).last), now: driver.now)
+        let worker = try #require(driver.connections.keys.first)
+        driver.opened(worker)
+        driver.answered(worker, isDelivered: true)
+        driver.committed(at: 0)
+        #expect(driver.connections.values.map(\.host) == ["mx.small.example"])
+        #expect(offered(to: [nodes[1]]).map(\.low) == [1, 2])
+        #expect(offered(to: [nodes[1]], after: UnsharedMail.stayShortest).map(\.low) == [1, 2, 3])
+    }
+
+    @Test("a connection is reset when etcd has not confirmed its claim")
+    func reset() {
+        let provider = Provider { $0.pace.limits["big"] = PaceLimits(connections: 1) }
+        provider.mail(50, to: "d.example")
+        provider.run(for: .seconds(1))
+        provider.driver.state.pacer.useGrants()
+        provider.run(for: .seconds(10))
+        #expect(provider.driver.log.contains("abort worker 0") && provider.driver.connections.isEmpty)
+        #expect(provider.arrivals.count < 50)
+    }
+
     @Test("with one message per connection, a full mailbox does not hold up the other VERP recipients")
     func verp() async {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in

@@ -1,0 +1,140 @@
+import DequeModule
+import MailValues
+import Pacing
+import QueueEngine
+import SourceAddresses
+
+/// The messages that wait because this node has no share of their limits. The handover moves them to other members.
+struct UnsharedMail: Sendable {
+    /// A message stays at least this long on a node that can deliver none of it. Members whose settings or DNS answers
+    /// differ would otherwise move it back and forth without a pause.
+    static let stayShortest = Duration.seconds(600)
+
+    /// They take turns.
+    var keys: Deque<PaceKey> = []
+    /// Some of them may have left the schedule.
+    var queues: [PaceKey: Deque<QueueID>] = [:]
+    var listed: Set<QueueID> = []
+    var domains: Set<DomainIndex> = []
+    /// Messages from other members, with their number of entries when they arrived.
+    var adopted: [QueueID: (entryCount: Int, until: Timestamp)] = [:]
+
+    mutating func add(_ id: QueueID, _ key: PaceKey) {
+        guard listed.insert(id).inserted else { return }
+        if queues[key] == nil { keys.append(key) }
+        queues[key, default: []].append(id)
+    }
+}
+
+/// Applies the limits that this node shares with others.
+extension DispatchState {
+    /// Keys and messages that one search for a batch examines.
+    static let unsharedScanMost = 4_096
+
+    // MARK: Fixed shares
+
+    /// - Returns: The domains for `retryDeferred`: those that had no share.
+    mutating func adopt(_ shares: MemberShares?, now: Timestamp, _ effects: inout Effects) -> Set<DomainIndex>
+    {
+        guard pacer.adopt(shares), pacer.isActive else { return [] }
+        freeConnections(now: now, &effects)
+        defer { unshared = UnsharedMail(adopted: unshared.adopted) }
+        return unshared.domains
+    }
+
+    /// The limits that keep all mail of the domain from leaving this node.
+    mutating func keyWithoutShare(_ domain: DomainIndex) -> PaceKey? {
+        guard pacer.hasShares, let destination = destination(of: domain) else { return nil }
+        if let key = tenantKey(domain, destination), pacer.lacksShare(key) { return key }
+        let keys = sourceAddresses(of: domain, destination).map(destination.paceKey)
+        return keys.allSatisfy(pacer.lacksShare) ? keys.first : nil
+    }
+
+    /// Messages for one of the receivers. They stay listed until they have left the schedule.
+    mutating func unsharedMail(
+        for receivers: Set<NodeID>, countMost: Int, now: Timestamp
+    ) -> Dispatcher.UnsharedBatch? {
+        var batch: Dispatcher.UnsharedBatch?
+        var budget = Self.unsharedScanMost
+        for _ in unshared.keys.indices where budget > 0 && batch?.messages.count ?? 0 < countMost {
+            guard let key = unshared.keys.popFirst() else { break }
+            let holders = pacer.holders(of: key).filter(receivers.contains)
+            budget -= 1
+            if let receiver = batch?.receiver ?? holders.randomElement(using: &random),
+                holders.contains(receiver)
+            {
+                let room = countMost - (batch?.messages.count ?? 0)
+                let found = movable(key, countMost: room, budget: &budget, now: now)
+                if !found.isEmpty {
+                    batch = .init(receiver: receiver, messages: (batch?.messages ?? []) + found)
+                }
+            }
+            if unshared.queues[key]?.isEmpty == false {
+                unshared.keys.append(key)
+            } else {
+                unshared.queues[key] = nil
+            }
+        }
+        return batch
+    }
+
+    /// A message moves as a whole, so it stays while this node can deliver it to some other domain.
+    private mutating func movable(
+        _ key: PaceKey, countMost: Int, budget: inout Int, now: Timestamp
+    ) -> [(id: QueueID, octets: Int)] {
+        var found: [(id: QueueID, octets: Int)] = []
+        for _ in 0..<min(budget, unshared.queues[key]?.count ?? 0) where found.count < countMost {
+            guard let id = unshared.queues[key]?.popFirst() else { break }
+            budget -= 1
+            let entries = scheduler.slots(of: id).map(scheduler.view)
+            guard let first = entries.first, first.place != .held else {
+                unshared.listed.remove(id)
+                continue
+            }
+            unshared.queues[key]?.append(id)
+            let mustStay =
+                unshared.adopted[id].map { $0.until > now && $0.entryCount == entries.count } ?? false
+            if !mustStay, entries.allSatisfy({ $0.place == .waiting }) {
+                found.append((id, first.sizeOctets))
+            }
+        }
+        return found
+    }
+
+    mutating func noteAdoption(of id: QueueID, now: Timestamp) {
+        unshared.adopted[id] = (scheduler.slots(of: id).count, now + UnsharedMail.stayShortest)
+    }
+
+    // MARK: Grants
+
+    mutating func apply(_ update: GrantUpdate, now: Timestamp, _ effects: inout Effects) {
+        pacer.apply(update)
+        let keys = update.keys
+        guard !keys.isEmpty else { return }
+        freeConnections(now: now, &effects)
+        for domain in paceWaits.domains.keys.sorted(by: { $0.rawValue < $1.rawValue })
+        where destination(of: domain).flatMap({ tenantKey(domain, $0) }).map(keys.contains) == true {
+            paceWaits.domains[domain] = nil
+            wake(domain, now: now, &effects)
+        }
+        let waiting = sites.places.filter {
+            sites.holds($0) && !sites[$0].queue.isEmpty && keys.contains(sites[$0].paceKey)
+        }
+        for site in waiting.shuffled(using: &random) { assignWork(site, now: now, &effects) }
+    }
+
+    /// Resets the connections whose claims in etcd are about to end.
+    mutating func resetUnclaimed(now: Timestamp, _ effects: inout Effects) {
+        for worker in workers.places where workers.holds(worker) {
+            guard let key = workers[worker].paceKey, pacer.mustReset(key, now: now) else { continue }
+            switch workers[worker].phase {
+            case .ended: continue
+            case .opening:
+                workers[worker].isCancelled = true
+                effects.append(.cancelOpening(worker: worker))
+            case .busy, .idle, .awaitingRecord: effects.append(.abort(worker: worker))
+            }
+            retire(worker, &effects)
+        }
+    }
+}

@@ -1,0 +1,52 @@
+import DequeModule
+package import MailValues
+package import Pacing
+
+/// What the coordinator and the handover need for limits that several nodes share.
+extension Dispatcher {
+    package struct UnsharedBatch: Sendable {
+        package var receiver: NodeID
+        package var messages: [(id: QueueID, octets: Int)]
+    }
+
+    /// A copy.
+    package var pacer: Pacer { state.withLock { $0.pacer } }
+
+    // MARK: Fixed shares
+
+    package var hasLoadedPace: Bool { state.withLock { $0.hasLoadedPace } }
+    package var hasShares: Bool { state.withLock { $0.pacer.hasShares } }
+    package var hasUnsharedMail: Bool { state.withLock { !$0.unshared.keys.isEmpty } }
+
+    /// - Parameter shares: Nil outside a cluster.
+    package func adopt(_ shares: MemberShares?) {
+        let now = seams.clock.now
+        retryDeferred(of: change { state, effects in state.adopt(shares, now: now, &effects) })
+    }
+
+    /// Messages that this node has no share for, and one of the receivers has.
+    package func unsharedMail(for receivers: Set<NodeID>, countMost: Int) -> UnsharedBatch? {
+        guard mayDeliver, !receivers.isEmpty else { return nil }
+        let now = seams.clock.now
+        return state.withLock { $0.unsharedMail(for: receivers, countMost: countMost, now: now) }
+    }
+
+    // MARK: Grants
+
+    /// From now on, shared limits allow only what `apply` has granted. Call it before `run`.
+    package func useGrants() { state.withLock { $0.pacer.useGrants() } }
+
+    package func takeDemands() -> [PaceKey: Demand] {
+        let (now, mayDeliver) = (seams.clock.now, mayDeliver)
+        return state.withLock { state in
+            let ready = mayDeliver && state.pacer.isActive ? state.paceLoads.mapValues(\.ready) : [:]
+            return state.pacer.takeDemands(ready: ready, now: now)
+        }
+    }
+
+    package func apply(_ update: GrantUpdate) {
+        guard !update.isEmpty else { return }
+        let now = seams.clock.now
+        change { state, effects in state.apply(update, now: now, &effects) }
+    }
+}

@@ -1,0 +1,155 @@
+import MailValues
+
+/// Decides how many tokens of a provider's rates this process reserves, and reports how many it has used.
+///
+/// † Tokens count against the rate from the moment they are reserved. If their process vanishes, they count as used at
+/// the end of their life. Records use the wall clock, so a rate is as exact as the clocks of the nodes agree.
+struct RateAccount: Sendable {
+    static let tokenLife = Duration.seconds(2)
+    /// For one reservation.
+    static let tokensMost = 512
+    /// The record of another process is deleted this long after it has stopped counting.
+    static let recordKept = Duration.seconds(3600)
+
+    private(set) var exhausted = Metered<PaceWait?>(nil)
+    private var counts = Metered(SlidingCounts())
+    /// The end of the reserved tokens, by the wall clock.
+    private var reservedUntil = Metered<Int64>(0)
+    /// What delivery gets if the last write succeeds.
+    private var asked = Metered<Reservation?>(nil)
+    private var granted = Metered(Grant.Tokens())
+
+    private struct Reservation: Sendable, Equatable {
+        var tokens: Grant.Tokens
+        var wallEnd: Int64
+    }
+
+    mutating func note(_ demand: Demand, at time: GrantTime) {
+        for meter in Meter.allCases {
+            let tokens = demand.tokens[meter]
+            if tokens.usedCount > 0 {
+                counts[meter].add(
+                    at: time.wall(tokens.usedAt), count: tokens.usedCount, for: demand.limits[meter])
+            }
+            counts[meter].forgetOld(now: time.wall(time.now))
+        }
+    }
+
+    /// Whether neither the other processes nor delivery need this account any more.
+    func isOver(at time: GrantTime) -> Bool {
+        Meter.allCases.allSatisfy {
+            counts[$0].isEmpty(at: time.wall(time.now)) && exhausted[$0]?.until ?? time.now <= time.now
+        }
+    }
+
+    /// - Parameter connections: How many delivery may have open; nil without a limit.
+    mutating func plan(
+        _ demand: Demand, _ view: GrantView, connections: Int?, at time: GrantTime
+    ) -> [GrantWrite?] {
+        // Most processes only wait for a connection, and need not read the counts of the others.
+        let others = connections == 0 ? [:] : view.others(.rates).mapValues { RateUse($0.value) }
+        let rivalCount = view.others(.waitsForRate).count
+        var (use, isShort) = (RateUse(), false)
+        for meter in Meter.allCases {
+            let wanted = Self.wanted(meter, demand, connections: connections)
+            let lines = others.values.flatMap(\.lines).filter { $0.meter == meter }
+            let reserved = reserve(wanted, meter, demand, beside: lines, rivalCount: rivalCount, at: time)
+            isShort = isShort || reserved < wanted
+            let until = reserved == 0 ? 0 : asked[meter]?.wallEnd ?? reservedUntil[meter]
+            use.lines += demand.limits[meter].map { rate in
+                RateUse.Line(
+                    meter: meter, limit: rate.count,
+                    count: counts[meter][rate] ?? SlidingCount(period: rate.milliseconds),
+                    reserved: reserved, until: until)
+            }
+        }
+        return [
+            view.write(.rates, use.value, gains: asked != Metered(nil)),
+            view.write(.waitsForRate, isShort ? [] : nil),
+            Self.removal(of: others, view, at: time),
+        ]
+    }
+
+    mutating func written() {
+        for meter in Meter.allCases {
+            guard let reservation = asked[meter].take() else { continue }
+            (granted[meter], reservedUntil[meter]) = (reservation.tokens, reservation.wallEnd)
+        }
+    }
+
+    mutating func takeTokens() -> Metered<Grant.Tokens> { exchange(&granted, with: Metered(Grant.Tokens())) }
+
+    private static func wanted(_ meter: Meter, _ demand: Demand, connections: Int?) -> Int {
+        guard connections != 0, !demand.limits[meter].isEmpty else { return 0 }
+        switch meter {
+        case .messages: return min(demand.readyCount + demand.tokens[meter].usedCount, tokensMost)
+        case .openings: return min(demand.readyCount, demand.openCount + 1)
+        }
+    }
+
+    /// Returns the tokens that delivery has after a successful write.
+    private mutating func reserve(
+        _ wanted: Int, _ meter: Meter, _ demand: Demand, beside others: [RateUse.Line], rivalCount: Int,
+        at time: GrantTime
+    ) -> Int {
+        let (left, wall) = (demand.tokens[meter], time.wall(time.now))
+        var possible = wanted
+        (asked[meter], exhausted[meter]) = (nil, exhausted[meter].flatMap { $0.until > time.now ? $0 : nil })
+        guard wanted > 0 else { return left.count }
+        exhausted[meter] = nil
+        for rate in demand.limits[meter] {
+            let own = counts[meter][rate] ?? SlidingCount(period: rate.milliseconds)
+            let all = Total(
+                own, others.filter { $0.count.period == rate.milliseconds }, limit: rate.count, now: wall)
+            let fair = (all.limit + rivalCount) / (rivalCount + 1)
+            possible = min(
+                possible, all.limit - all.used.count(at: wall) - all.reserved, fair - own.count(at: wall))
+            if let end = all.used.freeAt(limit: all.limit, now: wall) {
+                let wait = PaceWait(until: time.now + .milliseconds(end - wall), cause: meter.cause(rate))
+                if wait.until > exhausted[meter]?.until ?? time.now { exhausted[meter] = wait }
+            }
+        }
+        let isAgeing = left.until - time.now < Self.tokenLife / 2
+        guard possible > left.count || (possible == left.count && possible > 0 && isAgeing) else {
+            return left.count
+        }
+        let until = time.now + Self.tokenLife
+        asked[meter] = Reservation(
+            tokens: .init(count: possible - left.count, until: until), wallEnd: time.wall(until))
+        return possible
+    }
+
+    /// Deletes one record that a dead process has left.
+    private static func removal(
+        of others: [String: RateUse], _ view: GrantView, at time: GrantTime
+    ) -> GrantWrite? {
+        let then = time.wall(time.now - recordKept)
+        let dead = others.filter { _, use in
+            !use.lines.isEmpty
+                && use.lines.allSatisfy { $0.count.count(at: then) == 0 && $0.until + $0.count.period < then }
+        }
+        return dead.keys.min().flatMap { view.others(.rates)[$0] }.map {
+            GrantWrite(name: $0.name, value: nil, guarded: $0.name, revision: view.revision)
+        }
+    }
+
+    /// One rate over all processes.
+    private struct Total {
+        let used: SlidingCount
+        /// The tokens that others may still use or give back.
+        let reserved: Int
+        /// The lowest among the processes that are sending.
+        let limit: Int
+
+        init(_ own: SlidingCount, _ others: [RateUse.Line], limit: Int, now: Int64) {
+            let sending = others.filter { $0.until > now }
+            let unreported = others.filter { $0.until <= now }.map {
+                SlidingCount.Bucket(first: $0.until, last: $0.until, count: $0.reserved)
+            }
+            let buckets = own.buckets + others.flatMap(\.count.buckets) + unreported
+            used = SlidingCount(period: own.period, buckets: buckets.sorted { $0.last < $1.last })
+            reserved = sending.reduce(0) { $0 + $1.reserved }
+            self.limit = sending.map(\.limit).reduce(limit, min)
+        }
+    }
+}

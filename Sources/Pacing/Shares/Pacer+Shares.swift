@@ -1,0 +1,70 @@
+package import MailValues
+
+/// Limits that are divided among the members.
+extension Pacer {
+    package var hasShares: Bool { if case .shares = sharing { isActive } else { false } }
+
+    /// - Parameter shares: Nil outside a cluster.
+    /// - Returns: Whether anything has changed. Grants from etcd replace shares, so they ignore this.
+    package mutating func adopt(_ shares: MemberShares?) -> Bool {
+        let new = shares.map(Sharing.shares) ?? .alone
+        guard sharing != .grants, sharing != new else { return false }
+        sharing = new
+        return true
+    }
+
+    package func lacksShare(_ key: PaceKey) -> Bool {
+        guard case .shares(let shares) = sharing, settings.isShared(key) else { return false }
+        return part(of: key, by: shares) == nil
+    }
+
+    /// The other members that have a share. Empty if the limits are not divided.
+    package func holders(of key: PaceKey) -> [NodeID] {
+        guard case .shares(let shares) = sharing, settings.isShared(key) else { return [] }
+        return shares.holders(of: key.provider, countMost: holdersMost(key)).filter { $0 != shares.own }
+    }
+
+    /// The names of the other nodes that use the same limits.
+    func holderNames(of key: PaceKey) -> [String] {
+        guard case .shares(let shares) = sharing else {
+            return grants[key]?.holders.map { $0.printable(limit: 255) } ?? []
+        }
+        return holders(of: key).map { shares.names[$0] ?? $0.description }.sorted()
+    }
+
+    func part(of key: PaceKey, by shares: MemberShares) -> PaceLimits? {
+        shares.part(
+            of: settings.limits(for: key), provider: key.provider, holdersMost: holdersMost(key),
+            least: staysOnNode(key) ? 1 : 0)
+    }
+
+    /// The shortest period in which this node has used more than `shares` give it: 0 for connections, `max` for none.
+    func periodNotFitting(_ shares: MemberShares, now: Timestamp) -> Int64 {
+        var shortest = Int64.max
+        for (key, lane) in lanes where settings.isShared(key) {
+            let (whole, part) = (settings.limits(for: key), part(of: key, by: shares))
+            if whole.connections != nil, lane.connections(at: now) > part?.connections ?? 0 { return 0 }
+            for meter in Meter.allCases {
+                for (index, rate) in whole[meter].enumerated()
+                where lane[meter][rate]?.count(at: now.milliseconds) ?? 0 > part?[meter][index].count ?? 0 {
+                    shortest = min(shortest, rate.milliseconds)
+                }
+            }
+        }
+        return shortest
+    }
+
+    /// A tenant's rate goes only to members that may connect to the provider.
+    private func holdersMost(_ key: PaceKey) -> Int {
+        guard !staysOnNode(key) else { return .max }
+        let own = settings.limits(for: key).countSmallest ?? .max
+        guard case .tenant = key.origin, !settings.isPerNode else { return own }
+        let standard = PaceKey(.standard, provider: key.provider, isRoute: key.isRoute)
+        return min(own, settings.limits(for: standard).countSmallest ?? .max)
+    }
+
+    /// A tenant's mail must not move to a member that lacks the addresses of its pool.
+    private func staysOnNode(_ key: PaceKey) -> Bool {
+        if case .tenant = key.origin { !settings.nodeAddresses.isEmpty } else { false }
+    }
+}
