@@ -247,6 +247,14 @@ let services: [Target] = [
             "AdminProtocol", "MessageAnalysis", "QueueEngine", "Intake", "Delivery", "HostSystem",
             "NodeConfiguration",
         ]),
+    // Limits that several nodes share: fixed shares, or etcd
+    library(
+        7, "Coordination",
+        on: [
+            "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
+            "QueueEngine",
+            "Delivery", "Threads", "SmallFiles", "WebTransport", "ClusterSharing",
+        ]),
     // The running cluster member
     library(
         7, "ClusterNode",
@@ -267,7 +275,7 @@ let node: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
-            "HandoverProtocol",
+            "HandoverProtocol", "Coordination",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
@@ -381,6 +389,7 @@ let suites: [Target] = [
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
+    tests("CoordinationTests", on: ["Coordination"]),
     tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
     tests("RelayNodeTests", on: ["RelayNode", "TestSupport", "ConfigurationSupport"]),
     tests("ChappeTests", on: ["Membership", "NodeConfiguration", "chappe", "AdminSupport", arguments]),

@@ -59,8 +59,23 @@ extension Configuration {
                 """, .shownBefore("dns"))
             Setting(
                 "pace", group: PaceSettings.settings,
-                "Limits for outgoing mail by provider; see runbooks/pace.md. Each node counts its own mail.",
+                "Limits for outgoing mail by provider; see runbooks/pace.md. They hold for the whole cluster.",
                 .shownBefore("dns"))
+            Setting(
+                "coordinator", \.coordinator, .choice,
+                "Divides the limits of `pace` among the nodes. none: fixed shares; etcd: by need.",
+                .needsRestart,
+                .shownBefore("dns"))
+            Setting(
+                "etcd", section: \.etcd, EtcdSettings.settings, "For `coordinator: etcd`.", .needsRestart,
+                .perNode,
+                .shownBefore("dns"))
+            Setting<Configuration>(step: { section, configuration in
+                guard configuration.coordinator == .etcd, configuration.etcd.endpoints.isEmpty else { return }
+                section.error(
+                    "coordinator",
+                    "is `etcd`, but `etcd.endpoints` is empty; list the client URLs of etcd there")
+            })
             Setting(
                 "dkim", group: dkimSettings, "DKIM signatures; see runbooks/dkim.md.", .shownBefore("dns"))
             Setting(

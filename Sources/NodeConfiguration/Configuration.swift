@@ -1,5 +1,5 @@
 package import MailValues
-import Pacing
+package import Pacing
 package import RoutingPolicy
 
 /// All settings of a node, read and checked. `Configuration.settings` declares and documents them.
@@ -31,6 +31,8 @@ package struct Configuration: Sendable {
     package var dkimDirectory = ""
     var srs = SRSConfiguration()
     var pace = PaceSettings()
+    package var coordinator = CoordinatorKind.none
+    package var etcd = EtcdSettings()
     package var dns = DNSConfiguration()
     package var queue = QueueConfiguration()
     package var admin = AdminConfiguration()

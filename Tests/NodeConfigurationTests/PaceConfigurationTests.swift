@@ -32,12 +32,38 @@ struct PaceConfigurationTests {
                 "more than 8 rates"
             ),
             ("rules: {a: {pause: true}}", "would match every refusal"),
+            ("rules: {a: {texts: [], pause: true}}", "would match every refusal"),
+            ("rules: {a: {providers: default, codes: 421, pause: true}}", "leave `providers` out"),
+            ("unknown-recipients: {count: 33}", "32"),
             ("rules: {a: {codes: 421}}", "the rule has no limit"),
             ("tenants: {a: {accounts: x}, b: {accounts: x}}", "already has a tenant"),
             ("warm-up: {addresses: 192.0.2.9}", "not in `outbound.addresses`"),
         ])
     func mistakes(pace: String, message: String) {
         let problems = ConfigurationFixture.problems(text(pace))
+        #expect(problems.contains { $0.contains(message) }, "\(problems)")
+    }
+
+    @Test("an endpoint of etcd gets the usual port")
+    func endpoints() throws {
+        let configuration = try ConfigurationFixture.parse(
+            ConfigurationFixture.text(
+                "\ncoordinator: etcd\netcd: {endpoints: ['HTTPS://Etcd.example/', 'http://[::1]', 'http://a:1']}"
+            ))
+        #expect(
+            configuration.etcd.endpoints == ["https://etcd.example:2379", "http://[::1]:2379", "http://a:1"])
+    }
+
+    @Test(
+        "a mistake about etcd is named with its remedy",
+        arguments: [
+            ("coordinator: etcd", "`etcd.endpoints` is empty"),
+            ("etcd: {endpoints: '10.0.0.5:2379'}", "a URL such as"),
+            ("etcd: {endpoints: 'https://root:secret@a'}", "a URL such as"),
+            ("etcd: {endpoints: 'http://a/v3'}", "without a path"),
+        ])
+    func etcdMistakes(text: String, message: String) {
+        let problems = ConfigurationFixture.problems(ConfigurationFixture.text("\n" + text))
         #expect(problems.contains { $0.contains(message) }, "\(problems)")
     }
 }

@@ -632,7 +632,7 @@ outbound:
     return-over: 1h                # after a listing, the weight rises in steps during this time
     refusal-pause: 30m             # how long an address is not used for a provider that replies that it is blocked
 
-# Limits for outgoing mail by provider; see runbooks/pace.md. Each node counts its own mail.
+# Limits for outgoing mail by provider; see runbooks/pace.md. They hold for the whole cluster.
 pace:
   # Limits for each source address at a provider. A key is a name from `delivery.providers`, a suffix of MX host names,
   # the host of a route, or `default` for all other MX hosts. A rate such as 10/s, 100/10m or 5000/d holds in any period
@@ -659,6 +659,41 @@ pace:
     plan: [50, 100, 200, 400, 800, 1500, 3000, 6000, 12000, 25000, 50000, 100000] # messages in 24 hours to each
                                                                                   # provider, for each day since the
                                                                                   # first one
+
+  # Slows a tenant down at a provider that does not know many of its recipients.
+  unknown-recipients:
+    # Unknown ones among its last 32 recipients. 0: never slow it down.
+    count: 16
+
+    rates: [6/m]                   # its rates from then on
+
+    # Time after the last unknown recipient.
+    for: 30m
+
+  # true: each node has a public address of its own, so mail without a pool is counted on each node alone.
+  per-node: false
+
+# Divides the limits of `pace` among the nodes. none: fixed shares; etcd: by need.
+coordinator: none                  # [restart]
+
+# For `coordinator: etcd`.
+etcd:                              # [restart]
+  endpoints: []                    # client URLs of the etcd members
+
+  # Start of all keys. Nodes with the same prefix share their limits.
+  prefix: chappe
+
+  # How long the connections of a node that is frozen or cut off stay reserved for it.
+  linger: 5m
+
+  # CA certificates (PEM) of etcd. Default: the system's CA store.
+  #authorities: etcd/ca.pem
+
+  # Client certificate (PEM), if etcd demands one.
+  #certificate: etcd/client.pem
+
+  # Its private key (PEM).
+  #key: etcd/client.key
 
 # DKIM signatures; see runbooks/dkim.md.
 dkim:

@@ -14,6 +14,7 @@ extension ClusterService {
             MemberIdentity(id: $0, name: names[$0] ?? "\($0)", isAlive: member.isRunning[$0] ?? false)
         }
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
+        roster.admitted = member.others.subtracting(member.history.absent).union([member.me])
         roster.send = { [transport = member.driver.transport] in transport.send($0, to: $1, on: .bulk) }
         sharing.update(roster)
     }

@@ -66,7 +66,34 @@ extension PaceSettings {
             Setting<Configuration>(
                 "warm-up", group: warmUpSettings,
                 "New addresses of a pool. Mail beyond the plan leaves from the others.")
+            Setting<Configuration>(
+                "unknown-recipients", group: unknownRecipientSettings,
+                "Slows a tenant down at a provider that does not know many of its recipients.")
+            Setting(
+                "per-node", \.pace.isPerNode, .flag,
+                "true: each node has a public address of its own, so mail without a pool is counted on each node alone."
+            )
+            Setting<Configuration>(step: { _, configuration in
+                configuration.pace.nodeAddresses = Set(
+                    configuration.outbound.sources.addresses.filter { $1.node != nil }.keys)
+            })
         }
+    }
+
+    private static var unknownRecipientSettings: SettingTable<Configuration> {
+        SettingTable<Configuration> {
+            Setting(
+                "count", \.pace.unknownRecipients.count, .count(0...UnknownRecipients.window),
+                "Unknown ones among its last \(UnknownRecipients.window) recipients. 0: never slow it down.")
+            Setting("rates", list: \.pace.unknownRecipients.rates, rateKind, "its rates from then on")
+            Setting(
+                "for", \.pace.unknownRecipients.duration, .duration(from: "1s", to: "7d"),
+                "Time after the last unknown recipient.")
+        }
+    }
+
+    private static var rateKind: SettingKind<Rate> {
+        SettingKind("a rate such as 10/s, 100/10m or 5000/d, with a period of 1s to 31d") { Rate($0) }
     }
 
     private static var warmUpSettings: SettingTable<Configuration> {
@@ -96,9 +123,7 @@ extension PaceSettings {
     }
 
     private static func rates(_ name: String, in section: Section) -> [Rate] {
-        let rates = section.values(
-            name,
-            SettingKind("a rate such as 10/s, 100/10m or 5000/d, with a period of 1s to 31d") { Rate($0) })
+        let rates = section.values(name, rateKind)
         if rates.count > ratesMost { section.error(name, "has more than \(ratesMost) rates; remove some") }
         return rates
     }
@@ -122,7 +147,10 @@ extension PaceSettings {
         rule.pauses = section.value("pause", .flag) ?? false
         rule.limits = limits(in: section)
         rule.duration = section.value("for", .duration(from: "1s", to: "7d")) ?? rule.duration
-        if !section.has("codes"), !section.has("texts") || rule.phrases.contains("") {
+        if rule.providers.contains(defaultName) {
+            section.error("providers", "names `default`; leave `providers` out to match all providers")
+        }
+        if rule.phrases.contains("") || (rule.codes.isEmpty && rule.phrases.isEmpty) {
             section.error(
                 "texts", "is missing, so the rule would match every refusal; give `texts` or `codes`")
         }

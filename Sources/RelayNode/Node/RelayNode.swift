@@ -1,5 +1,6 @@
 import ClusterNode
 import ClusterSharing
+import Coordination
 import Cryptography
 import DNSRecords
 import DNSResolution
@@ -66,6 +67,7 @@ package final class RelayNode: Sendable {
     let sessions: Mutex<[ListenerName: SessionSettings]>
     let inForce: Mutex<InForce>
     let cluster: ClusterService
+    let coordinator: Coordinator
     let localOrders: LocalOrders
     let acceptance = Acceptance()
     /// Gives mail to other members and takes it from them; nil as long as there are none.
@@ -182,6 +184,12 @@ package final class RelayNode: Sendable {
             ClusterService.Settings(
                 folder: configuration.dataDirectory, address: configuration.cluster.address,
                 port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
+        coordinator = Coordinator(
+            etcd: configuration.coordinator == .etcd ? configuration.etcd : nil,
+            .init(
+                name: configuration.hostname.name, dispatcher: dispatcher, delivery: seams,
+                cluster: cluster.sharing,
+                lane: DispatchLane.shared))
         var environment = FilterEnvironment { WallClock.now() }
         environment.resolver = resolver
         environment.cluster = cluster.sharing
@@ -250,6 +258,7 @@ package final class RelayNode: Sendable {
         sourceWatch.adopt(configuration.outbound.sources, hostname: configuration.hostname)
         let adminServers = try await openAll(sockets)
         await closeListenersIfDraining()
+        let coordinating = coordinator.start()
         let delivery = Task { await dispatcher.run() }
         let loading = Task { await load() }
         let judging = Task { await campaignWatch.run() }
@@ -289,6 +298,8 @@ package final class RelayNode: Sendable {
         campaignWatch.stop()
         await judging.value
         await delivery.value
+        coordinating.cancel()
+        await coordinating.value
         watching.cancel()
         await watching.value
         reporting.cancel()

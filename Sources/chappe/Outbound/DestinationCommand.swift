@@ -69,6 +69,7 @@ struct DestinationCommand: ParsableCommand {
                     ("messages", row.rates.isEmpty ? nil : row.rateText),
                     ("per connection", row.messagesPerConnection.map { "at most \($0) messages" }),
                     ("warm-up", row.warmUpDay.map { "day \($0)" }), ("waits for", row.waitsFor),
+                    ("shared with", row.sharedWith?.joined(separator: ", ")),
                 ] + row.rules.map { ("rule", "\($0.name) until \($0.until), after \"\($0.reply)\"") }
             var table = Table([("", .left), ("", .left)])
             for case (let name, let value?) in lines { table.add([name, value]) }

@@ -1,0 +1,131 @@
+import AdminProtocol
+import Delivery
+import MailValues
+import Pacing
+import QueueEngine
+import SmallFiles
+import Synchronization
+import Telemetry
+import Threads
+
+/// Runs `GrantMachine` against etcd, on a thread of its own.
+final class GrantKeeper: Sendable {
+    /// The pause between two rounds varies, so that the nodes do not keep writing at the same moment.
+    private static let pauseMilliseconds = 40...100
+    /// Shorter failures are normal while etcd elects a leader.
+    private static let failureQuiet = Duration.seconds(5)
+    /// Its value is the kernel's boot id and the lease.
+    private static let leaseKey = Array("etcd-lease".utf8)
+
+    private struct Outage {
+        var since: Timestamp
+        var causes: String
+        var isReported = false
+    }
+
+    private let settings: EtcdSettings
+    private let seams: Coordinator.Seams
+    private let outage = Mutex<Outage?>(nil)
+    private let isStopping = Atomic(false)
+
+    init(_ settings: EtcdSettings, _ seams: Coordinator.Seams) {
+        (self.settings, self.seams) = (settings, seams)
+        seams.dispatcher.useGrants()
+    }
+
+    /// Cancel it after delivery has ended. It then gives all connections back.
+    func run() async {
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                WorkerThread(name: "etcd") {
+                    self.work()
+                    continuation.resume()
+                }.letGo()
+            }
+        } onCancel: {
+            isStopping.store(true, ordering: .releasing)
+        }
+    }
+
+    var problem: NodeStatus.Problem? {
+        guard let outage = outage.withLock({ $0 }), outage.isReported else { return nil }
+        return .init(
+            .degraded, "etcd cannot be used, so mail to providers with limits waits: \(outage.causes)",
+            advice:
+                "check `etcdctl endpoint health` and the section `etcd`; other mail is not affected (runbook pace.md)"
+        )
+    }
+
+    private func work() {
+        // † A copy of this node must not revoke the lease of the original. It never gets the right to deliver.
+        while !seams.dispatcher.mayDeliver {
+            guard pause() else { return }
+        }
+        var client = EtcdClient(settings)
+        let process = String(UInt64.random(in: 1 << 63 ... .max), radix: 16)
+        var machine = GrantMachine(
+            process: process, node: seams.name, linger: settings.linger, formerLease: formerLease)
+        repeat { round(&machine, &client) } while pause()
+        WorkerThread.nap(Pacer.closingTime)
+        if let lease = machine.lease { _ = client.send(.revokeLease(lease)) }
+    }
+
+    private func round(_ machine: inout GrantMachine, _ client: inout EtcdClient) {
+        let lease = machine.lease
+        var last: GrantMachine.Answer?
+        machine.begin(seams.dispatcher.takeDemands(), at: time)
+        while !isStopping.load(ordering: .acquiring), let request = machine.next(now: seams.clock.now) {
+            let answer = client.send(request)
+            machine.handle(answer, at: time)
+            seams.dispatcher.apply(machine.takeUpdate())
+            last = answer
+        }
+        if let last { note(failures: last == .failed ? client.failures : nil) }
+        if let new = machine.lease, new != lease, let bootID {
+            seams.store.commit(
+                [.note(key: Self.leaseKey, value: Array("\(bootID) \(new)".utf8))], lane: seams.lane
+            ) { _ in }
+        }
+    }
+
+    private var time: GrantTime { GrantTime(now: seams.clock.now, wallTime: seams.clock.wallTime) }
+
+    /// Returns false at the end.
+    private func pause() -> Bool {
+        WorkerThread.nap(.milliseconds(Int.random(in: Self.pauseMilliseconds)))
+        return !isStopping.load(ordering: .acquiring)
+    }
+
+    private func note(failures: [String: String]?) {
+        guard let failures else {
+            if outage.withLock({ $0.take() })?.isReported == true { seams.log("etcd-back") }
+            return
+        }
+        let (now, causes) = (
+            seams.clock.now, failures.map { "\($0): \($1)" }.sorted().joined(separator: "; ")
+        )
+        let isNew = outage.withLock { outage in
+            let (since, wasReported) = (outage?.since ?? now, outage?.isReported ?? false)
+            outage = Outage(since: since, causes: causes, isReported: now - since >= Self.failureQuiet)
+            return outage?.isReported != wasReported
+        }
+        if isNew { seams.log("etcd-lost", detail: causes) }
+    }
+
+    // MARK: The lease of the previous process
+
+    /// † The kernel closes the connections of a process that dies. After a power loss the provider still has them.
+    private var formerLease: Int64? {
+        let words = (try? seams.store.note(Self.leaseKey)).map {
+            String(decoding: $0, as: UTF8.self).split(separator: " ")
+        }
+        guard let words, words.count == 2, String(words[0]) == bootID else { return nil }
+        return Int64(words[1])
+    }
+
+    private var bootID: String? {
+        (try? SmallFile("/proc/sys/kernel/random/boot_id").read(limitOctets: 64)).map {
+            String(decoding: $0.prefix { $0 > 0x20 }, as: UTF8.self)
+        }
+    }
+}

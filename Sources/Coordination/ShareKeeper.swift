@@ -1,0 +1,120 @@
+import AdminProtocol
+import ClusterSharing
+import Delivery
+import FilterValues
+import MailValues
+import Pacing
+import QueueEngine
+import Synchronization
+
+/// Keeps the `ShareBook` in step with the members, stores it, and exchanges the confirmations.
+final class ShareKeeper: Sendable {
+    /// The request is the sorted ids of the members. The answer is the confirmed period in decimal, or 0.
+    static let call = "shares.confirm"
+    private static let interval = Duration.milliseconds(500)
+    private static let timeout = Duration.seconds(2)
+    /// A change of members normally takes about a second.
+    private static let blockedQuiet = Duration.seconds(10)
+
+    private struct State {
+        /// On disk, and in force.
+        var stored: ShareBook?
+        var blockedSince: Timestamp?
+        var blocking: [NodeID] = []
+    }
+
+    private let seams: Coordinator.Seams
+    private let state = Mutex(State())
+
+    init(_ seams: Coordinator.Seams) {
+        self.seams = seams
+        seams.cluster.answer(Self.call) { [weak self] request, _ in
+            Array("\(self?.confirmation(of: request) ?? 0)".utf8)
+        }
+    }
+
+    /// Puts the stored shares in force.
+    func start() -> ShareBook {
+        let (own, members) = seams.cluster.admitted
+        var book = ShareBook(own: own, members: members)
+        do throws(StoreError) {
+            if let note = try seams.store.note(ShareBook.noteKey) {
+                book = ShareBook(note: note) ?? .init(own: own, members: [])
+            }
+        } catch {
+            // Like a new member, the node waits for all confirmations.
+            book = ShareBook(own: own, members: [])
+        }
+        follow(&book)
+        return book
+    }
+
+    func run(_ start: ShareBook) async {
+        var book = start
+        while !Task.isCancelled {
+            follow(&book)
+            await store(book)
+            // Without limits nothing depends on the answers, and a call would open a link.
+            if !book.unconfirmed.isEmpty, seams.dispatcher.hasShares { await ask(&book) }
+            let (now, blocking) = (seams.clock.now, seams.dispatcher.hasShares ? book.blocking : [])
+            state.withLock {
+                ($0.blockedSince, $0.blocking) = (blocking.isEmpty ? nil : $0.blockedSince ?? now, blocking)
+            }
+            try? await Task.sleep(for: Self.interval)
+        }
+    }
+
+    var problem: NodeStatus.Problem? {
+        let (since, blocking) = state.withLock { ($0.blockedSince, $0.blocking) }
+        guard let since, seams.clock.now - since >= Self.blockedQuiet else { return nil }
+        let names = seams.cluster.members.filter { blocking.contains($0.id) }.map(\.name).joined(
+            separator: ", ")
+        return .init(
+            .degraded,
+            "the limits of `pace` are only partly used: the new list of members is not confirmed by \(names)",
+            advice:
+                "start or upgrade each of these nodes, or run `chappe force-leave` if one is gone for good")
+    }
+
+    private func follow(_ book: inout ShareBook) {
+        let (own, members) = seams.cluster.admitted
+        book.adopt(own: own, members: members, wallTime: seams.clock.wallTime)
+        var shares = book.shares
+        for member in seams.cluster.members { shares?.names[member.id] = member.name }
+        seams.dispatcher.adopt(shares)
+    }
+
+    private func store(_ book: ShareBook) async {
+        guard state.withLock({ $0.stored?.note != book.note }) else { return }
+        let isStored = await withCheckedContinuation { continuation in
+            seams.store.commit([.note(key: ShareBook.noteKey, value: book.note)], lane: seams.lane) {
+                continuation.resume(returning: (try? $0.get()) != nil)
+            }
+        }
+        state.withLock { $0.stored = isStored ? book : nil }
+    }
+
+    private func ask(_ book: inout ShareBook) async {
+        let request = book.members.flatMap(\.octets)
+        await withTaskGroup(of: (NodeID, Int64?).self) { [cluster = seams.cluster] group in
+            for member in book.unconfirmed {
+                group.addTask {
+                    let answer = try? await cluster.call(
+                        Self.call, on: member, request, timeout: Self.timeout)
+                    return (member, answer.flatMap { Int64(String(decoding: $0, as: UTF8.self)) })
+                }
+            }
+            for await case (let member, let period?) in group { book.confirm(period, by: member) }
+        }
+        follow(&book)
+    }
+
+    private func confirmation(of members: [UInt8]) -> Int64 {
+        guard let book = state.withLock({ $0.stored }), book.members.flatMap(\.octets) == members,
+            // Before that, the counts of the previous process may not be loaded.
+            seams.dispatcher.hasLoadedPace
+        else { return 0 }
+        return book.confirmation(
+            by: seams.dispatcher.pacer, now: seams.clock.now, wallTime: seams.clock.wallTime)
+    }
+}
