@@ -222,6 +222,8 @@ let services: [Target] = [
         on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
     // Whole clusters on a virtual clock
     library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap]),
+    // Shared limits on a virtual clock
+    library(6, "LimitSimulation", on: ["MailValues", "Pacing"]),
     // Shared tables, and calls between members
     library(
         6, "ClusterSharing",
@@ -298,7 +300,7 @@ let programs: [Target] = [
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
-    program("simulate", on: ["ClusterSimulation", arguments]),
+    program("simulate", on: ["ClusterSimulation", "LimitSimulation", arguments]),
     program(
         "benchmarks",
         on: [
@@ -386,6 +388,7 @@ let suites: [Target] = [
     tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport", yams]),
     tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
+    tests("LimitSimulationTests", on: ["LimitSimulation"]),
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterSimulation
 import Foundation
+import LimitSimulation
 
 /// Runs a cluster of made-up nodes on virtual time, and watches the promises.
 @main
@@ -27,12 +28,15 @@ struct Simulate: ParsableCommand {
     var seconds: Double?
     @Option(help: "Threads; 0 is one for each processor.")
     var threads = 0
+    @Option(help: "Instead of a scenario, send to a provider with limits under this coordinator.")
+    var limits: LimitWorld.Coordinator?
 
     func validate() throws {
         guard (1...4_096).contains(nodes) else { throw ValidationError("a cluster has 1 to 4096 nodes") }
     }
 
     func run() throws {
+        if let limits { return try watchLimits(limits) }
         var isWhole = true
         for var scenario in try scenarios() {
             scenario.seconds = seconds ?? scenario.seconds
@@ -49,7 +53,7 @@ struct Simulate: ParsableCommand {
     }
 
     /// At once, also into a file: a long run is watched.
-    private static func say(_ line: String) { FileHandle.standardOutput.write(Data("\(line)\n".utf8)) }
+    static func say(_ line: String) { FileHandle.standardOutput.write(Data("\(line)\n".utf8)) }
 
     /// All seeds of one scenario, on as many threads as there are; of several broken runs the lowest seed counts.
     private func watch(_ scenario: Scenario) -> (Figures, BrokenPromise?) {
