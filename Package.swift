@@ -94,6 +94,8 @@ let engines: [Target] = [
     library(2, "SourceAddresses", on: ["MailValues", "SMTPProtocol"]),
     // Limits for providers and tenants, warm-up
     library(2, "Pacing", on: ["MailValues"]),
+    // Settings of Postfix, KumoMTA and PowerMTA, turned into ours
+    library(2, "ConfigurationImport", on: ["MailValues"]),
     // Envelopes, scheduling, concurrency limits
     library(2, "QueueEngine", on: ["MailValues", "SMTPProtocol"]),
 ]
@@ -293,7 +295,7 @@ let programs: [Target] = [
             "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
             "SenderPolicy", "VirusProtocols", "Filtering", "Reputation", "RoutingPolicy", "Membership",
             "MailAuthentication", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine",
-            "SpamModel",
+            "SpamModel", "ConfigurationImport",
             "OpenRelays", "FilterPolicy",
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
@@ -361,6 +363,7 @@ let suites: [Target] = [
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
     tests("PacingTests", on: ["Pacing"]),
+    tests("ConfigurationImportTests", on: ["ConfigurationImport"]),
     tests("QueueEngineTests", on: ["QueueEngine"]),
     tests("ContentRulesTests", on: ["ContentRules"]),
     tests("SpamModelTests", on: ["SpamModel", "SmallFiles"]),

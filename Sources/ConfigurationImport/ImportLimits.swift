@@ -1,0 +1,19 @@
+/// Bounds for the input of an import.
+package enum ImportLimits {
+    package static let fileOctets = 16 << 20
+    /// Of Postfix's parameters, list files and restriction classes, of TOML values, and of groups in a pattern.
+    static let nesting = 32
+    /// Octets that the expansion of all `$name` may read and produce.
+    static let expansionOctets = 16 << 20
+    /// Words in one of Postfix's lists, with the files and classes that it names.
+    static let listWords = 100_000
+    /// Networks that may relay, and entries of an access table that is applied to them.
+    static let networks = 4096
+    /// Services in master.cf that receive SMTP.
+    static let listeners = 64
+    /// Phrases that one regular expression may stand for.
+    static let phrases = 64
+    static let patternOctets = 1024
+    /// Patterns in all reply rules, and providers or domains with limits.
+    static let paceEntries = 5000
+}
