@@ -35,7 +35,7 @@ struct Chappe: ParsableCommand {
             AwaitCommand.self,
             DoctorCommand.self, HostCommand.self, CampaignCommand.self, ReputationCommand.self,
             OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self, StoreCommand.self,
-            SelftestCommand.self,
+            SelftestCommand.self, ImportCommand.self,
             MetricsCommand.self, VersionCommand.self, VerdictCommand.self,
         ])
 
