@@ -86,6 +86,8 @@ let engines: [Target] = [
     library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol", "Cryptography"]),
     // DANE, MTA-STS and TLS reports
     library(2, "TransportSecurity", on: ["MailValues", "DNSRecords"]),
+    // Classes of bounces, reports from other hosts, entries of the suppression list
+    library(2, "Bounces", on: ["MailValues", "MessageFormat", "Cryptography", "AdminProtocol"]),
     // Options and input of `sendmail`
     library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
     // Admission, failure detection, gossip
@@ -130,6 +132,7 @@ let flows: [Target] = [
     library(
         3, "Delivery",
         on: [
+            "Bounces",
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "MailAuthentication",
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", deque,
         ]),
@@ -216,7 +219,8 @@ let services: [Target] = [
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", "ContentRules",
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
-            "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", yams,
+            "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
+            yams,
         ]),
     // Moving a queue between running nodes
     library(
@@ -232,6 +236,13 @@ let services: [Target] = [
         on: [
             "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
             "QueueEngine",
+        ]),
+    // The suppression list of all members, and the reader of reports
+    library(
+        6, "BounceService",
+        on: [
+            "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
+            "QueueEngine", "Intake", "Delivery", "HostSystem",
         ]),
     // The running filter
     library(
@@ -283,7 +294,7 @@ let node: [Target] = [
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
-            nioCore,
+            "BounceService", nioCore,
         ])
 ]
 
@@ -299,7 +310,7 @@ let programs: [Target] = [
             "OpenRelays", "FilterPolicy",
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
-            "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", arguments,
+            "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
     program("simulate", on: ["ClusterSimulation", "LimitSimulation", arguments]),
@@ -359,6 +370,7 @@ let suites: [Target] = [
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
     tests("TransportSecurityTests", on: ["TransportSecurity", "TestSupport"]),
+    tests("BouncesTests", on: ["Bounces"]),
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
@@ -393,6 +405,7 @@ let suites: [Target] = [
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
     tests("LimitSimulationTests", on: ["LimitSimulation"]),
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
+    tests("BounceServiceTests", on: ["BounceService", "TestSupport"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
     tests("CoordinationTests", on: ["Coordination"]),

@@ -20,6 +20,7 @@ package final class IntakeFlow: MailReceiverFactory {
     /// Nil: nothing is known of anybody.
     package let gate: (any IntakeGate)?
     let responder: (any MailResponder)?
+    let bounces: (any BounceHandler)?
     package let slowing: Slowing
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
@@ -30,7 +31,7 @@ package final class IntakeFlow: MailReceiverFactory {
         policy: IntakePolicy, store: any QueueStore, feed: any MessageFeed, events: any EventSink,
         metrics: NodeMetrics, authenticator: Authenticator, resolver: (any DNSResolver)?, budget: OctetBudget,
         census: SessionCensus, ids: QueueIDSource, gate: (any IntakeGate)? = nil,
-        responder: (any MailResponder)? = nil,
+        responder: (any MailResponder)? = nil, bounces: (any BounceHandler)? = nil,
         slowing: Slowing = Slowing(),
         clock: @escaping @Sendable () -> Timestamp
     ) {
@@ -47,6 +48,7 @@ package final class IntakeFlow: MailReceiverFactory {
         self.ids = ids
         self.gate = gate
         self.responder = responder
+        self.bounces = bounces
         self.slowing = slowing
         self.clock = clock
     }

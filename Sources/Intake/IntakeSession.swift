@@ -221,7 +221,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .recipient)
         }
         if let answer = answerForResponder(command) { return answer }
-        switch decision(aboutSRS: command)
+        switch decision(aboutSuppressed: command) ?? decision(aboutSRS: command)
             ?? policy.relay.recipientDecision(command, sender: sender, client: clientIdentity)
         {
         case .accept(let right, let mailbox):
@@ -243,20 +243,31 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         }
     }
 
-    /// Nil if neither this recipient nor an earlier one belongs to the `MailResponder`.
+    /// Nil if neither this recipient nor an earlier one belongs to a `MailResponder`.
     private func answerForResponder(_ command: RecipientCommand) -> Answer? {
-        guard transaction?.isForResponder == true || flow.responder?.owns(command.mailbox) == true else {
-            return nil
-        }
+        guard let responder = transaction?.responder ?? responder(for: command.mailbox) else { return nil }
         guard transaction?.recipients.isEmpty == true else {
             // RFC 5321 §4.5.3.1.10: the client sends to this recipient in another transaction.
             let reply = Reply(452, EnhancedStatus(4, 5, 3), "Send to this recipient in a separate message")
             record(refusal: reply, sender: transaction?.mail.reversePath, recipient: command)
             return refuse(reply, stage: .recipient)
         }
-        transaction?.isForResponder = true
+        transaction?.responder = responder
         transaction?.add(command, as: command.mailbox)
         return .accept
+    }
+
+    private func responder(for recipient: Mailbox) -> (any MailResponder)? {
+        if flow.responder?.owns(recipient) == true { return flow.responder }
+        return flow.bounces?.owns(recipient) == true ? flow.bounces : nil
+    }
+
+    /// Nil if the recipient is not suppressed. A stranger must not learn who is on the list.
+    private func decision(aboutSuppressed command: RecipientCommand) -> RecipientDecision? {
+        guard let bounces = flow.bounces, bounces.isOn, let transaction,
+            policy.relay.right(of: transaction.clientIdentity) != nil
+        else { return nil }
+        return bounces.refusal(of: command.mailbox, sender: transaction.mail.reversePath).map { .refuse($0) }
     }
 
     func refuse(_ reply: Reply, stage: NodeMetrics.RefusalStage) -> Answer {

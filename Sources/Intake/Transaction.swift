@@ -17,8 +17,8 @@ struct Transaction {
     var needsUTF8 = false
     /// See `ReceivedMessage.aliases`.
     var aliases: [Int: Mailbox] = [:]
-    /// The recipients belong to the `MailResponder`.
-    var isForResponder = false
+    /// Set if the recipient is an address that the node serves itself.
+    var responder: (any MailResponder)?
 
     init(_ mail: MailCommand, clientIdentity: ClientIdentity) {
         self.mail = mail

@@ -1,3 +1,4 @@
+import Bounces
 import MailValues
 import Pacing
 import RoutingPolicy
@@ -81,6 +82,10 @@ extension Configuration {
             Setting(
                 "srs", section: \.srs, SRSConfiguration.settings,
                 "Sender rewriting, so that forwarded mail passes SPF; see runbooks/forwarding.md.",
+                .shownBefore("dns"))
+            Setting(
+                "bounces", section: \.bounces, BounceSettings.settings,
+                "Bounces and complaints from other hosts, and the suppression list; see runbooks/bounces.md.",
                 .shownBefore("dns"))
         }
     }

@@ -1,3 +1,4 @@
+import Bounces
 package import MailValues
 package import Pacing
 package import RoutingPolicy
@@ -29,6 +30,7 @@ package struct Configuration: Sendable {
     package var outbound = OutboundConfiguration()
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
+    var bounces = BounceSettings()
     var srs = SRSConfiguration()
     var pace = PaceSettings()
     package var coordinator = CoordinatorKind.none

@@ -6,6 +6,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case hold, release, deletion, amendment, handover
     case gate, filter, quarantine, source, tls, pace
     case dsn, doubleBounce, session, authentication, configuration, lifecycle, store, admin, cluster
+    case asyncBounce, feedback, suppression
 }
 
 /// One thing that happened: a JSON line in the event file, and a line of the message's ledger.

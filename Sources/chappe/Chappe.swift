@@ -28,7 +28,7 @@ struct Chappe: ParsableCommand {
             ReloadCommand.self, ScoreCommand.self, RulesCommand.self, ModelCommand.self, ListsCommand.self,
             RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
             QuarantineCommand.self, SourceCommand.self, DestinationCommand.self, DKIMCommand.self,
-            TLSCommand.self,
+            TLSCommand.self, SuppressCommand.self,
             DrainCommand.self, UndrainCommand.self, MembersCommand.self, InitCommand.self,
             JoinLineCommand.self,
             JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,

@@ -18,7 +18,7 @@ struct DeliveryFixture {
     init(
         resolver: ZoneResolver = .exampleWorld, dialer: ScriptedDialer = ScriptedDialer(),
         executors: [any TaskExecutor] = [], clock: ManualClock = ManualClock(),
-        policies: FixedPolicies? = nil,
+        policies: FixedPolicies? = nil, bounces: (any BounceObserver)? = nil,
         _ adjust: (inout DeliverySettings) -> Void = { _ in }
     ) {
         self.clock = clock
@@ -29,6 +29,7 @@ struct DeliveryFixture {
         var seams = DeliverySeams(
             store: store, resolver: resolver, dialer: dialer, events: events, clock: clock)
         seams.policies = policies
+        seams.bounces = bounces
         dispatcher = Dispatcher(settings: settings, seams: seams, executors: executors, seed: 7)
     }
 

@@ -710,6 +710,20 @@ srs:
   hash-length: 8                   # characters of the signature; PostSRSd uses 4
   lifetime: 21d                    # how long bounces are accepted
 
+# Bounces and complaints from other hosts, and the suppression list; see runbooks/bounces.md.
+bounces:
+  suppress: false                  # refuse outgoing mail for addresses that do not exist or whose owners have
+                                   # complained
+  senders: []                      # only for mail from envelope senders in these domains; default: all outgoing mail
+  addresses: []                    # the node reads and discards mail for these addresses and their VERP forms
+  domains: []                      # the same for all addresses in these domains
+  feedback-addresses: []           # the same; also sent as CFBL-Address in signed mail from their domains
+  #secret-file: bounces.secret     # one secret per line, the same on all nodes; the first one signs the ids in outgoing
+  #                                # mail
+  after-bounce: 180d               # how long a bounce suppresses an address
+  after-complaint: forever         # how long a complaint does
+  entries: 10000000                # size limit of the list; an entry needs up to 64 bytes of memory
+
 # DNS lookups.
 dns:                               # [restart]
   # Resolvers to forward queries to, such as [10.0.0.53, 127.0.0.1:5353]. If empty, the node resolves names itself. In

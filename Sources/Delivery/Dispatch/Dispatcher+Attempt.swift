@@ -119,7 +119,8 @@ extension Dispatcher {
             transaction.reversePath = .mailbox(rewriting.rewritten(sender, now: seams.clock.wallTime))
         }
         content.rewind()
-        let outcome = await connection.send(transaction, content: content)
+        let sent = self.content(content, of: envelope, for: &transaction, to: batch[0])
+        let outcome = await connection.send(transaction, content: sent)
         if let failure = (content as? StoredContent)?.failure {
             results += unreadable(envelope, "content", failure, indices: batch + pending)
             pending.removeAll()
@@ -141,6 +142,7 @@ extension Dispatcher {
             hasCredentials: session.destination.credentials != nil, encryption: session.encryption,
             peerReports: peer.dsn)
         results += reading.results
+        reportRefusals(in: outcome, reading, of: envelope, batch: batch)
         pending = reading.unsettled + reading.again + pending
         state.withLock {
             $0.counters.transactions += 1

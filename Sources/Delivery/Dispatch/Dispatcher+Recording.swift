@@ -1,3 +1,4 @@
+import Bounces
 import MailValues
 import MessageFormat
 import QueueEngine
@@ -141,7 +142,12 @@ extension Dispatcher {
         } else {
             divide(settlement, of: envelope, among: [first] + more, now: now, ahead: ahead, into: &record)
         }
-        if !settlement.reported.isEmpty, let sender = envelope.reversePath.mailbox {
+        for (result, (_, progress)) in zip(results, settlement.progress) where progress.state == .bounced {
+            record.bounceClasses.append(result.kind == .bounced ? BounceClass(result.reply) : .expired)
+        }
+        if !settlement.reported.isEmpty, let sender = envelope.reversePath.mailbox,
+            seams.bounces?.owns(sender) != true
+        {
             // With VERP, the report about each recipient goes to the address that names it.
             for lines in envelope.verp == nil ? [settlement.reported] : settlement.reported.map({ [$0] }) {
                 let id = record.reports.isEmpty ? reportID : state.withLock { $0.newID(now: now) }
@@ -241,6 +247,7 @@ extension Dispatcher {
         }
         if isDurable { for line in record.lines { seams.events.write(line) } }
         if isDurable { for report in record.reports { arrived(report.envelope, content: report.content) } }
+        for bounceClass in record.bounceClasses { seams.bounces?.bounced(bounceClass) }
         record.done?()
     }
 

@@ -18,6 +18,7 @@ package struct DeliverySeams: Sendable {
     package var hostsFile: @Sendable (String) -> [IPAddress]? = { _ in nil }
     /// If nil, MTA-STS does not apply, and no session is counted for TLS reports.
     package var policies: (any DomainPolicies)?
+    package var bounces: (any BounceObserver)?
 
     package init(
         store: any QueueStore, resolver: any DNSResolver, dialer: any Dialer, events: any EventSink,

@@ -1,3 +1,4 @@
+import Bounces
 import MailValues
 import QueueEngine
 
@@ -25,6 +26,8 @@ struct Record: Sendable {
     /// More than one only with VERP.
     var reports: [NewMessage] = []
     var tally: Tally
+    /// One for each recipient that has failed permanently.
+    var bounceClasses: [BounceClass] = []
     /// Used to rebuild the record if the store is too full for the report.
     var withoutReport: RecordInput?
     /// Called after the commit has succeeded or failed.

@@ -1,3 +1,4 @@
+import Bounces
 import MailValues
 import MessageFormat
 import QueueEngine
@@ -33,6 +34,8 @@ struct AttemptPlace: Sendable, Equatable {
         fields.append(("reply", .text(reply.eventText)))
         fields.append(("attempt", .number(Int64(attempts))))
         fields.append(("age_ms", .number((now - envelope.acceptedAt).wholeMilliseconds)))
+        if kind == .bounce { fields.append(("class", .text(BounceClass(reply).rawValue))) }
+        if kind == .expiration { fields.append(("class", .text(BounceClass.expired.rawValue))) }
         if isReused { fields.append(("reused", .flag(true))) }
         return Event(kind, at: now, message: envelope.id, fields: fields)
     }

@@ -57,6 +57,7 @@ extension IntakeSession {
                 message.messageID = "\(message.id)@\(policy.hostname)"
             }
         }
+        for field in bounceFields(of: message, edit, transaction) { head += field.octets }
         return head
     }
 

@@ -39,7 +39,7 @@ extension IntakeSession {
 
     /// The judge that examines this transaction's message, if any.
     func messageJudge(for transaction: Transaction) -> (any MessageJudge)? {
-        if transaction.isForResponder { return flow.responder }
+        if let responder = transaction.responder { return responder }
         guard let judge = policy.judge else { return nil }
         return judge.examinesRelayClients || direction(of: transaction) == .incoming ? judge : nil
     }

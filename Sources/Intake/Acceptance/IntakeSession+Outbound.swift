@@ -34,6 +34,23 @@ extension IntakeSession {
         return keys.isEmpty || Self.failedDMARC(received, for: authors[0].domain) ? [] : keys
     }
 
+    /// They are part of the head, so the DKIM signature covers the CFBL fields.
+    func bounceFields(
+        of message: IncomingMessage, _ header: HeaderEdit, _ transaction: Transaction
+    ) -> [AddedField] {
+        guard let bounces = flow.bounces, bounces.isOn, direction(of: transaction) != .incoming else {
+            return []
+        }
+        let recipients = transaction.recipients
+        return bounces.fields(
+            for: message.id, sender: transaction.mail.reversePath,
+            soleRecipient: recipients.count == 1 ? recipients[0].mailbox : nil
+        ) {
+            let hasOwn = ["CFBL-Address", "CFBL-Feedback-ID"].contains { !header.values(of: $0).isEmpty }
+            return message.signingKeys.isEmpty || hasOwn ? nil : header.fromDomains()?.first
+        }
+    }
+
     /// True for forged mail that came in earlier, and that a host inside now forwards.
     private static func failedDMARC(_ header: HeaderEdit, for domain: Domain) -> Bool {
         header.values(of: "Authentication-Results").flatMap { $0.split(separator: 0x3B) }.contains { result in

@@ -16,16 +16,13 @@ struct SRSConfiguration: Sendable, Equatable {
     var lifetime = Duration.seconds(21 * 86_400)
 
     static var settings: SettingTable<Self> {
-        let secret = SettingKind<String>.file(isSecret: true) {
-            "create it: (umask 077; openssl rand -hex 16 > \($0))"
-        }
-        return SettingTable<Self> {
+        SettingTable<Self> {
             Setting(
                 "domain", optional: \.domain, .domain,
                 "domain of the rewritten senders; its MX and SPF records must name your nodes. Without it, SRS is off",
                 .example("srs.example.org"))
             Setting(
-                "secret-file", optional: \.secretFile, secret,
+                "secret-file", optional: \.secretFile, .secretFile,
                 "one secret per line, the same on all nodes; the first one signs", .example("srs.secret"),
                 .comparedByContent)
             Setting(
@@ -48,10 +45,18 @@ struct SRSConfiguration: Sendable, Equatable {
     }
 }
 
+extension SettingKind where Value == String {
+    static var secretFile: SettingKind {
+        .file(isSecret: true) { "create it: (umask 077; openssl rand -hex 16 > \($0))" }
+    }
+}
+
 extension PlanReader {
     func senderRewriting(signer: DKIMSigner) -> SenderRewriting? {
         let srs = configuration.srs
-        guard let domain = srs.domain, let file = srs.secretFile, let secrets = secrets(in: file) else {
+        guard let domain = srs.domain, let file = srs.secretFile,
+            let secrets = secrets(in: file, "srs.secret-file")
+        else {
             return nil
         }
         var rewriting = SenderRewriting(domain: domain, secrets: secrets)
@@ -65,8 +70,7 @@ extension PlanReader {
         return rewriting
     }
 
-    private func secrets(in file: String) -> [[UInt8]]? {
-        let setting = "srs.secret-file"
+    func secrets(in file: String, _ setting: String) -> [[UInt8]]? {
         guard let text = take(setting, file: file, { try FileText(try TextFile.read(file, isSecret: true)) })
         else {
             return nil

@@ -1,3 +1,4 @@
+package import Bounces
 import Cryptography
 import DNSRecords
 package import DNSResolution
@@ -31,6 +32,7 @@ package struct NodePlan: Sendable {
     package var delivery: DeliverySettings
     package var accounts: AccountTable
     package var clientTLS: TLSClientContext
+    package var bounces: BounceSettings
 
     /// Warnings about the files that the configuration names.
     package let warnings: [ConfigurationProblem]
@@ -47,6 +49,7 @@ package struct NodePlan: Sendable {
         let delivery = Self.delivery(reader)
         let clientTLS = Self.clientTLS(reader)
         let pools = reader.poolChoice(accounts: accounts)
+        bounces = reader.bounces()
         guard !reader.problems.hasErrors, let clientTLS else {
             throw ConfigurationError(path: path, problems: reader.problems.inOrder)
         }

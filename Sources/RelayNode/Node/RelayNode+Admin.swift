@@ -1,5 +1,6 @@
 package import AdminProtocol
 import AdminServer
+import BounceService
 import Coordination
 import Cryptography
 import DNSResolution
@@ -33,7 +34,8 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         let server = AdminServer(
             settings, backend: self, cluster: self,
-            operations: filter.operations + quarantine.operations + sourceWatch.operations + tlsOperations
+            operations: bounces.operations + filter.operations + quarantine.operations
+                + sourceWatch.operations + tlsOperations
                 + paceOperations,
             onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
@@ -222,6 +224,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
+        problems += bounces.problems
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 

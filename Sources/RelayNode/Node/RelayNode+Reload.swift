@@ -1,4 +1,5 @@
 package import AdminProtocol
+import BounceService
 import ClusterNode
 import Delivery
 import FilterService
@@ -71,6 +72,7 @@ extension RelayNode {
     private func adopt(_ plan: NodePlan) {
         filter.adopt(plan.configuration)
         quarantine.adopt(plan.configuration.filter.quarantine)
+        bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
         intake.adopt(filter.installed(in: plan.intake))
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)

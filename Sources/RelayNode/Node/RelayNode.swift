@@ -1,3 +1,4 @@
+import BounceService
 import ClusterNode
 import ClusterSharing
 import Coordination
@@ -58,6 +59,7 @@ package final class RelayNode: Sendable {
     let knowledge: SharedKnowledge
     let filter: MailFilter
     let quarantine: QuarantineService
+    let bounces: BounceService
     let sourceWatch: SourceWatch
     let intake: IntakeFlow
     let campaignWatch: CampaignWatch
@@ -164,6 +166,16 @@ package final class RelayNode: Sendable {
             metrics: metrics.registry)
         tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
         seams.policies = tlsPolicies
+        let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
+        cluster = ClusterService(
+            ClusterService.Settings(
+                folder: configuration.dataDirectory, address: configuration.cluster.address,
+                port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
+        bounces = BounceService(
+            store: store, cluster: cluster.sharing, events: events, metrics: metrics.registry,
+            clock: { WallClock.now() })
+        bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
+        seams.bounces = bounces
         dispatcher = Dispatcher(
             settings: plan.delivery, seams: seams,
             executors: lanes.all, seed: .random(in: 0...UInt64.max))
@@ -179,11 +191,6 @@ package final class RelayNode: Sendable {
         knowledge = SharedKnowledge(
             node: SharedKnowledge.nobody, settings: SharedKnowledge.Settings(configuration),
             clock: SharedKnowledge.systemClock())
-        let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
-        cluster = ClusterService(
-            ClusterService.Settings(
-                folder: configuration.dataDirectory, address: configuration.cluster.address,
-                port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
         coordinator = Coordinator(
             etcd: configuration.coordinator == .etcd ? configuration.etcd : nil,
             .init(
@@ -215,7 +222,7 @@ package final class RelayNode: Sendable {
             metrics: metrics,
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
-            ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine,
+            ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine, bounces: bounces,
             clock: { WallClock.now() })
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
@@ -264,6 +271,7 @@ package final class RelayNode: Sendable {
         let judging = Task { await campaignWatch.run() }
         let filtering = Task { await filter.run() }
         let quarantining = Task { await quarantine.run(bar: intake.bar) }
+        let suppressing = Task { await bounces.run() }
         let watching = Task { await sourceWatch.run() }
         let reporting = Task { await tlsPolicies.run(reportOutbox) }
         let watchdog = Task { await keepWatchdog() }
@@ -300,6 +308,8 @@ package final class RelayNode: Sendable {
         await delivery.value
         coordinating.cancel()
         await coordinating.value
+        suppressing.cancel()
+        await suppressing.value
         watching.cancel()
         await watching.value
         reporting.cancel()

@@ -43,6 +43,7 @@ final class IntakeFixture: Sendable {
         var verdicts = CampaignRule.off
         var judge: (any MessageJudge)?
         var responder: (any MailResponder)?
+        var bounces: (any BounceHandler)?
         var holdsMessages = false
         var pools: PoolChoice?
         var signer = DKIMSigner()
@@ -71,7 +72,7 @@ final class IntakeFixture: Sendable {
                 accounts: wishes.accounts, serverSecret: [UInt8](repeating: 7, count: 32),
                 workers: ImpatientWorkers()),
             resolver: wishes.resolver, budget: budget, census: census, ids: QueueIDSource(using: &random),
-            gate: wishes.gate, responder: wishes.responder, slowing: wishes.slowing,
+            gate: wishes.gate, responder: wishes.responder, bounces: wishes.bounces, slowing: wishes.slowing,
             clock: { [clock] in clock.now })
     }
 

@@ -1,0 +1,136 @@
+package import AdminProtocol
+import Bounces
+import HostSystem
+import MailValues
+import QueueEngine
+import Telemetry
+
+extension BounceService {
+    /// Entries that one request for a page reads.
+    static let scannedMost = 100_000
+    static let lifetimeDaysMost = 3650
+
+    package var operations: [AdminOperation] {
+        [
+            operation(.get, "suppressions") { request in
+                try self.page(
+                    matching: request.parameter("match"), reason: request.parameter("reason"),
+                    cursor: request.parameter("cursor"), limit: request.parameter("limit"))
+            },
+            operation(.get, "suppressions/entry") { try self.row(for: $0.parameter("address") ?? "") },
+            operation(.post, "suppressions/add") { try await self.change(.manual, $0) },
+            operation(.post, "suppressions/remove") { try await self.change(.removed, $0) },
+        ]
+    }
+
+    private func operation(
+        _ method: AdminOperation.Method, _ path: String,
+        _ body: @escaping @Sendable (any AdminRequest) async throws -> any Encodable & Sendable
+    ) -> AdminOperation {
+        AdminOperation(method, path) { request in
+            guard self.settings?.suppresses == true else {
+                throw AdminProblem(
+                    .refused, "the suppression list is off",
+                    advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
+            }
+            guard self.list.isLoaded else {
+                throw AdminProblem(
+                    .unavailable, "the node is still reading the suppression list", advice: "try again")
+            }
+            do {
+                return .json(
+                    try await withTaskExecutorPreference(DiskExecutor.shared) { try await body(request) })
+            } catch let error as StoreError {
+                throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`")
+            }
+        }
+    }
+
+    func page(matching: String?, reason: String?, cursor: String?, limit: String?) throws -> SuppressionPage {
+        guard let limit = Int(limit ?? "\(AdminAPI.pageLimitDefault)"), limit > 0,
+            let after = UInt64(cursor ?? "0")
+        else { throw AdminProblem(.badRequest, "the limit or the cursor is not a number above 0") }
+        let (pattern, now) = (AddressPattern(matching ?? "*"), clock())
+        var (page, scanned) = (SuppressionPage(), 0)
+        let buckets = list.digests.enumerated().filter { $1 != 0 }.map(\.offset)
+        let next = try list.scan(buckets: buckets, after: after) { record in
+            scanned += 1
+            if let entry = Suppression(record: record), entry.applies(at: now),
+                reason == nil || reason == entry.reason.rawValue, pattern.matches(entry.address.description)
+            {
+                page.rows.append(SuppressionRow(entry))
+            }
+            return page.rows.count < min(limit, AdminAPI.pageLimitLongest) && scanned < Self.scannedMost
+        }
+        page.next = next.map(String.init)
+        return page
+    }
+
+    private func row(for text: String) throws -> SuppressionRow {
+        guard let entry = try list.entry(for: Self.address(text)), entry.applies(at: clock()) else {
+            throw AdminProblem(.notFound, "\(text) is not on the suppression list")
+        }
+        return SuppressionRow(entry)
+    }
+
+    private static func address(_ text: String) throws(AdminProblem) -> ListAddress {
+        guard let address = ListAddress(text) else {
+            throw AdminProblem(.badRequest, "\"\(text.printable(limit: 100))\" is not a mail address")
+        }
+        return address
+    }
+
+    private func change(
+        _ reason: Suppression.Reason, _ request: any AdminRequest
+    ) async throws
+        -> SuppressionChangeAnswer
+    {
+        var change = try await request.body(SuppressionChange.self)
+        change.reason = try request.checkedReason(change.reason)
+        return try await perform(change, reason, by: request.caller.recordName)
+    }
+
+    /// An operator's entry replaces any other.
+    func perform(
+        _ order: SuppressionChange, _ reason: Suppression.Reason, by who: String
+    ) async throws
+        -> SuppressionChangeAnswer
+    {
+        guard (1...Self.lifetimeDaysMost * 86_400).contains(order.seconds ?? 1) else {
+            throw AdminProblem(
+                .badRequest, "an entry can last from 1 second to \(Self.lifetimeDaysMost) days")
+        }
+        let now = clock()
+        let expires = order.seconds.map { now + .seconds($0) }
+        let entries = try order.addresses.map {
+            Suppression(
+                try Self.address($0), reason, at: now, expires: expires, note: order.reason, origin: who)
+        }
+        let outcome = try await change(entries) { entry, old in
+            reason != .removed || old?.applies(at: now) == true ? entry.after(old) : nil
+        }
+        var answer = SuppressionChangeAnswer()
+        (answer.changed, answer.unchanged) = (outcome.records.count, entries.count - outcome.records.count)
+        answer.unconfirmed = await send(outcome.records)
+        if answer.changed > 0 { record(outcome.records, reason, order, by: who) }
+        guard outcome.droppedCount == 0 else {
+            throw AdminProblem(
+                .refused, "the suppression list is full at \(list.count) entries",
+                advice: "raise `bounces.entries` on all nodes, and repeat the command")
+        }
+        return answer
+    }
+
+    private func record(
+        _ records: [[UInt8]], _ reason: Suppression.Reason, _ order: SuppressionChange, by who: String
+    ) {
+        var event = Event(.suppression, at: clock())
+        event.add("action", reason == .removed ? "remove" : "add")
+        event.add(
+            "rcpt_to", .list(records.prefix(20).compactMap { Suppression(record: $0)?.address.description }))
+        event.add("recipients", .number(Int64(records.count)))
+        event.add("reason", order.reason)
+        event.add("by", who)
+        events.write(event.encoded())
+    }
+}

@@ -1,0 +1,51 @@
+package import Bounces
+import Delivery
+import Intake
+package import MailValues
+package import MessageFormat
+package import QueueEngine
+import Synchronization
+import Telemetry
+
+/// What the service does about outgoing mail.
+extension BounceService: BounceHandler, BounceObserver {
+    package func refusal(of recipient: Mailbox, sender: ReversePath) -> Reply? {
+        guard let settings, settings.suppresses, settings.covers(sender) else { return nil }
+        let stamp: Suppression.Stamp?
+        do { stamp = try list.stamp(of: ListAddress(recipient)) } catch { return error.reply }
+        guard let stamp, stamp.applies(at: clock()) else { return nil }
+        refusals.increment()
+        let cause =
+            switch stamp.reason {
+            case .bounce: "earlier mail to it bounced"
+            case .complaint: "its owner reported earlier mail as spam"
+            case .manual, .removed: "the operator added it"
+            }
+        return Reply(
+            550, EnhancedStatus(5, 7, 1), "This address is on the suppression list, because \(cause)")
+    }
+
+    package func fields(
+        for id: QueueID, sender: ReversePath, soleRecipient: Mailbox?, signedAuthor: () -> Domain?
+    ) -> [AddedField] {
+        guard let settings, let secret = settings.secrets.first, settings.covers(sender) else { return [] }
+        let text = FeedbackID(message: id, recipient: soleRecipient?.description).text(secret: secret)
+        guard !settings.feedbackAddresses.isEmpty,
+            let address = signedAuthor().flatMap(settings.feedbackAddress)
+        else { return soleRecipient == nil ? [] : [AddedField("X-Bounce-ID", text)] }
+        return [AddedField("CFBL-Address", "\(address); report=arf"), AddedField("CFBL-Feedback-ID", text)]
+    }
+
+    package func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
+        fields(for: envelope.id, sender: envelope.reversePath, soleRecipient: recipient) { nil }.first
+    }
+
+    package func bounced(_ bounceClass: BounceClass) { bounces[bounceClass].increment() }
+
+    package func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply) {
+        guard settings?.covers(envelope.reversePath) == true, BounceClass(reply).isDeadAddress,
+            let entry = entry(for: recipient, .bounce, note: reply.description, message: envelope.id)
+        else { return }
+        state.withLock { if $0.waiting.count < Self.backlogMost { $0.waiting.append(entry) } }
+    }
+}

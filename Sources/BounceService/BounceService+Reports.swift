@@ -1,0 +1,106 @@
+import Bounces
+package import Intake
+package import MailValues
+import QueueEngine
+import Telemetry
+
+/// Mail for the report addresses. The node stores what a report means before it answers, and discards the message.
+extension BounceService {
+    /// Limits the events that a stranger can cause with one message.
+    static let unverifiedEventsMost = 5
+    private static let notAReport = Reply(
+        550, EnhancedStatus(5, 7, 1), "This address accepts only bounces and feedback reports")
+
+    package var name: String { "the bounce reader" }
+
+    package func owns(_ recipient: Mailbox) -> Bool { settings?.isReportAddress(recipient) ?? false }
+
+    package func judge(_ message: ReceivedMessage) async -> Judgement {
+        var judgement = Judgement()
+        judgement.groups = [RecipientGroup(recipients: [0], .discard(reason: "processed as a report"))]
+        do throws(StoreError) {
+            var octets: [UInt8] = []
+            for index in 0..<message.original.pieceCount where octets.count < IncomingReport.octetsMost {
+                octets += try message.original.piece(index)
+            }
+            if try await !read(octets, hasSender: message.reversePath != .null, id: message.id) {
+                judgement.refusal = Self.notAReport
+            }
+        } catch { judgement.refusal = error.reply }
+        return judgement
+    }
+
+    /// Returns false if the message is not a report.
+    func read(_ octets: [UInt8], hasSender: Bool, id: QueueID) async throws(StoreError) -> Bool {
+        let now = clock()
+        guard
+            let report = IncomingReport(
+                octets, hasSender: hasSender, secrets: settings?.secrets ?? [], now: now)
+        else { return false }
+        var isAdded = false
+        if let (reason, note) = report.suppression, let proof = report.proof,
+            let recipient = proof.recipient.flatMap(Self.mailbox),
+            let entry = entry(for: recipient, reason, note: note, message: proof.message)
+        {
+            isAdded = try await suppress([entry]) > 0
+        }
+        let lines = events(about: report, now: now).map {
+            var event = $0
+            event.add("verified", .flag(report.proof != nil))
+            event.add("suppressed", .flag(isAdded))
+            event.add("reporter", report.reporter?.printable(limit: 200))
+            event.add("report", id.description)
+            return event.encoded()
+        }
+        if let proof = report.proof, !lines.isEmpty {
+            try await store.commit(lines.map { .ledger(LedgerLine(id: proof.message, at: now, line: $0)) })
+        }
+        for line in lines { events.write(line) }
+        count(report)
+        return true
+    }
+
+    private static func mailbox(_ address: String) -> Mailbox? {
+        guard let at = address.lastIndex(of: "@") else { return nil }
+        return Mailbox(localPart: String(address[..<at]), domain: Domain(address[at...].dropFirst()))
+    }
+
+    private func failures(of report: IncomingReport) -> [IncomingReport.Failure] {
+        guard case .bounce(let failures) = report.kind else { return [] }
+        if let proven = report.provenFailure { return [proven] }
+        return report.proof == nil ? Array(failures.prefix(Self.unverifiedEventsMost)) : failures
+    }
+
+    private func events(about report: IncomingReport, now: Timestamp) -> [Event] {
+        func event(_ kind: EventKind, to recipient: String?) -> Event {
+            var event = Event(kind, at: now, message: report.proof?.message)
+            event.add("to", recipient)
+            event.add("rcpt_to", .list(recipient.map { [$0] } ?? []))
+            return event
+        }
+        if case .feedback(let type, let recipient) = report.kind {
+            var event = event(.feedback, to: report.proof?.recipient ?? recipient)
+            event.add("feedback_type", type)
+            return [event]
+        }
+        let proven = report.provenFailure == nil ? nil : report.proof?.recipient
+        return failures(of: report).map { failure in
+            var event = event(.asyncBounce, to: proven ?? failure.addresses.first)
+            event.add("class", failure.bounceClass.rawValue)
+            event.add("status", failure.status?.description)
+            event.add("reply", failure.diagnostic)
+            return event
+        }
+    }
+
+    private func count(_ report: IncomingReport) {
+        switch report.kind {
+        case .notice: reports[.notice].increment()
+        case _ where report.proof == nil: reports[.unverified].increment()
+        case .feedback: reports[.feedback].increment()
+        case .bounce:
+            reports[.bounce].increment()
+            for failure in failures(of: report) { lateBounces[failure.bounceClass].increment() }
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package import AdminProtocol
+package import Bounces
+package import FilterValues
+import HostSystem
+package import MailValues
+package import QueueEngine
+import Synchronization
+package import Telemetry
+
+/// Reads bounces and complaints, and keeps the suppression list equal on all members.
+package final class BounceService: Sendable {
+    enum ReportKind: String, CaseIterable { case bounce, feedback, unverified, notice }
+
+    struct State {
+        var settings = BounceSettings()
+        var isOwnDomain: @Sendable (Domain) -> Bool = { _ in false }
+        /// Entries for recipients that a host has refused. They are stored in the next round.
+        var waiting: [Suppression] = []
+        /// Stored records that the other members get in the next round.
+        var unsent: [[UInt8]] = []
+        var lastFull: Timestamp?
+        var loadFailure: StoreError?
+    }
+
+    /// Bounds `waiting` and `unsent`. Members get a dropped record by comparison; a dropped recipient bounces again.
+    static let backlogMost = 10_000
+    private static let roundInterval = Duration.milliseconds(250)
+    private static let roundsPerComparison = 20
+    private static let fullShownFor = Duration.seconds(3600)
+
+    let list: SuppressionList
+    let store: any QueueStore
+    let cluster: any ClusterAccess
+    let events: any EventSink
+    let clock: @Sendable () -> Timestamp
+    let state = Mutex(State())
+    let bounces: CounterTable<BounceClass>
+    let lateBounces: CounterTable<BounceClass>
+    let reports: CounterTable<ReportKind>
+    let refusals: Counter
+    /// Lets intake skip the lock if nothing is configured.
+    private let isConfigured = Atomic(false)
+
+    package init(
+        store: any QueueStore, cluster: any ClusterAccess, events: any EventSink, metrics: MetricRegistry,
+        clock: @escaping @Sendable () -> Timestamp
+    ) {
+        list = SuppressionList(store: store)
+        self.store = store
+        self.cluster = cluster
+        self.events = events
+        self.clock = clock
+        bounces = metrics.counters(
+            "chappe_bounces_total", "Recipients for which delivery has failed permanently.", label: "class")
+        lateBounces = metrics.counters(
+            "chappe_async_bounces_total", "Failed recipients in verified bounces from other hosts.",
+            label: "class")
+        reports = metrics.counters(
+            "chappe_reports_received_total", "Messages that arrived at report addresses.", label: "kind")
+        refusals = metrics.counter(
+            "chappe_suppressed_recipients_total", "Recipients that were refused because they are suppressed.")
+        metrics.gauge("chappe_suppression_entries", "Entries of the suppression list.") { [list] in
+            Double(list.count)
+        }
+        answerCalls()
+    }
+
+    /// - Parameter isOwnDomain: recipients in these domains are suppressed only by an operator.
+    package func adopt(_ settings: BounceSettings, isOwnDomain: @escaping @Sendable (Domain) -> Bool) {
+        state.withLock { ($0.settings, $0.isOwnDomain) = (settings, isOwnDomain) }
+        isConfigured.store(settings.suppresses || settings.readsReports, ordering: .releasing)
+    }
+
+    package var isOn: Bool { isConfigured.load(ordering: .acquiring) }
+
+    /// Nil if the service is off.
+    var settings: BounceSettings? { isOn ? state.withLock { $0.settings } : nil }
+
+    package var problems: [NodeStatus.Problem] {
+        guard settings?.suppresses == true else { return [] }
+        let (lastFull, loadFailure) = state.withLock { ($0.lastFull, $0.loadFailure) }
+        if let loadFailure {
+            return [
+                .init(
+                    .degraded, "the suppression list cannot be read (\(loadFailure))",
+                    advice: "run `chappe store verify`")
+            ]
+        }
+        guard let lastFull, clock() - lastFull < Self.fullShownFor else { return [] }
+        return [
+            .init(
+                .degraded, "the suppression list was full in the last hour, and new entries were dropped",
+                advice: "raise `bounces.entries` on all nodes")
+        ]
+    }
+
+    /// Runs until the task is cancelled. A slow member delays only the loop that calls it.
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask(executorPreference: DiskExecutor.shared) {
+                var hour: Int64?
+                while await self.nextRound() {
+                    await self.storeWaiting()
+                    let now = self.clock()
+                    if self.list.isLoaded, exchange(&hour, with: now.milliseconds / 3_600_000) != hour {
+                        await self.list.dropObsolete(now: now)
+                    }
+                }
+            }
+            group.addTask { while await self.nextRound() { await self.sendUnsent() } }
+            group.addTask(executorPreference: DiskExecutor.shared) {
+                while await self.nextRound(after: Self.roundsPerComparison) {
+                    await self.compareWithMembers()
+                }
+            }
+        }
+    }
+
+    /// Waits for as long as the list is off. Returns false if the task is cancelled.
+    private func nextRound(after rounds: Int = 1) async -> Bool {
+        repeat {
+            guard (try? await Task.sleep(for: Self.roundInterval * rounds)) != nil else { return false }
+        } while settings?.suppresses != true
+        return true
+    }
+
+    func storeWaiting() async {
+        if !list.isLoaded {
+            guard state.withLock({ $0.loadFailure == nil }) else { return }
+            do { try list.load() } catch { return state.withLock { $0.loadFailure = error } }
+        }
+        _ = try? await suppress(state.withLock { exchange(&$0.waiting, with: []) })
+    }
+
+    /// An entry for a recipient that has bounced or complained. Nil if the settings exclude it.
+    func entry(
+        for recipient: Mailbox, _ reason: Suppression.Reason, note: String, message: QueueID
+    ) -> Suppression? {
+        let (settings, isOwnDomain) = state.withLock { ($0.settings, $0.isOwnDomain) }
+        guard settings.suppresses, !isOwnDomain(recipient.domain),
+            let address = ListAddress(recipient.description)
+        else { return nil }
+        let (now, lifetime) = (
+            clock(), reason == .bounce ? settings.bounceLifetime : settings.complaintLifetime
+        )
+        return Suppression(
+            address, reason, at: now, expires: lifetime.map { now + $0 }, note: note,
+            origin: message.description)
+    }
+
+    /// Adds entries that come from `entry(for:)`, and returns their number.
+    ///
+    /// They never shorten an entry. A report about mail from before a removal does not undo the removal.
+    func suppress(_ entries: [Suppression]) async throws(StoreError) -> Int {
+        guard !entries.isEmpty else { return 0 }
+        let outcome = try await change(entries) { entry, old in
+            guard let old else { return entry }
+            if old.reason == .removed {
+                return QueueID(entry.origin).map { $0.time > old.changedAt } == true ? entry.after(old) : nil
+            }
+            let expires = Suppression.Stamp(record: entry.record)?.expires ?? old.expires
+            let isLonger = entry.reason != old.reason && expires > old.expires
+            return !old.applies(at: entry.changedAt) || isLonger ? entry.after(old) : nil
+        }
+        state.withLock { $0.unsent += outcome.records.prefix(Self.backlogMost - $0.unsent.count) }
+        for entry in outcome.records.compactMap(Suppression.init(record:)) {
+            var event = Event(.suppression, at: entry.changedAt, message: QueueID(entry.origin))
+            event.add("action", "add")
+            event.add("rcpt_to", .list([entry.address.description]))
+            event.add("reason", entry.reason.rawValue)
+            event.add("expires", entry.expires.map { Moment($0).description })
+            events.write(event.encoded())
+        }
+        return outcome.records.count
+    }
+
+    func change(
+        _ entries: [Suppression], decide: (Suppression, Suppression.Stamp?) -> Suppression?
+    ) async throws(StoreError) -> SuppressionList.Outcome {
+        let countMost = state.withLock { $0.settings.entriesMost }
+        let outcome = try await list.change(entries, countMost: countMost, decide: decide)
+        if outcome.droppedCount > 0 { state.withLock { $0.lastFull = clock() } }
+        return outcome
+    }
+}
+
+extension Suppression {
+    /// The same entry, dated so that it replaces `old` even if another node's clock is ahead.
+    func after(_ old: Stamp?) -> Suppression {
+        var entry = self
+        if let old { entry.changedAt = max(changedAt, old.changedAt + .milliseconds(1)) }
+        return entry
+    }
+}

@@ -1,0 +1,155 @@
+import Bounces
+import MailValues
+import QueueEngine
+import Synchronization
+
+/// This node's copy of the suppression list. The entries are notes in the store, and their stamps are in memory.
+final class SuppressionList: Sendable {
+    /// The result of a change.
+    struct Outcome {
+        var records: [[UInt8]] = []
+        /// Entries that did not fit.
+        var droppedCount = 0
+    }
+
+    private struct State {
+        var index = SuppressionIndex()
+        var isLoaded = false
+    }
+
+    private final class StoreThread: Lane {
+        func run(_ job: @escaping @Sendable () -> Void) { job() }
+    }
+
+    private static let prefix = Array("suppress/".utf8)
+
+    private let store: any QueueStore
+    private let state = Mutex(State())
+
+    init(store: any QueueStore) { self.store = store }
+
+    var isLoaded: Bool { state.withLock { $0.isLoaded } }
+    var count: Int { state.withLock { $0.index.count } }
+    var digests: [UInt64] { state.withLock { $0.index.digests } }
+
+    /// The bucket comes first, so that one bucket can be read by a prefix.
+    private static func name(ofBucket number: Int) -> [UInt8] {
+        prefix + [UInt8(number >> 8), UInt8(number & 255)]
+    }
+
+    private static func name(of key: UInt64) -> [UInt8] {
+        name(ofBucket: SuppressionIndex.bucket(of: key)) + key.bigEndianOctets
+    }
+
+    // MARK: Reading
+
+    /// Reads all stamps, and waits for the disk. Nothing may be changed before.
+    func load() throws(StoreError) {
+        var index = SuppressionIndex()
+        try store.notes(under: Self.prefix) { name, record in
+            index[UInt64(bigEndian: name.suffix(8))] = Suppression.Stamp(record: record)
+            return !Task.isCancelled
+        }
+        if !Task.isCancelled { state.withLock { $0 = State(index: index, isLoaded: true) } }
+    }
+
+    /// Reads the disk only while the list is not loaded, so that a long list does not delay a start.
+    func stamp(of address: ListAddress) throws(StoreError) -> Suppression.Stamp? {
+        let key = address.key
+        let (isLoaded, stamp) = state.withLock { ($0.isLoaded, $0.index[key]) }
+        return isLoaded ? stamp : try entry(for: address).flatMap { Suppression.Stamp(record: $0.record) }
+    }
+
+    func entry(for address: ListAddress) throws(StoreError) -> Suppression? {
+        var found: Suppression?
+        try store.notes(under: Self.name(of: address.key)) { _, record in
+            found = Suppression(record: record)
+            return false
+        }
+        return found
+    }
+
+    /// Reads the records of some buckets, in the order of their keys, until `body` returns false.
+    ///
+    /// - Returns: the key to continue after, or nil at the end.
+    func scan(buckets: [Int], after: UInt64?, _ body: ([UInt8]) -> Bool) throws(StoreError) -> UInt64? {
+        var last: UInt64?
+        for number in buckets where last == nil && number >= after.map(SuppressionIndex.bucket) ?? 0 {
+            try store.notes(under: Self.name(ofBucket: number)) { name, record in
+                let key = UInt64(bigEndian: name.suffix(8))
+                if after.map({ key > $0 }) ?? true, !body(record) { last = key }
+                return last == nil
+            }
+        }
+        return last
+    }
+
+    // MARK: Changing
+
+    /// Stores the entries that `decide` returns, and returns after the sync. `decide` gets the present stamp.
+    ///
+    /// Removals have their own limit of the same size.
+    func change(
+        _ entries: [Suppression], countMost: Int, decide: (Suppression, Suppression.Stamp?) -> Suppression?
+    ) async throws(StoreError) -> Outcome {
+        let keys = entries.map(\.address.key)
+        var outcome = Outcome()
+        var steps: [(key: UInt64, old: Suppression.Stamp?, new: Suppression.Stamp)] = []
+        let failure = await write { index in
+            for (key, entry) in zip(keys, entries) {
+                let old = index[key]
+                guard let record = decide(entry, old)?.record, let new = Suppression.Stamp(record: record),
+                    new.version > old?.version ?? 0
+                else { continue }
+                let isFull =
+                    new.reason == .removed
+                    ? old == nil && index.removalCount >= countMost
+                    : old?.reason ?? .removed == .removed && index.count >= countMost
+                guard !isFull else {
+                    outcome.droppedCount += 1
+                    continue
+                }
+                index[key] = new
+                steps.append((key, old, new))
+                outcome.records.append(record)
+            }
+            return zip(steps, outcome.records).map { .note(key: Self.name(of: $0.key), value: $1) }
+        }
+        guard let failure else { return outcome }
+        state.withLock {
+            for step in steps.reversed() where $0.index[step.key] == step.new {
+                $0.index[step.key] = step.old
+            }
+        }
+        throw failure
+    }
+
+    /// If the store cannot write, the entries are dropped again after the next start.
+    func dropObsolete(now: Timestamp) async {
+        let batch = 64
+        for first in stride(from: 0, to: SuppressionIndex.bucketCount, by: batch) where !Task.isCancelled {
+            _ = await write { index in
+                (first..<first + batch).flatMap { index.dropObsolete(inBucket: $0, now: now) }
+                    .map { .note(key: Self.name(of: $0), value: nil) }
+            }
+        }
+    }
+
+    /// Commits under the lock, so that the store gets the changes in the same order as the index.
+    private func write(_ body: (inout SuppressionIndex) -> [QueueChange]) async -> StoreError? {
+        await withCheckedContinuation { continuation in
+            state.withLock { state in
+                guard state.isLoaded else {
+                    return continuation.resume(
+                        returning: .sick(detail: "the suppression list is not loaded yet"))
+                }
+                let changes = body(&state.index)
+                guard !changes.isEmpty else { return continuation.resume(returning: nil) }
+                store.commit(changes, lane: StoreThread()) { result in
+                    if case .failure(let error) = result { return continuation.resume(returning: error) }
+                    continuation.resume(returning: nil)
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package import MailValues
+
+/// The newest fact about one address: it is suppressed, or an operator has removed it from the list.
+package struct Suppression: Sendable, Equatable {
+    package enum Reason: String, Sendable, CaseIterable, Codable {
+        // The order is on the wire and on disk.
+        case removed, bounce, complaint, manual
+
+        var number: UInt8 { UInt8(Self.allCases.firstIndex(of: self) ?? 0) }
+    }
+
+    /// Octets of `note`, and of `origin`.
+    package static let textOctetsLongest = 200
+    private static let fixedOctets = 17
+
+    package let address: ListAddress
+    package let reason: Reason
+    package var changedAt: Timestamp
+    /// Nil means never.
+    package let expires: Timestamp?
+    /// The reply of the recipient's host, or the operator's reason.
+    package let note: String
+    /// The id of the message, or the operator.
+    package let origin: String
+
+    package init(
+        _ address: ListAddress, _ reason: Reason, at changedAt: Timestamp, expires: Timestamp?, note: String,
+        origin: String
+    ) {
+        func shortened(_ text: String) -> String {
+            var scalars = text.unicodeScalars.prefix(Self.textOctetsLongest).filter { $0.value >= 0x20 }
+            while String(scalars).utf8.count > Self.textOctetsLongest { scalars.removeLast() }
+            return String(scalars)
+        }
+        self.address = address
+        self.reason = reason
+        self.changedAt = changedAt
+        self.expires = reason == .removed ? changedAt : expires
+        self.note = shortened(note)
+        self.origin = shortened(origin)
+    }
+
+    package func applies(at now: Timestamp) -> Bool { reason != .removed && expires.map { $0 > now } ?? true }
+
+    /// The reason, two times, and then three texts that end with LF. A later version may append more.
+    package var record: [UInt8] {
+        [reason.number] + UInt64(clamping: changedAt.milliseconds).bigEndianOctets
+            + UInt64(clamping: expires?.milliseconds ?? 0).bigEndianOctets
+            + "\(address)\n\(note)\n\(origin)\n".utf8
+    }
+
+    package init?(record: [UInt8]) {
+        let texts = record.dropFirst(Self.fixedOctets).split(
+            separator: 0x0A, omittingEmptySubsequences: false
+        )
+        .prefix(4).map { String(decoding: $0, as: UTF8.self) }
+        guard texts.count == 4, let stamp = Stamp(record: record), let address = ListAddress(texts[0]) else {
+            return nil
+        }
+        let expires = Int64(UInt64(bigEndian: record[9..<17]))
+        self.init(
+            address, stamp.reason, at: stamp.changedAt,
+            expires: expires == 0 ? nil : Timestamp(milliseconds: expires), note: texts[1], origin: texts[2])
+    }
+
+    /// What stays in memory of an entry.
+    package struct Stamp: Sendable, Equatable {
+        /// An entry is kept at least this long, so that it replaces an older one on a member that was down.
+        package static let keptAtLeast = Duration.seconds(30 * 86_400)
+
+        /// The time of the change, and 16 bits of a checksum to order simultaneous changes. The higher one wins.
+        package let version: UInt64
+        private let expiresSeconds: UInt32
+        package let reason: Reason
+
+        package init?(record: [UInt8]) {
+            guard record.count > fixedOctets, record[0] < Reason.allCases.count else { return nil }
+            let (changed, expires) = (UInt64(bigEndian: record[1..<9]), UInt64(bigEndian: record[9..<17]))
+            guard changed < 1 << 47, expires < 1 << 47 else { return nil }
+            version = changed << 16 | record.reduce(0) { ($0 &+ UInt64($1)) &* 0x9E37_79B9_7F4A_7C15 } >> 48
+            expiresSeconds = expires == 0 ? .max : UInt32(clamping: (expires + 999) / 1000)
+            reason = Reason.allCases[Int(record[0])]
+        }
+
+        package var changedAt: Timestamp { Timestamp(milliseconds: Int64(version >> 16)) }
+        package var expires: Timestamp { Timestamp(seconds: Int64(expiresSeconds)) }
+
+        package func applies(at now: Timestamp) -> Bool { reason != .removed && expires > now }
+
+        /// All nodes drop the same entries at the start of an hour, so their digests stay equal.
+        package func isObsolete(at now: Timestamp) -> Bool {
+            max(expires, changedAt + Self.keptAtLeast).milliseconds < now.milliseconds / 3_600_000 * 3_600_000
+        }
+    }
+}

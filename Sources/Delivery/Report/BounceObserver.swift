@@ -1,0 +1,67 @@
+package import Bounces
+package import MailValues
+package import MessageFormat
+package import QueueEngine
+import SMTPProtocol
+import Synchronization
+
+/// Is notified of failed deliveries. It is called on the event loop, and must not wait.
+package protocol BounceObserver: AnyObject, Sendable {
+    /// Whether the node reads the bounces for this sender itself. Then delivery writes no report.
+    func owns(_ sender: Mailbox) -> Bool
+    /// A header field that identifies one VERP copy of a message with several recipients.
+    func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
+    /// A host has refused the recipient permanently, and the reply cannot be about another address.
+    func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply)
+    /// Called for each recipient whose failure is stored.
+    func bounced(_ bounceClass: BounceClass)
+}
+
+extension Dispatcher {
+    /// The content for one transaction.
+    func content(
+        _ content: any ContentSource, of envelope: Envelope, for transaction: inout OutboundTransaction,
+        to index: Int
+    ) -> any ContentSource {
+        guard envelope.verp != nil, envelope.recipients.count > 1,
+            let field = seams.bounces?.field(forCopyOf: envelope, to: envelope.recipients[index].mailbox)
+        else { return content }
+        transaction.sizeOctets += field.octets.count
+        return PrefixedContent(field.octets, content)
+    }
+
+    func reportRefusals(
+        in outcome: TransactionOutcome, _ reading: OutcomeReading, of envelope: Envelope, batch: [Int]
+    ) {
+        for result in reading.results where result.kind == .bounced {
+            guard let place = batch.firstIndex(of: result.index),
+                case .refused(_, let command) = outcome.recipients[place]
+            else { continue }
+            let verb = command.uppercased().prefix(4)
+            guard verb == "RCPT" || verb != "MAIL" && batch.count == 1 else { continue }
+            seams.bounces?.refused(
+                envelope.recipients[result.index].mailbox, of: envelope, with: result.reply)
+        }
+    }
+}
+
+private final class PrefixedContent: ContentSource {
+    private let prefix: [UInt8]
+    private let rest: any ContentSource
+    private let hasBegun = Atomic(false)
+
+    init(_ prefix: [UInt8], _ rest: any ContentSource) {
+        self.prefix = prefix
+        self.rest = rest
+    }
+
+    func next() async throws -> [[UInt8]] {
+        let pieces = try await rest.next()
+        return hasBegun.exchange(true, ordering: .relaxed) ? pieces : [prefix] + pieces
+    }
+
+    func rewind() {
+        hasBegun.store(false, ordering: .relaxed)
+        rest.rewind()
+    }
+}

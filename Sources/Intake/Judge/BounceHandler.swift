@@ -1,0 +1,18 @@
+package import MailValues
+package import MessageFormat
+
+/// Reads the mail for report addresses, and keeps the suppression list. It is called on the event loop.
+package protocol BounceHandler: MailResponder {
+    /// If false, intake skips the other calls.
+    var isOn: Bool { get }
+
+    /// The reply for a suppressed recipient of outgoing mail, or nil.
+    func refusal(of recipient: Mailbox, sender: ReversePath) -> Reply?
+
+    /// The header fields by which a report about this outgoing message is recognized.
+    ///
+    /// - Parameter signedAuthor: the domain in From, if the node signs the message and it has no CFBL fields yet.
+    func fields(
+        for id: QueueID, sender: ReversePath, soleRecipient: Mailbox?, signedAuthor: () -> Domain?
+    ) -> [AddedField]
+}

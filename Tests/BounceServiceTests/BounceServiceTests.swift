@@ -1,0 +1,174 @@
+import AdminProtocol
+import Bounces
+import FilterValues
+import MailValues
+import MessageFormat
+import QueueEngine
+import Telemetry
+import TestSupport
+import Testing
+
+@testable import BounceService
+
+@Suite("The suppression list")
+struct BounceServiceTests {
+    private let cluster = FakeCluster(members: 2)
+    private let events = EventCollector()
+    private let sender = ReversePath.mailbox(Mailbox(localPart: "news", domain: Domain("from.example")))
+    private let bob = Mailbox(localPart: "Bob", domain: Domain("to.example"))
+
+    private func node(
+        _ index: Int = 0, store: MemoryQueue = MemoryQueue(), loads: Bool = true,
+        _ adjust: (inout BounceSettings) -> Void = { _ in }
+    ) async -> BounceService {
+        var settings = BounceSettings()
+        (settings.suppresses, settings.secrets) = (true, [[1]])
+        adjust(&settings)
+        let service = BounceService(
+            store: store, cluster: cluster[index], events: events, metrics: MetricRegistry(),
+            clock: { [cluster] in cluster.clock.now })
+        service.adopt(settings) { $0.name == "own.example" }
+        if loads { await service.storeWaiting() }
+        return service
+    }
+
+    @discardableResult
+    private func order(
+        _ reason: Suppression.Reason, _ addresses: [String] = ["bob@to.example"], seconds: Int? = nil,
+        on service: BounceService
+    ) async throws -> SuppressionChangeAnswer {
+        cluster.clock.advance(by: .milliseconds(5))
+        return try await service.perform(
+            SuppressionChange(addresses: addresses, reason: "asked", seconds: seconds), reason,
+            by: "operator:0")
+    }
+
+    private func refuses(_ service: BounceService) -> Bool {
+        service.refusal(of: bob, sender: sender)?.code == 550
+    }
+
+    private var newID: QueueID { QueueID(at: cluster.clock.now, entropyHigh: 0, entropyLow: 1) }
+
+    private func bounce(from service: BounceService) -> [UInt8] {
+        let fields = service.fields(for: newID, sender: sender, soleRecipient: bob) { nil }
+        return "From: mailer-daemon@to.example\r\n\r\nUser unknown\r\n".utf8 + fields.flatMap(\.octets)
+    }
+
+    @Test("a bounce that another member reads suppresses the recipient on both, until the entry expires")
+    func report() async throws {
+        let (first, second) = (await node(0), await node(1))
+        #expect(try await second.read(bounce(from: first), hasSender: false, id: newID))
+        await second.sendUnsent()
+        #expect(refuses(first) && refuses(second) && first.refusal(of: bob, sender: .null) == nil)
+        #expect(events.lines.last?.contains(#""class":"invalid-recipient""#) == true)
+        cluster.clock.advance(by: .seconds(180 * 86_400))
+        #expect(!refuses(first))
+        await first.list.dropObsolete(now: cluster.clock.now + .seconds(7200))
+        #expect(first.list.count == 0)
+        #expect(try first.list.entry(for: ListAddress(bob)) == nil)
+    }
+
+    @Test("a report does not undo a later removal, and does not shorten an entry")
+    func replay() async throws {
+        let service = await node()
+        let old = bounce(from: service)
+        try await order(.manual, on: service)
+        _ = try await service.read(old, hasSender: false, id: newID)
+        #expect(try service.list.entry(for: ListAddress(bob))?.reason == .manual)
+        try await order(.removed, on: service)
+        _ = try await service.read(old, hasSender: false, id: newID)
+        #expect(!refuses(service))
+        cluster.clock.advance(by: .seconds(1))
+        _ = try await service.read(bounce(from: service), hasSender: false, id: newID)
+        #expect(refuses(service))
+    }
+
+    @Test("if the store fails, the report is not accepted and nothing changes")
+    func failedWrite() async {
+        let store = MemoryQueue()
+        let service = await node(store: store)
+        store.fail(1, with: .full)
+        await #expect(throws: StoreError.full) {
+            try await service.read(bounce(from: service), hasSender: false, id: newID)
+        }
+        #expect(!refuses(service) && service.list.count == 0)
+    }
+
+    @Test("a refusal suppresses only a dead address in a foreign domain, for the configured senders")
+    func refusals() async {
+        let service = await node { $0.senders = ["from.example"] }
+        let envelope = Envelope(
+            id: newID, acceptedAt: cluster.clock.now, reversePath: sender, recipients: [], sizeOctets: 1,
+            origin: .init(listener: "inside"))
+        let unknown = Reply(550, EnhancedStatus(5, 1, 1), "No")
+        service.refused(bob, of: envelope, with: Reply(550, EnhancedStatus(5, 2, 2), "Full"))
+        service.refused(Mailbox(localPart: "a", domain: Domain("own.example")), of: envelope, with: unknown)
+        await service.storeWaiting()
+        #expect(service.list.count == 0)
+        for _ in 0...BounceService.backlogMost / 1000 { service.refused(bob, of: envelope, with: unknown) }
+        await service.storeWaiting()
+        #expect(refuses(service) && service.refusal(of: bob, sender: .mailbox(bob)) == nil)
+    }
+
+    @Test("the list applies after a restart, also before it is loaded")
+    func restart() async throws {
+        let store = MemoryQueue()
+        try await order(.manual, on: await node(store: store))
+        #expect(refuses(await node(store: store, loads: false)))
+        #expect(refuses(await node(store: store)))
+        #expect(!refuses(await node(store: store) { $0.suppresses = false }))
+    }
+
+    @Test("a member that was down gets additions and removals, in several batches")
+    func catchingUp() async throws {
+        let (first, second) = (await node(0), await node(1))
+        try await order(.manual, on: first)
+        cluster.setAlive(false, member: 1)
+        let long = String(repeating: "x", count: 280)
+        let many = (0..<BounceService.batchOctetsMost / 300).map { "\(long)\($0)@to.example" }
+        #expect(try await order(.manual, many, on: first).unconfirmed == ["node2"])
+        try await order(.removed, on: first)
+        cluster.setAlive(true, member: 1)
+        await first.compareWithMembers()
+        #expect(refuses(second) && !refuses(first))
+        await second.compareWithMembers()
+        #expect(
+            !refuses(second) && second.list.count == many.count && first.list.digests == second.list.digests)
+    }
+
+    @Test("a record that is dated far ahead is ignored")
+    func clockAhead() async {
+        let (first, second) = (await node(0), await node(1))
+        let later = cluster.clock.now + BounceService.clockLeadLongest
+        let entry = Suppression(ListAddress(bob), .manual, at: later, expires: nil, note: "", origin: "")
+        #expect(await first.send([entry.record]).isEmpty)
+        #expect(!refuses(second))
+    }
+
+    @Test("a full list refuses new entries and says so, and a removal makes room")
+    func full() async throws {
+        let service = await node { $0.entriesMost = 1 }
+        try await order(.manual, on: service)
+        await #expect(throws: AdminProblem.self) { try await order(.manual, ["a@to.example"], on: service) }
+        #expect(service.problems.count == 1)
+        try await order(.removed, on: service)
+        #expect(try await order(.manual, ["a@to.example"], on: service).changed == 1)
+        await #expect(throws: AdminProblem.self) {
+            try await order(.manual, ["a@to.example"], seconds: .max, on: service)
+        }
+    }
+
+    @Test("pages list each matching entry once")
+    func pages() async throws {
+        let service = await node()
+        try await order(.manual, (0..<25).map { "u\($0)@to.example" } + ["u@other.example"], on: service)
+        var (seen, cursor) = ([String](), String?.none)
+        repeat {
+            let page = try service.page(
+                matching: "@to.example", reason: "manual", cursor: cursor, limit: "10")
+            seen += page.rows.map(\.address)
+            cursor = page.next
+        } while cursor != nil
+        #expect(seen.count == 25 && Set(seen).count == 25)
+    }
+}

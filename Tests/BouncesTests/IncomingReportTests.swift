@@ -1,0 +1,130 @@
+import MailValues
+import Testing
+
+@testable import Bounces
+
+@Suite("Reports from other hosts")
+struct IncomingReportTests {
+    private static let now = Timestamp(seconds: 1_800_000_000)
+    private static let message = QueueID(at: now, entropyHigh: 1, entropyLow: 2)
+    private static let id = FeedbackID(message: message, recipient: "Bob@to.example").text(secret: [1])
+
+    private func read(_ text: String, hasSender: Bool = false, at now: Timestamp = now) -> IncomingReport? {
+        let octets = text.utf8.flatMap { $0 == 0x0A ? [0x0D, 0x0A] : [$0] }
+        return IncomingReport(octets, hasSender: hasSender, secrets: [[2], [1]], now: now)
+    }
+
+    private func report(_ type: String, _ fields: String, id: String = id) -> String {
+        """
+        Content-Type: multipart/report; report-type=\(type); boundary=b
+
+        --b
+
+        A text for people.
+        --b
+        Content-Type: message/\(type)
+
+        \(fields)
+
+        --b
+        Content-Type: text/rfc822-headers
+
+        X-Bounce-ID: \(id)
+
+        --b--
+
+        """
+    }
+
+    private func bounce(_ rows: (name: String, action: String, status: String)..., id: String = id) -> String
+    {
+        let groups = rows.map {
+            "\n\nFinal-Recipient: rfc822; \($0.name)@to.example\nAction: \($0.action)\nStatus: \($0.status)"
+        }
+        return report("delivery-status", "Reporting-MTA: dns; mx.to.example" + groups.joined(), id: id)
+    }
+
+    @Test("a bounce suppresses only the recipient in the signed id, and only if that address is dead")
+    func bounces() {
+        let found = read(bounce(("eve", "failed", "5.2.2"), ("bob", "failed", "5.1.1")))
+        #expect(found?.proof == FeedbackID(message: Self.message, recipient: "Bob@to.example"))
+        #expect(found?.suppression?.reason == .bounce && found?.reporter == "mx.to.example")
+        #expect(read(bounce(("eve", "failed", "5.1.1"), ("bob", "failed", "5.2.2")))?.suppression == nil)
+        #expect(read(bounce(("bob", "failed", "4.1.1")))?.suppression == nil)
+        #expect(read(bounce(("bob", "delayed", "4.1.1")))?.kind == .notice)
+    }
+
+    @Test("a changed, foreign or old id proves nothing")
+    func forged() {
+        let parts = Self.id.split(separator: ":")
+        let other = FeedbackID(message: Self.message, recipient: "eve@to.example").text(secret: [3])
+        let swapped = [parts[0], parts[1], other.split(separator: ":")[2], parts[3]].joined(separator: ":")
+        for id in ["", other, swapped, String(Self.id.dropLast())] {
+            let found = read(bounce(("bob", "failed", "5.1.1"), id: id))
+            #expect(found != nil && found?.proof == nil && found?.suppression == nil)
+        }
+        #expect(read(bounce(("bob", "failed", "5.1.1")), at: Self.now + FeedbackID.lifetime)?.proof == nil)
+    }
+
+    @Test("an id that several recipients got suppresses nobody")
+    func sharedID() {
+        let id = FeedbackID(message: Self.message, recipient: nil).text(secret: [1])
+        for text in [
+            bounce(("bob", "failed", "5.1.1"), id: id),
+            report("feedback-report", "Feedback-Type: abuse", id: id),
+        ] {
+            #expect(read(text)?.proof?.message == Self.message && read(text)?.suppression == nil)
+        }
+    }
+
+    @Test(
+        "a complaint suppresses, also with a folded id and without the address",
+        arguments: [("Abuse", true), ("fraud", true), ("not-spam", false), ("auth-failure", false)])
+    func feedback(type: String, suppresses: Bool) {
+        let folded = Self.id.prefix(40) + "\n " + Self.id.dropFirst(40)
+        let found = read(
+            report("feedback-report", "Feedback-Type: \(type)", id: String(folded)), hasSender: true)
+        #expect(found?.kind == .feedback(type: type.lowercased(), recipient: nil))
+        #expect((found?.suppression?.reason == .complaint) == suppresses)
+    }
+
+    @Test(
+        "free text is a bounce only if a mail server wrote it, and the returned message does not count",
+        arguments: [
+            (
+                "MAILER-DAEMON@to.example",
+                "<bob@to.example>:\nSorry, no mailbox here by that name. (#5.1.1)", true
+            ),
+            ("Mail Delivery System <x@to.example>", "bob@to.example\n  Unrouteable address", true),
+            ("robot@to.example", "The host said: 550-5.1.1 no", true),
+            ("MAILER-DAEMON@to.example", "Your message is delayed: user unknown", false),
+            ("MAILER-DAEMON@to.example", "It failed.", false),
+            ("bob@to.example", "I am away, and my account is disabled.", false),
+        ])
+    func freeText(from: String, text: String, suppresses: Bool) {
+        let found = read(
+            "From: \(from)\n\n\(text)\n\nReceived: by x\nX-Bounce-ID: \(Self.id)\n\nuser unknown\n")
+        #expect(found?.proof != nil && (found?.suppression != nil) == suppresses)
+    }
+
+    @Test("mail from a person is not a report")
+    func person() {
+        #expect(read("From: bob@to.example\n\nuser unknown 5.1.1 \(Self.id)\n", hasSender: true) == nil)
+    }
+
+    @Test("the octets, the ids and the failures of one report are limited")
+    func limits() throws {
+        let filler = String(repeating: "x\n", count: IncomingReport.octetsMost / 3)
+        #expect(read("\n" + filler + Self.id)?.proof == nil)
+        #expect(
+            read("\n" + String(repeating: "chappe1:", count: FeedbackID.candidatesMost) + Self.id)?.proof
+                == nil)
+        let rows = String(repeating: "\n\nFinal-Recipient: rfc822; a@b\nAction: failed", count: 200)
+        guard case .bounce(let failures) = try #require(read(report("delivery-status", "A: b" + rows))).kind
+        else {
+            Issue.record("not a bounce")
+            return
+        }
+        #expect(failures.count == IncomingReport.failuresMost)
+    }
+}

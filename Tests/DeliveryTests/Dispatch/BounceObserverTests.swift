@@ -1,0 +1,62 @@
+import Bounces
+import MailValues
+import MessageFormat
+import QueueEngine
+import SMTPProtocol
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Delivery
+
+private final class RecordingObserver: BounceObserver {
+    let refusals = Mutex<[String]>([])
+    let classes = Mutex<[BounceClass]>([])
+
+    func owns(_ sender: Mailbox) -> Bool { true }
+    func bounced(_ bounceClass: BounceClass) { classes.withLock { $0.append(bounceClass) } }
+
+    func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
+        AddedField("X-Bounce-ID", recipient.localPart)
+    }
+
+    func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply) {
+        refusals.withLock { $0.append(recipient.localPart) }
+    }
+}
+
+@Suite("Bounces that the node reads itself")
+struct BounceObserverTests {
+    @Test(
+        "a reply counts against a recipient only if it cannot be about another address",
+        arguments: [("RCPT", 2, ["1", "2"]), ("MAIL", 1, []), ("DATA", 1, ["1"]), ("DATA", 2, [])])
+    func refusals(command: String, count: Int, expected: [String]) async {
+        let observer = RecordingObserver()
+        let dialer = ScriptedDialer(answering: { transaction, _, _ in
+            .allRefused(transaction, Reply(550, nil, "user unknown"), command: command)
+        })
+        let fixture = DeliveryFixture(dialer: dialer, bounces: observer)
+        await fixture.run {
+            let id = fixture.accept(to: (1...count).map { "\($0)@single.example" })
+            await fixture.store.until { $0.removed.contains(id) }
+        }
+        #expect(observer.refusals.withLock { $0 } == expected)
+        #expect(observer.classes.withLock { $0 } == Array(repeating: .invalidRecipient, count: count))
+        #expect(fixture.events.lines.contains { $0.contains(#""class":"invalid-recipient""#) })
+        #expect(!fixture.events.lines.contains { $0.contains(#""kind":"dsn""#) })
+    }
+
+    @Test("each VERP copy has the id of its own recipient")
+    func copies() async {
+        let fixture = DeliveryFixture(bounces: RecordingObserver())
+        await fixture.run {
+            let id = fixture.accept(to: ["a@single.example", "b@single.example"], content: "\r\n") {
+                $0.verp = .standard
+            }
+            await fixture.store.until { $0.removed.contains(id) }
+        }
+        let sent = fixture.dialer.deliveries
+        #expect(sent.map(\.content) == ["a", "b"].map { Array("X-Bounce-ID: \($0)\r\n\r\n".utf8) })
+        #expect(sent.allSatisfy { $0.transaction.sizeOctets == $0.content.count })
+    }
+}

@@ -1,0 +1,19 @@
+import Bounces
+import MailValues
+
+/// Reads the input as a report, as a file of addresses, and as records of the suppression list.
+@_cdecl("LLVMFuzzerTestOneInput")
+func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
+    let octets = Array(UnsafeBufferPointer(start: data, count: count))
+    let now = Timestamp(seconds: 1_800_000_000)
+    let report = IncomingReport(octets, hasSender: count % 2 == 0, secrets: [[1]], now: now)
+    precondition(report?.suppression == nil, "a report without a signed id must not suppress")
+    for address in (try? AddressFile(octets))?.addresses ?? [] { _ = ListAddress(address.description)?.key }
+    var index = SuppressionIndex()
+    for record in RecordBatch.records(in: octets[...]) + [octets] {
+        guard let entry = Suppression(record: record) else { continue }
+        index[entry.address.key] = Suppression.Stamp(record: entry.record)
+        _ = index.dropObsolete(inBucket: SuppressionIndex.bucket(of: entry.address.key), now: now)
+    }
+    return 0
+}
