@@ -9,6 +9,8 @@ extension BounceService {
     /// Entries that one request for a page reads.
     static let scannedMost = 100_000
     static let lifetimeDaysMost = 3650
+    /// A script may give a command right after a start, or after the reload that turns the list on.
+    private static let loadWaitLongest = Duration.seconds(30)
 
     package var operations: [AdminOperation] {
         [
@@ -33,6 +35,8 @@ extension BounceService {
                     .refused, "the suppression list is off",
                     advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
             }
+            let end = ContinuousClock.now + Self.loadWaitLongest
+            while !self.list.isLoaded, .now < end { try await Task.sleep(for: .milliseconds(50)) }
             guard self.list.isLoaded else {
                 throw AdminProblem(
                     .unavailable, "the node is still reading the suppression list", advice: "try again")

@@ -26,6 +26,7 @@ package final class BounceService: Sendable {
     static let backlogMost = 10_000
     private static let roundInterval = Duration.milliseconds(250)
     private static let roundsPerComparison = 20
+    private static let restPerComparison = 4
     private static let fullShownFor = Duration.seconds(3600)
 
     let list: SuppressionList
@@ -110,7 +111,9 @@ package final class BounceService: Sendable {
             group.addTask { while await self.nextRound() { await self.sendUnsent() } }
             group.addTask(executorPreference: DiskExecutor.shared) {
                 while await self.nextRound(after: Self.roundsPerComparison) {
-                    await self.compareWithMembers()
+                    let took = await ContinuousClock().measure { await self.compareWithMembers() }
+                    // A full list never becomes equal to the others, and must not keep the disks busy.
+                    try? await Task.sleep(for: took * Self.restPerComparison)
                 }
             }
         }

@@ -28,6 +28,9 @@ package struct Suppression: Sendable, Equatable {
         origin: String
     ) {
         func shortened(_ text: String) -> String {
+            if text.utf8.count <= Self.textOctetsLongest, !text.utf8.contains(where: { $0 < 0x20 }) {
+                return text
+            }
             var scalars = text.unicodeScalars.prefix(Self.textOctetsLongest).filter { $0.value >= 0x20 }
             while String(scalars).utf8.count > Self.textOctetsLongest { scalars.removeLast() }
             return String(scalars)
@@ -42,7 +45,7 @@ package struct Suppression: Sendable, Equatable {
 
     package func applies(at now: Timestamp) -> Bool { reason != .removed && expires.map { $0 > now } ?? true }
 
-    /// The reason, two times, and then three texts that end with LF. A later version may append more.
+    /// The reason, two times, and then three texts that end with LF.
     package var record: [UInt8] {
         [reason.number] + UInt64(clamping: changedAt.milliseconds).bigEndianOctets
             + UInt64(clamping: expires?.milliseconds ?? 0).bigEndianOctets
