@@ -88,6 +88,8 @@ let engines: [Target] = [
     library(2, "TransportSecurity", on: ["MailValues", "DNSRecords"]),
     // Classes of bounces, reports from other hosts, entries of the suppression list
     library(2, "Bounces", on: ["MailValues", "MessageFormat", "Cryptography", "AdminProtocol"]),
+    // Requests of the HTTP injection API, and the messages that they describe
+    library(2, "Injection", on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography"]),
     // Options and input of `sendmail`
     library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
     // Admission, failure detection, gossip
@@ -220,6 +222,7 @@ let services: [Target] = [
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
+            "Injection",
             yams,
         ]),
     // Moving a queue between running nodes
@@ -244,6 +247,8 @@ let services: [Target] = [
             "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
             "QueueEngine", "Intake", "Delivery", "HostSystem",
         ]),
+    // From an HTTP request to intake
+    library(6, "InjectService", on: ["MailValues", "SMTPProtocol", "Injection", "SMTPTransport"]),
     // The running filter
     library(
         7, "FilterService",
@@ -294,7 +299,7 @@ let node: [Target] = [
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
-            "BounceService", nioCore,
+            "BounceService", "InjectService", nioCore,
         ])
 ]
 
@@ -371,6 +376,7 @@ let suites: [Target] = [
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
     tests("TransportSecurityTests", on: ["TransportSecurity", "TestSupport"]),
     tests("BouncesTests", on: ["Bounces"]),
+    tests("InjectionTests", on: ["Injection"]),
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
@@ -406,6 +412,7 @@ let suites: [Target] = [
     tests("LimitSimulationTests", on: ["LimitSimulation"]),
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("BounceServiceTests", on: ["BounceService", "TestSupport"]),
+    tests("InjectServiceTests", on: ["InjectService"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
     tests("CoordinationTests", on: ["Coordination"]),

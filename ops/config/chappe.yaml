@@ -43,6 +43,7 @@ group: chappe                      # [restart]
 listeners:                         # [restart if a listener is added, removed or renamed]
   - name: mx                       # name in logs; default: the kind
     kind: mx                       # mx, submission or inside [required]
+    protocol: smtp                 # smtp, or http for the injection API (runbooks/inject.md) [restart]
     address: ["0.0.0.0:25", "[::]:25"] # one or several; IPv6 addresses need quotes [required] [restart]
     #tls: starttls                 # none, starttls or implicit; default: starttls if there is a certificate [restart]
     require-tls: false             # refuse mail without TLS; default: true for submission and implicit TLS
@@ -135,6 +136,9 @@ authentication:
   # Account file, written by `chappe account add`; mode 0600. It must exist, and the Debian package creates an empty
   # one. Without this setting there are no accounts.
   accounts: accounts               # [example] default: not set
+
+  # File with an account and a token per line, for HTTP listeners; mode 0600. See runbooks/inject.md.
+  #tokens: tokens
 
   # SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate.
   mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN, LOGIN] # [restart if -PLUS is added or removed]

@@ -5,10 +5,16 @@ internal import SMTPProtocol
 package final class AccountTable: Sendable {
     private let accounts: [PreparedName: Account]
     private let certificates: CertificateAccounts
+    /// Account names by the SHA-256 digests of their tokens.
+    private let tokens: [[UInt8]: String]
     /// What most accounts cost, so that a made-up name costs the same.
     private let usualIterations: Int
 
-    package init(_ accounts: [Account] = [], certificates: CertificateAccounts = CertificateAccounts()) {
+    package init(
+        _ accounts: [Account] = [], certificates: CertificateAccounts = CertificateAccounts(),
+        tokens: [[UInt8]: String] = [:]
+    ) {
+        self.tokens = tokens
         self.accounts = Dictionary(accounts.map { ($0.name, $0) }) { first, _ in first }
         self.certificates = certificates
         let costs = Dictionary(accounts.map { ($0.verifier.iterations, 1) }, uniquingKeysWith: +)
@@ -24,6 +30,11 @@ package final class AccountTable: Sendable {
     func verifier(for name: PreparedName, secret: [UInt8]) -> ScramVerifier {
         accounts[name]?.verifier
             ?? ScramVerifier(decoyFor: name.text, secret: secret, iterations: usualIterations)
+    }
+
+    /// A token ends with its account.
+    func account(forToken token: [UInt8]) -> String? {
+        tokens[SHA256.digest(of: token)].flatMap { PreparedName($0) }.flatMap { accounts[$0]?.name.text }
     }
 
     func account(for tls: TLSFacts) -> String? {

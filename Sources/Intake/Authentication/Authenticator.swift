@@ -107,6 +107,10 @@ package final class Authenticator: Sendable {
         case "SCRAM-SHA-256": session.state = .awaitingScramFirst(isPlus: false)
         case "SCRAM-SHA-256-PLUS": session.state = .awaitingScramFirst(isPlus: true)
         case "EXTERNAL": session.state = .awaitingExternal
+        // Only the injection API uses it. SMTP sessions do not offer it.
+        case "BEARER":
+            return accounts.account(forToken: initial ?? []).map { .authenticated(account: $0) }
+                ?? AuthenticationReplies.wrong
         default: return AuthenticationReplies.unknownMechanism
         }
         if let initial { return respond(initial, &session, facts, now, later) }

@@ -5,6 +5,7 @@ package import DNSResolution
 package import Delivery
 import FilterValues
 import HostSystem
+import Injection
 package import Intake
 import MailAuthentication
 import MailValues
@@ -45,6 +46,7 @@ package struct NodePlan: Sendable {
         RuleConfiguration.check(reader)
         FilterConfiguration.checkThresholds(reader)
         let accounts = Self.accounts(reader)
+        let tokens = Self.tokens(reader, accounts)
         let listeners = Self.listeners(reader)
         let delivery = Self.delivery(reader)
         let clientTLS = Self.clientTLS(reader)
@@ -61,7 +63,8 @@ package struct NodePlan: Sendable {
         var ownDomains = DomainTable<Bool>()
         for domain in configuration.relay.relayDomains { ownDomains.insert(true, for: domain.pattern) }
         self.delivery.isOwnDomain = { [ownDomains] in ownDomains.value(for: $0) != nil }
-        self.accounts = AccountTable(accounts, certificates: Self.certificateAccounts(configuration))
+        self.accounts = AccountTable(
+            accounts, certificates: Self.certificateAccounts(configuration), tokens: tokens)
         self.clientTLS = clientTLS
         warnings = reader.problems.inOrder
     }
@@ -89,6 +92,22 @@ package struct NodePlan: Sendable {
         guard let path = reader.configuration.authentication.accountsFile else { return [] }
         return reader.take("authentication.accounts", file: path) { try AccountStore(path: path).load() }
             ?? []
+    }
+
+    private static func tokens(_ reader: PlanReader, _ accounts: [Account]) -> [[UInt8]: String] {
+        let setting = "authentication.tokens"
+        guard let path = reader.configuration.authentication.tokensFile,
+            let file = reader.take(
+                setting, file: path, { try TokenFile(try TextFile.read(path, isSecret: true)) })
+        else { return [:] }
+        // The names are not shown, because a line may have its token first.
+        if !Set(file.accounts.values).isSubset(of: accounts.map(\.name.text)) {
+            reader.note(
+                .warning, setting,
+                "\(path) names an account that does not exist, so its token is refused; see `chappe account ls`"
+            )
+        }
+        return file.accounts
     }
 
     /// Accounts for AUTH EXTERNAL, one for each certificate that may relay. Such an account may use any

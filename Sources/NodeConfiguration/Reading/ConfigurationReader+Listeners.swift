@@ -23,6 +23,7 @@ extension ConfigurationReader {
                 checkLoops(to: endpoint, listener)
             }
             checkTLS(listener, section, configuration.tls)
+            if listener.isHTTP { checkHTTP(listener, section) }
             checkProxies(listener, section)
             if listener.oldestTLS == .v10 {
                 checkWeakness("min-tls", "TLS 1.0", listener, section, configuration.relay)
@@ -75,6 +76,20 @@ extension ConfigurationReader {
         }
     }
 
+    /// Each request carries a token or a password.
+    private func checkHTTP(_ listener: ListenerConfiguration, _ section: Section) {
+        if listener.kind != .submission || !listener.offersAuthentication {
+            section.error("protocol", "http needs `kind: submission`, with authentication")
+        }
+        if listener.tls == .startTLS { section.error("tls", "must be `implicit` or `none` for HTTP") }
+        if listener.tls == .none, !listener.endpoints.allSatisfy(\.address.isLocalhost) {
+            section.error(
+                "address",
+                "would receive tokens unencrypted; use 127.0.0.1, or `tls: implicit` with a certificate in `tls.certificates`"
+            )
+        }
+    }
+
     private static func remedy(withoutTLS tls: TLSConfiguration) -> String {
         tls.certificates.isEmpty ? "add a certificate to `tls.certificates`" : "set `tls: starttls`"
     }
@@ -105,7 +120,7 @@ extension ConfigurationReader {
                 at: section.place(of: "authentication"),
                 "\(listener.label) offers AUTH, but there are no accounts; set `authentication.accounts`")
         }
-        if listener.tls == .none, !listener.allowsClearAuthentication {
+        if listener.tls == .none, !listener.allowsClearAuthentication, !listener.isHTTP {
             problems.warning(
                 at: section.place,
                 "\(listener.label) has no TLS, so nobody can log in; "

@@ -1,6 +1,7 @@
 /// How clients log in.
 package struct AuthenticationConfiguration: Sendable, Equatable {
     package var accountsFile: String?
+    var tokensFile: String?
     package var mechanisms = ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
     package init() {}
 
@@ -18,6 +19,10 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
                 Account file, written by `chappe account add`; mode 0600. It must exist, and the Debian package \
                 creates an empty one. Without this setting there are no accounts.
                 """, .preset("accounts"), .comparedByContent)
+            Setting(
+                "tokens", optional: \.tokensFile, .file(isSecret: true),
+                "File with an account and a token per line, for HTTP listeners; mode 0600. See runbooks/inject.md.",
+                .example("tokens"), .comparedByContent)
             Setting<Self>(
                 "mechanisms", list: \.mechanisms, mechanism,
                 "SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate.",

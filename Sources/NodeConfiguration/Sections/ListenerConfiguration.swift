@@ -14,6 +14,8 @@ package struct ListenerConfiguration: Sendable {
     package var name: ListenerName
     package var endpoints: [SocketEndpoint]
     package var kind: ClientIdentity.ListenerKind
+    /// It serves the injection API instead of SMTP.
+    package var isHTTP = false
     package var tls: SessionOptions.TLSMode
     package var requiresTLS = false
     package var oldestTLS = OldestTLS.v12
@@ -69,6 +71,11 @@ extension ListenerConfiguration {
                     "write `mx` (internet), `submission` (users who log in) or `inside` (own networks)"),
                 .shownBefore("address"))
             Setting<Self>(step: { $1 = Self(kind: $1.kind, in: configuration) })
+            Setting(
+                "protocol", \.isHTTP, .words(["smtp": false, "http": true]),
+                "smtp, or http for the injection API (runbooks/inject.md)", .needsRestart,
+                .shownBefore("address"))
+            Setting<Self>(step: { if $1.isHTTP, $1.tls == .startTLS { $1.tls = .implicit } })
             Setting("name", \.name, .shortName, "name in logs; default: the kind")
             Setting<Self>(
                 "address", list: \.endpoints, .endpoint(), "one or several; IPv6 addresses need quotes",

@@ -246,7 +246,7 @@ extension RelayNode: AdminBackend, HealthSource {
     package func selftestFacts() async throws(AdminProblem) -> SelftestFacts {
         let inForce = inForce.withLock { $0 }
         let configuration = inForce.plan.configuration
-        let listeners = configuration.listeners.flatMap { listener in
+        let listeners = configuration.listeners.filter { !$0.isHTTP }.flatMap { listener in
             listener.endpoints.map { endpoint in
                 SelftestFacts.Listener(
                     name: listener.name, host: endpoint.address.description, port: Int(endpoint.port),

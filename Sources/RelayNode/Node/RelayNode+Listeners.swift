@@ -1,4 +1,5 @@
 import HostSystem
+import InjectService
 import MailValues
 import NodeConfiguration
 import SMTPProtocol
@@ -12,6 +13,11 @@ extension RelayNode {
             let name = configuration.name
             var settings = SMTPListenerSettings(name: name, receivers: intake) { [self] _ in
                 session(for: name)
+            }
+            if configuration.isHTTP {
+                settings.stream = { [self] in
+                    await injection.serve($0, listener: name, limits: session(for: name).limits)
+                }
             }
             settings.tls = certificates[name]
             settings.tlsUse = configuration.tls == .implicit ? .implicit : .onDemand

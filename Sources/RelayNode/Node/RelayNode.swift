@@ -11,6 +11,7 @@ import EventRecording
 import FilterService
 import Glibc
 package import HostSystem
+import InjectService
 import Intake
 import MailValues
 import NIOCore
@@ -62,6 +63,7 @@ package final class RelayNode: Sendable {
     let bounces: BounceService
     let sourceWatch: SourceWatch
     let intake: IntakeFlow
+    let injection: InjectService
     let campaignWatch: CampaignWatch
     let authenticator: Authenticator
     let server: SMTPServer
@@ -224,6 +226,7 @@ package final class RelayNode: Sendable {
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine, bounces: bounces,
             clock: { WallClock.now() })
+        injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }

@@ -32,8 +32,7 @@ final class ProxyHeaderHandler: ConnectionHandler {
             connection.close()
         case .header(let header, let length):
             let rest = input[length...]
-            ServerHandler(connection, facts: facts(from: header), listener: listener).start(
-                hasInput: !rest.isEmpty)
+            listener.start(connection, facts: facts(from: header), hasInput: !rest.isEmpty)
             if !rest.isEmpty { rest.withUnsafeBytes(connection.process) }
         }
     }

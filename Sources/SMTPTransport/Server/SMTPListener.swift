@@ -27,6 +27,8 @@ package struct SMTPListenerSettings: Sendable {
     /// The session settings for a client; asked once a session, and again after XCLIENT by the machine
     /// itself.
     package var session: @Sendable (ConnectionFacts) -> SessionSettings
+    /// If set, it serves each connection instead of an SMTP session.
+    package var stream: (@Sendable (any ClientStream) async -> Void)?
 
     package init(
         name: ListenerName, receivers: any MailReceiverFactory,
@@ -63,6 +65,15 @@ final class ListenerContext: Sendable {
         self.settings = settings
         self.registry = registry
         self.clock = clock
+    }
+
+    /// - Parameter hasInput: the caller has read octets of the client already, and passes them on next.
+    func start(_ connection: Connection, facts: ConnectionFacts, hasInput: Bool = false) {
+        if let serve = settings.stream {
+            StreamHandler(connection, facts: facts, listener: self).start(serve)
+        } else {
+            ServerHandler(connection, facts: facts, listener: self).start(hasInput: hasInput)
+        }
     }
 }
 

@@ -44,7 +44,7 @@ package final class SMTPServer: Sendable {
         if listener.settings.proxyPeers.contains(client.address) {
             ProxyHeaderHandler(connection, facts: facts, listener: listener).start()
         } else {
-            ServerHandler(connection, facts: facts, listener: listener).start()
+            listener.start(connection, facts: facts)
         }
     }
 

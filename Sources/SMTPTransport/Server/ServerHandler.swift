@@ -4,7 +4,7 @@ import SMTPProtocol
 /// Drives one `ServerSession`: feeds it the input, and performs its actions in order.
 ///
 /// It makes no SMTP decisions. It pauses reading while the session or the receiver cannot accept more.
-final class ServerHandler: ConnectionHandler, AnswerTaker, @unchecked Sendable {
+final class ServerHandler: ConnectionHandler, AnswerTaker, OpenSession, @unchecked Sendable {
     // @unchecked: the variables are used only on `lane`, as `AnswerTaker` requires.
 
     private static let outputOctetsKept = 1024

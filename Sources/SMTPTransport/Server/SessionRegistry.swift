@@ -1,10 +1,17 @@
 import MailValues
 import Synchronization
 
+/// A client's connection, as a stop or a drain sees it. The functions are called on `lane`.
+protocol OpenSession: AnyObject, Sendable {
+    var lane: any Lane { get }
+    func drain()
+    func cut()
+}
+
 /// All sessions that are open, so that a stop can reach each one and wait for the last.
 final class SessionRegistry: Sendable {
     private struct State {
-        var sessions: [ObjectIdentifier: ServerHandler] = [:]
+        var sessions: [ObjectIdentifier: any OpenSession] = [:]
         var isDraining = false
         var waiters: [CheckedContinuation<Void, Never>] = []
     }
@@ -13,7 +20,7 @@ final class SessionRegistry: Sendable {
 
     var count: Int { state.withLock { $0.sessions.count } }
 
-    func add(_ session: ServerHandler) {
+    func add(_ session: any OpenSession) {
         let isDraining = state.withLock {
             $0.sessions[ObjectIdentifier(session)] = session
             return $0.isDraining
@@ -21,7 +28,7 @@ final class SessionRegistry: Sendable {
         if isDraining { session.lane.run { session.drain() } }
     }
 
-    func remove(_ session: ServerHandler) {
+    func remove(_ session: any OpenSession) {
         let waiters = state.withLock { state -> [CheckedContinuation<Void, Never>] in
             state.sessions[ObjectIdentifier(session)] = nil
             guard state.sessions.isEmpty else { return [] }

@@ -52,6 +52,8 @@ final class Connection {
 
     var isWritable: Bool { isOpen && sendError == nil && unsent.count < Self.unsentOctetsLimit }
 
+    var hasUnsentOutput: Bool { !unsent.isEmpty }
+
     var hasUnreadInput: Bool {
         var octet: UInt8 = 0
         return isOpen && recv(descriptor, &octet, 1, CInt(MSG_PEEK)) > 0

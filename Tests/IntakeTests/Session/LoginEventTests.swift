@@ -23,15 +23,23 @@ struct LoginEventTests {
 
     private static func accounts() throws -> AccountTable {
         let verifier = ScramVerifier(password: Array("open sesame".utf8), salt: [1, 2, 3], iterations: 4_096)
-        return AccountTable([
-            Account(name: try #require(PreparedName("anna")), verifier: verifier, senders: ["*"])
-        ])
+        return AccountTable(
+            [
+                Account(name: try #require(PreparedName("anna")), verifier: verifier, senders: ["*"])
+            ],
+            tokens: Dictionary(
+                uniqueKeysWithValues: ["anna", "gone"].map {
+                    (SHA256.digest(of: Array("sesame of \($0)".utf8)), $0)
+                }))
     }
 
     @Test(
         "says for which account it was, as the client called itself, and never what else it said",
         arguments: [
             Case("right", #""outcome":"accepted","account":"anna"}"#, "PLAIN", "\0anna\0open sesame"),
+            Case("a token", #""outcome":"accepted","account":"anna"}"#, "BEARER", "sesame of anna"),
+            Case("a wrong token", #""outcome":"refused","reply":"535 "#, "BEARER", "sesame"),
+            Case("a removed account", #""outcome":"refused","reply":"535 "#, "BEARER", "sesame of gone"),
             Case("wrong", #""outcome":"refused","account":"anna","reply":"535 "#, "PLAIN", "\0anna\0sesame"),
             Case(
                 "nobody's", #""outcome":"refused","account":"bert","reply":"535 "#, "LOGIN", nil, "bert",
