@@ -52,7 +52,7 @@ final class GrantKeeper: Sendable {
         return .init(
             .degraded, "etcd cannot be used, so mail to providers with limits waits: \(outage.causes)",
             advice:
-                "check `etcdctl endpoint health` and the section `etcd`; other mail is not affected (runbook pace.md)"
+                "check etcd, its gRPC gateway and the section `etcd`; other mail is not affected (runbook pace.md)"
         )
     }
 
@@ -67,6 +67,8 @@ final class GrantKeeper: Sendable {
             process: process, node: seams.name, linger: settings.linger, formerLease: formerLease)
         repeat { round(&machine, &client) } while pause()
         WorkerThread.nap(Pacer.closingTime)
+        // Reports the last messages. Otherwise all reserved tokens would count as used.
+        round(&machine, &client)
         if let lease = machine.lease { _ = client.send(.revokeLease(lease)) }
     }
 
@@ -74,7 +76,7 @@ final class GrantKeeper: Sendable {
         let lease = machine.lease
         var last: GrantMachine.Answer?
         machine.begin(seams.dispatcher.takeDemands(), at: time)
-        while !isStopping.load(ordering: .acquiring), let request = machine.next(now: seams.clock.now) {
+        while let request = machine.next(now: seams.clock.now) {
             let answer = client.send(request)
             machine.handle(answer, at: time)
             seams.dispatcher.apply(machine.takeUpdate())

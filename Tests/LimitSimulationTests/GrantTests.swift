@@ -129,6 +129,53 @@ struct GrantTests {
         #expect(bench.burst(1) == 10)
     }
 
+    @Test("two nodes that need a token of each meter both get to send")
+    func bothMeters() {
+        var limits = PaceLimits(rates: [Rate(1, milliseconds: 1000)])
+        limits.connectionRates = [Rate(1, milliseconds: 10_000)]
+        for _ in 0..<2 { bench.add(limits) }
+        var sent = [0, 0]
+        for _ in 0..<600 {
+            bench.round([9, 9])
+            for index in sent.indices
+            where bench.pacers[index].wait(for: Bench.standard, now: bench.now) == nil {
+                if !bench.pacers[index].isConnected(Bench.standard) {
+                    guard bench.pacers[index].waitToConnect(for: Bench.standard, now: bench.now) == nil else {
+                        continue
+                    }
+                    bench.pacers[index].connecting(Bench.standard, now: bench.now)
+                }
+                sent[index] += bench.burst(index)
+            }
+        }
+        #expect(sent.allSatisfy { $0 >= 5 }, "\(sent)")
+    }
+
+    @Test("a node that has used most of a daily rate still gets its part of the rate per second")
+    func twoPeriods() {
+        for _ in 0..<2 {
+            bench.add(PaceLimits(rates: [Rate(20, milliseconds: 1000), Rate(1000, milliseconds: Rate.day)]))
+        }
+        var sent = [0, 0]
+        for number in 0..<600 {
+            if number == 500 { sent = [0, 0] }
+            bench.round([30, number < 500 ? 0 : 30])
+            sent = sent.indices.map { sent[$0] + bench.burst($0) }
+        }
+        #expect(sent.allSatisfy { $0 >= 40 }, "\(sent)")
+    }
+
+    @Test("a node that stops gives its unused tokens back")
+    func stop() {
+        for _ in 0..<2 { bench.add(PaceLimits(rates: [Rate(10, milliseconds: Rate.day)])) }
+        bench.round([99, nil])
+        bench.pacers[0].sent(Bench.standard, now: bench.now)
+        bench.pacers[0].dropTokens()
+        bench.round([0, nil])
+        bench.round([nil, 99], after: .seconds(60))
+        #expect(bench.burst(1) == 9)
+    }
+
     @Test("without mail, no record stays in etcd")
     func tidy() {
         bench.add(PaceLimits(connections: 2, rates: [Rate(5, milliseconds: 1000)]))

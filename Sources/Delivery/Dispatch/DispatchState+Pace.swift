@@ -211,7 +211,11 @@ extension DispatchState {
                 continue
             }
             let oldestFirst = all.sorted { workers[$0].startedAt < workers[$1].startedAt }
-            for worker in oldestFirst.dropFirst(limit) { retire(worker, &effects) }
+            for worker in oldestFirst.dropFirst(limit) {
+                // It may send one message first, or a host that greets more slowly than a turn lasts would get none.
+                if case .opening = workers[worker].phase { continue }
+                retire(worker, &effects)
+            }
             guard all.count == limit, firstWaiting(for: key, now: now) != nil else { continue }
             let spare = oldestFirst.first { worker in
                 switch workers[worker].phase {

@@ -39,7 +39,10 @@ extension Dispatcher {
     package func takeDemands() -> [PaceKey: Demand] {
         let (now, mayDeliver) = (seams.clock.now, mayDeliver)
         return state.withLock { state in
-            let ready = mayDeliver && state.pacer.isActive ? state.paceLoads.mapValues(\.ready) : [:]
+            if state.isStopping { state.pacer.dropTokens() }
+            let ready =
+                mayDeliver && !state.isStopping && state.pacer.isActive
+                ? state.paceLoads.mapValues(\.ready) : [:]
             return state.pacer.takeDemands(ready: ready, now: now)
         }
     }

@@ -43,6 +43,8 @@ package struct GrantMachine: Sendable {
     static let keysPerRequest = 24
     static let renewalInterval = Duration.seconds(1)
     static let shortLeaseSeconds = 5
+    /// Records without mail are still read this often, because etcd may have been restored from a snapshot.
+    static let quietLongest = Duration.seconds(60)
 
     private struct Lease: Sendable {
         let seconds: Int
@@ -55,8 +57,10 @@ package struct GrantMachine: Sendable {
         var demand = Demand()
         var turns = ConnectionTurns()
         var account = RateAccount()
-        /// Its last round had no mail and wrote nothing.
-        var isQuiet = false
+        /// Set if its last round had no mail and wrote nothing.
+        var quietUntil: Timestamp?
+        /// What delivery has got, without the tokens.
+        var reported: Grant?
     }
 
     private enum Step: Sendable {
@@ -96,8 +100,10 @@ package struct GrantMachine: Sendable {
             lanes[key, default: Lane(folder: GrantView.folder(of: key))].demand = demand
             lanes[key]?.account.note(demand, at: time)
         }
-        due = lanes.lazy.filter { !$1.isQuiet || $1.demand.isActive || $1.account.isOver(at: time) }
-            .map { (key: $0, folder: $1.folder) }.sorted { $0.folder < $1.folder }
+        due = lanes.lazy.filter {
+            $1.quietUntil ?? time.now <= time.now || $1.demand.isActive || $1.account.isOver(at: time)
+        }
+        .map { (key: $0, folder: $1.folder) }.sorted { $0.folder < $1.folder }
         (step, hasFailed) = (nil, false)
     }
 
@@ -168,8 +174,9 @@ package struct GrantMachine: Sendable {
         for index in writes.indices where writes[index].kind != .rates {
             writes[index].lease = (writes[index].kind == .connections ? long.id : short.id) ?? 0
         }
-        lane.isQuiet = writes.isEmpty && !lane.demand.isActive && lane.turns.allowed == 0
-        if lane.isQuiet, !view.hasOwnRecord, lane.account.isOver(at: time) {
+        let isQuiet = writes.isEmpty && !lane.demand.isActive && lane.turns.allowed == 0
+        lane.quietUntil = isQuiet ? time.now + Self.quietLongest : nil
+        if isQuiet, !view.hasOwnRecord, lane.account.isOver(at: time) {
             update.ended.append(key)
             return []
         }
@@ -189,10 +196,13 @@ package struct GrantMachine: Sendable {
 
     private mutating func report(_ key: PaceKey) {
         guard let tokens = lanes[key]?.account.takeTokens(), let lane = lanes[key] else { return }
-        var grant = update.changed[key] ?? Grant()
-        (grant.connections, grant.holders) = (lane.turns.allowed, lane.turns.holders)
-        grant.exhausted = lane.account.exhausted
-        if tokens != Metered(Grant.Tokens()) { grant.tokens = tokens }
+        var grant = Grant(
+            connections: lane.turns.allowed, exhausted: lane.account.exhausted, holders: lane.turns.holders)
+        let hasTokens = tokens != Metered(Grant.Tokens())
+        // Delivery looks at all its sites for each update.
+        guard hasTokens || grant != lane.reported else { return }
+        lanes[key]?.reported = grant
+        grant.tokens = hasTokens ? tokens : update.changed[key]?.tokens ?? tokens
         update.changed[key] = grant
     }
 }

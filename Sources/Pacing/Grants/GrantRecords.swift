@@ -26,6 +26,7 @@ struct GrantView: Sendable {
         case rates
         /// Empty, and bound to the short lease. The process wants more than it has.
         case waitsForConnection = "waits-for-connection"
+        /// The same, with the rates that it waits for: `METER/PERIOD …`.
         case waitsForRate = "waits-for-rate"
     }
 

@@ -78,6 +78,11 @@ extension Pacer {
         return demands
     }
 
+    /// The next demands give the unused tokens back.
+    package mutating func dropTokens() {
+        for key in grants.keys { for meter in Meter.allCases { grants[key]?.tokens[meter].count = 0 } }
+    }
+
     package mutating func apply(_ update: GrantUpdate) {
         for (key, var grant) in update.changed {
             for meter in Meter.allCases {

@@ -8,6 +8,8 @@ struct RateAccount: Sendable {
     static let tokenLife = Duration.seconds(2)
     /// For one reservation.
     static let tokensMost = 512
+    /// If its tokens have expired unused, a process leaves them to the waiting ones for this long.
+    static let rest = Duration.milliseconds(500)
     /// The record of another process is deleted this long after it has stopped counting.
     static let recordKept = Duration.seconds(3600)
 
@@ -18,6 +20,9 @@ struct RateAccount: Sendable {
     /// What delivery gets if the last write succeeds.
     private var asked = Metered<Reservation?>(nil)
     private var granted = Metered(Grant.Tokens())
+    private var restUntil = Metered(Timestamp(milliseconds: 0))
+    /// The rates that allowed fewer tokens than the last round wanted, as `name(of:)` writes them.
+    private var shortRates: [String] = []
 
     private struct Reservation: Sendable, Equatable {
         var tokens: Grant.Tokens
@@ -47,14 +52,25 @@ struct RateAccount: Sendable {
         _ demand: Demand, _ view: GrantView, connections: Int?, at time: GrantTime
     ) -> [GrantWrite?] {
         // Most processes only wait for a connection, and need not read the counts of the others.
-        let others = connections == 0 ? [:] : view.others(.rates).mapValues { RateUse($0.value) }
-        let rivalCount = view.others(.waitsForRate).count
-        var (use, isShort) = (RateUse(), false)
-        for meter in Meter.allCases {
-            let wanted = Self.wanted(meter, demand, connections: connections)
+        let isConnected = connections != 0 || demand.openCount > 0
+        let others = isConnected ? view.others(.rates).mapValues { RateUse($0.value) } : [:]
+        let rivals = view.others(.waitsForRate).values.flatMap {
+            StoredWord.lines($0.value).joined().map(\.text)
+        }
+        var use = RateUse()
+        var wanted =
+            isConnected && demand.openCount < connections ?? .max
+            ? min(demand.readyCount, demand.openCount + 1) : 0
+        shortRates = []
+        for meter in [Meter.openings, .messages] {
             let lines = others.values.flatMap(\.lines).filter { $0.meter == meter }
-            let reserved = reserve(wanted, meter, demand, beside: lines, rivalCount: rivalCount, at: time)
-            isShort = isShort || reserved < wanted
+            let reserved = reserve(wanted, meter, demand, beside: lines, rivals: rivals, at: time)
+            // Two processes would wait for each other if one had the last token of each meter.
+            let maySend =
+                isConnected && (demand.openCount > 0 || reserved > 0 || demand.limits.connectionRates.isEmpty)
+            wanted =
+                maySend && demand.readyCount > 0
+                ? min(demand.readyCount + demand.tokens[.messages].usedCount, Self.tokensMost) : 0
             let until = reserved == 0 ? 0 : asked[meter]?.wallEnd ?? reservedUntil[meter]
             use.lines += demand.limits[meter].map { rate in
                 RateUse.Line(
@@ -65,7 +81,8 @@ struct RateAccount: Sendable {
         }
         return [
             view.write(.rates, use.value, gains: asked != Metered(nil)),
-            view.write(.waitsForRate, isShort ? [] : nil),
+            view.write(
+                .waitsForRate, shortRates.isEmpty ? nil : Array(shortRates.joined(separator: " ").utf8)),
             Self.removal(of: others, view, at: time),
         ]
     }
@@ -79,44 +96,58 @@ struct RateAccount: Sendable {
 
     mutating func takeTokens() -> Metered<Grant.Tokens> { exchange(&granted, with: Metered(Grant.Tokens())) }
 
-    private static func wanted(_ meter: Meter, _ demand: Demand, connections: Int?) -> Int {
-        guard connections != 0, !demand.limits[meter].isEmpty else { return 0 }
-        switch meter {
-        case .messages: return min(demand.readyCount + demand.tokens[meter].usedCount, tokensMost)
-        case .openings: return min(demand.readyCount, demand.openCount + 1)
-        }
+    private static func name(of rate: Rate, _ meter: Meter) -> String {
+        "\(meter.rawValue)/\(rate.milliseconds)"
     }
 
     /// Returns the tokens that delivery has after a successful write.
+    ///
+    /// - Parameter rivals: The rates that other processes wait for, each once for each process.
     private mutating func reserve(
-        _ wanted: Int, _ meter: Meter, _ demand: Demand, beside others: [RateUse.Line], rivalCount: Int,
+        _ wanted: Int, _ meter: Meter, _ demand: Demand, beside others: [RateUse.Line], rivals: [String],
         at time: GrantTime
     ) -> Int {
-        let (left, wall) = (demand.tokens[meter], time.wall(time.now))
-        var possible = wanted
+        let left = demand.tokens[meter]
         (asked[meter], exhausted[meter]) = (nil, exhausted[meter].flatMap { $0.until > time.now ? $0 : nil })
-        guard wanted > 0 else { return left.count }
+        guard wanted > 0, !demand.limits[meter].isEmpty else { return left.count }
         exhausted[meter] = nil
+        var possible = wanted
         for rate in demand.limits[meter] {
-            let own = counts[meter][rate] ?? SlidingCount(period: rate.milliseconds)
-            let all = Total(
-                own, others.filter { $0.count.period == rate.milliseconds }, limit: rate.count, now: wall)
-            let fair = (all.limit + rivalCount) / (rivalCount + 1)
-            possible = min(
-                possible, all.limit - all.used.count(at: wall) - all.reserved, fair - own.count(at: wall))
-            if let end = all.used.freeAt(limit: all.limit, now: wall) {
-                let wait = PaceWait(until: time.now + .milliseconds(end - wall), cause: meter.cause(rate))
-                if wait.until > exhausted[meter]?.until ?? time.now { exhausted[meter] = wait }
-            }
+            let name = Self.name(of: rate, meter)
+            let free = freeCount(
+                rate, meter, beside: others, rivalCount: rivals.count { $0 == name }, at: time)
+            if free < wanted { shortRates.append(name) }
+            possible = min(possible, free)
         }
-        let isAgeing = left.until - time.now < Self.tokenLife / 2
-        guard possible > left.count || (possible == left.count && possible > 0 && isAgeing) else {
-            return left.count
+        let isAgeing = left.count > 0 && left.until - time.now < Self.tokenLife / 2
+        if left.usedCount > 0 {
+            restUntil[meter] = time.now
+        } else if isAgeing, !rivals.isEmpty {
+            restUntil[meter] = left.until + Self.rest
         }
+        guard restUntil[meter] <= time.now, possible > left.count || (possible == left.count && isAgeing)
+        else { return left.count }
         let until = time.now + Self.tokenLife
         asked[meter] = Reservation(
             tokens: .init(count: possible - left.count, until: until), wallEnd: time.wall(until))
         return possible
+    }
+
+    /// The tokens that one rate allows this process. Also notes if the rate is used up.
+    private mutating func freeCount(
+        _ rate: Rate, _ meter: Meter, beside others: [RateUse.Line], rivalCount: Int, at time: GrantTime
+    ) -> Int {
+        let (own, wall) = (
+            counts[meter][rate] ?? SlidingCount(period: rate.milliseconds), time.wall(time.now)
+        )
+        let all = Total(
+            own, others.filter { $0.count.period == rate.milliseconds }, limit: rate.count, now: wall)
+        if let end = all.used.freeAt(limit: all.limit, now: wall) {
+            let wait = PaceWait(until: time.now + .milliseconds(end - wall), cause: meter.cause(rate))
+            if wait.until > exhausted[meter]?.until ?? time.now { exhausted[meter] = wait }
+        }
+        let fair = (all.limit + rivalCount) / (rivalCount + 1)
+        return min(all.limit - all.used.count(at: wall) - all.reserved, fair - own.count(at: wall))
     }
 
     /// Deletes one record that a dead process has left.
