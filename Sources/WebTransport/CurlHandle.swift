@@ -99,7 +99,7 @@ final class CurlHandle {
         check(chappe_curl_set_pointer(raw, option, list))
     }
 
-    private func set(_ option: CURLoption, _ value: Int) { check(chappe_curl_set_number(raw, option, value)) }
+    func set(_ option: CURLoption, _ value: Int) { check(chappe_curl_set_number(raw, option, value)) }
 
     private func setCallbacks() {
         let context = Unmanaged.passUnretained(self).toOpaque()

@@ -12,6 +12,8 @@ package final class JSONSession {
         handle = CurlHandle(
             authoritiesFile: authoritiesFile, timeout: timeout, answerOctetsLongest: Self.answerOctetsLongest)
         handle?.setUploadType("application/json")
+        // With HTTP/2 a timeout ends only the request, and libcurl would use a dead connection again.
+        handle?.set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))
         if let certificateFile { handle?.set(CURLOPT_SSLCERT, certificateFile) }
         if let keyFile { handle?.set(CURLOPT_SSLKEY, keyFile) }
     }
