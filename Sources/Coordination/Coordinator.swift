@@ -54,7 +54,7 @@ package final class Coordinator: Sendable {
         }
     }
 
-    package var problems: [NodeStatus.Problem] { [shares.problem, grants?.problem].compactMap { $0 } }
+    package var problems: [NodeStatus.Problem] { shares.problems + [grants?.problem].compactMap { $0 } }
 }
 
 extension QueueStore {

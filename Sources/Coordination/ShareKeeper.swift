@@ -64,7 +64,19 @@ final class ShareKeeper: Sendable {
         }
     }
 
-    var problem: NodeStatus.Problem? {
+    var problems: [NodeStatus.Problem] { [unconfirmedProblem, earlierCountsProblem].compactMap { $0 } }
+
+    private var earlierCountsProblem: NodeStatus.Problem? {
+        let providers = seams.dispatcher.providersAwaitingEarlierCounts.sorted()
+        guard let first = providers.first else { return nil }
+        return .init(
+            .degraded,
+            "this node sends no mail to \(first)\(providers.count > 1 ? " and \(providers.count - 1) more providers" : "") "
+                + "for up to one period of the rate, because another member had its share before, and may have used it up",
+            advice: "`chappe dest resume \(first)` on this node sends now, which can exceed the rate once")
+    }
+
+    private var unconfirmedProblem: NodeStatus.Problem? {
         let (since, blocking) = state.withLock { ($0.blockedSince, $0.blocking) }
         guard let since, seams.clock.now - since >= Self.blockedQuiet else { return nil }
         let names = seams.cluster.members.filter { blocking.contains($0.id) }.map(\.name).joined(

@@ -124,10 +124,8 @@ package struct PaceSettings: Sendable, Equatable {
     }
 
     /// Of all configured rates, in milliseconds.
-    var periodLongest: Int64 {
-        (limits.values.flatMap { $0.rates + $0.connectionRates } + tenants.values.flatMap(\.rates)).map(
-            \.milliseconds
-        )
-        .max() ?? 0
+    var periods: [Int64] {
+        let rates = limits.values.flatMap { $0.rates + $0.connectionRates } + tenants.values.flatMap(\.rates)
+        return rates.map(\.milliseconds)
     }
 }

@@ -23,6 +23,7 @@ package struct Pacer: Sendable {
     private(set) var lanes: [PaceKey: PaceLane] = [:]
     private var unstored: Set<PaceKey> = []
     var sharing = Sharing.alone
+    var waivedProviders: Set<String> = []
     var grants: [PaceKey: Grant] = [:]
     var grantTerm = GrantTerm()
 

@@ -111,6 +111,22 @@ struct ShareTests {
         }
     }
 
+    @Test("the next holder of a daily rate waits for a day, unless the operator ends the wait")
+    func successor() throws {
+        let limits = PaceLimits(connections: 1, rates: [daily])
+        var book = try #require(books(2).first { self.pacer(limits, $0).lacksShare(key) })
+        book.adopt(own: book.own, members: [book.own], wallTime: now)
+        var pacer = self.pacer(limits, book)
+        #expect(!pacer.waitsForEarlierCounts(key))
+        let times = [now, now + .seconds(5)]
+        #expect(times.map { book.confirmation(by: pacer, now: $0, wallTime: $0) } == [Rate.day, Rate.day])
+        book.confirm(Rate.day, by: book.own)
+        _ = pacer.adopt(book.shares)
+        #expect(pacer.waitsForEarlierCounts(key))
+        let isWaived = pacer.waiveEarlierCounts(provider: "big")
+        #expect(isWaived && pacer.limits(for: key, now: now) == limits)
+    }
+
     @Test("too many changes without a confirmation leave no share")
     func formerMost() {
         var book = books(1)[0]

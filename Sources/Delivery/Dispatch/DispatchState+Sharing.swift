@@ -24,6 +24,13 @@ struct UnsharedMail: Sendable {
         if queues[key] == nil { keys.append(key) }
         queues[key, default: []].append(id)
     }
+
+    mutating func forget(provider: String) {
+        for key in keys where key.provider == provider {
+            listed.subtract(queues.removeValue(forKey: key) ?? [])
+        }
+        keys.removeAll { $0.provider == provider }
+    }
 }
 
 /// Applies the limits that this node shares with others.

@@ -26,11 +26,14 @@ extension Dispatcher {
             rows: rows.sorted { ($1.ready, $0.provider, $0.source) < ($0.ready, $1.provider, $1.source) })
     }
 
-    /// Ends the rules in force for a provider, and retries its mail.
+    /// Ends the rules in force for a provider and the wait for earlier holders of its rates, and retries its mail.
     package func resumePace(provider: String, by who: String) -> PaceOverview {
         let (name, now) = (SourceTable.Target.name(provider), seams.clock.now)
-        let (count, domains) = state.withLock {
-            ($0.pacer.resume(provider: name, now: now), $0.domains(of: name))
+        let (count, domains) = state.withLock { state in
+            let domains = state.domains(of: name)
+            let isWaived = !domains.isEmpty && state.pacer.waiveEarlierCounts(provider: name)
+            if isWaived { state.unshared.forget(provider: name) }
+            return (state.pacer.resume(provider: name, now: now) + (isWaived ? 1 : 0), domains)
         }
         if count > 0 {
             retryDeferred(of: domains)

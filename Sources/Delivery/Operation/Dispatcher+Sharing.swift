@@ -18,6 +18,12 @@ extension Dispatcher {
     package var hasShares: Bool { state.withLock { $0.pacer.hasShares } }
     package var hasUnsharedMail: Bool { state.withLock { !$0.unshared.keys.isEmpty } }
 
+    /// The providers whose mail waits here until the mail of an earlier holder no longer counts.
+    package var providersAwaitingEarlierCounts: Set<String> {
+        let (pacer, keys) = state.withLock { ($0.pacer, $0.unshared.keys) }
+        return Set(keys.filter(pacer.waitsForEarlierCounts).map(\.provider))
+    }
+
     /// - Parameter shares: Nil outside a cluster.
     package func adopt(_ shares: MemberShares?) {
         let now = seams.clock.now

@@ -50,6 +50,11 @@ package struct MemberShares: Sendable, Equatable {
         return part
     }
 
+    /// The shares if the mail under earlier lists did not count against the rates. Connections still do.
+    var withoutEarlierCounts: MemberShares {
+        MemberShares(own: own, members: members, former: former.filter { $0.periodShortest == 0 })
+    }
+
     func holders(of provider: String, countMost: Int) -> [NodeID] {
         let seed = Self.seed(provider)
         return Array(

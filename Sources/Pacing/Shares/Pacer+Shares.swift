@@ -9,8 +9,25 @@ extension Pacer {
     package mutating func adopt(_ shares: MemberShares?) -> Bool {
         let new = shares.map(Sharing.shares) ?? .alone
         guard sharing != .grants, sharing != new else { return false }
+        if case .shares(let old) = sharing, old.members != shares?.members { waivedProviders = [] }
         sharing = new
         return true
+    }
+
+    /// Whether this node lacks a share only because the mail of an earlier holder still counts against a rate.
+    package func waitsForEarlierCounts(_ key: PaceKey) -> Bool {
+        guard case .shares(let shares) = sharing, lacksShare(key) else { return false }
+        return part(of: key, by: shares.withoutEarlierCounts) != nil
+    }
+
+    /// Stops waiting for the earlier holders of a provider's rates, until the members change again.
+    ///
+    /// - Returns: False if the node did not wait for any.
+    package mutating func waiveEarlierCounts(provider: String) -> Bool {
+        guard case .shares(let shares) = sharing, shares.former != shares.withoutEarlierCounts.former else {
+            return false
+        }
+        return waivedProviders.insert(provider).inserted
     }
 
     package func lacksShare(_ key: PaceKey) -> Bool {
@@ -33,7 +50,7 @@ extension Pacer {
     }
 
     func part(of key: PaceKey, by shares: MemberShares) -> PaceLimits? {
-        shares.part(
+        (waivedProviders.contains(key.provider) ? shares.withoutEarlierCounts : shares).part(
             of: settings.limits(for: key), provider: key.provider, holdersMost: holdersMost(key),
             least: staysOnNode(key) ? 1 : 0)
     }

@@ -57,10 +57,9 @@ package struct ShareBook: Sendable, Equatable {
     /// A member that is gone may have used all of its share, so a rate stays divided with it for one period.
     package func confirmation(by pacer: Pacer, now: Timestamp, wallTime: Timestamp) -> Int64 {
         let fitting = pacer.periodNotFitting(finalShares, now: now)
-        guard let passed = lostAt.map({ wallTime.milliseconds - $0.milliseconds - SlidingCount.margin }),
-            passed <= pacer.settings.periodLongest
-        else { return fitting }
-        return min(fitting, max(1, passed))
+        guard let lostAt else { return fitting }
+        let passed = wallTime.milliseconds - lostAt.milliseconds - SlidingCount.margin
+        return pacer.settings.periods.filter { $0 >= passed }.reduce(fitting, min)
     }
 
     /// The member must have been asked after the last change of `members`.

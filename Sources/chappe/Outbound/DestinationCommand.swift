@@ -79,7 +79,9 @@ struct DestinationCommand: ParsableCommand {
 
     struct Resume: NodeCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End the pauses and lower limits that rules have set for a provider on this node.")
+            abstract: "End the pauses and lower limits that rules have set for a provider on this node.",
+            discussion:
+                "After a change of members, it also lets this node use its new share of the rates at once.")
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
