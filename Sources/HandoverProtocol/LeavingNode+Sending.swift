@@ -174,6 +174,7 @@ extension LeavingNode {
             guard let message = endMarking(id, for: receiver) else { continue }
             receivers[receiver]?.add(message, epoch: epoch, status: .free)
         }
+        if !busy.isEmpty { receivers[receiver]?.passAfter = now + limits.delayWhenBusy }
         for id in busy {
             guard let message = endMarking(id, for: receiver) else { continue }
             if phase != .staying { queue.postpone(message, until: now + limits.delayWhenBusy) }

@@ -87,9 +87,12 @@ extension LeavingShell {
         var marking = LeavingWrite.Marking(receiver: mark.node, ids: ids)
         var candidates = ids
         if !isAgain {
-            let relinquished = dispatcher.relinquish(ids)
+            // A pass has no final scan, so a message that cannot be read must stay in the schedule.
+            let unreadable = phase == .staying ? ids.filter { read([$0]) == nil } : []
+            let relinquished = dispatcher.relinquish(
+                unreadable.isEmpty ? ids : ids.filter { !unreadable.contains($0) })
             candidates = relinquished.fit
-            marking.busy = relinquished.busy
+            marking.busy = relinquished.busy + unreadable
             marking.gone = relinquished.gone
         }
         var changes: [QueueChange] = []
