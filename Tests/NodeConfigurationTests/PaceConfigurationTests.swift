@@ -25,6 +25,8 @@ struct PaceConfigurationTests {
         arguments: [
             ("limits: {gogle: {connections: 1}}", "unknown provider `gogle`"),
             ("limits: {google.com: {connections: 1}}", "belongs to the provider `google`"),
+            ("limits: {gmail.com: {connections: 1}}", "its MX hosts end in google.com"),
+            ("tenants: {a: {rates: 1/s}}", "only to an account of that name"),
             ("limits: {google: {rates: 10}}", "a rate such as 10/s"),
             ("limits: {google: {rates: 10/32d}}", "a period of 1s to 31d"),
             (

@@ -175,6 +175,12 @@ extension PaceSettings {
             where !taken.insert(member).inserted {
                 table.error(name, "names `\(member)`, which already has a tenant")
             }
+            if name != defaultName, tenant.accounts.isEmpty, tenant.senderDomains.isEmpty {
+                table.warning(
+                    name,
+                    "has no `accounts` and no `sender-domains`, so it applies only to an account of that name"
+                )
+            }
             section.finish()
             pace.tenants[name] = tenant
         }
@@ -182,6 +188,13 @@ extension PaceSettings {
 }
 
 extension Configuration {
+    /// Well-known domains whose mail hosts are in another domain.
+    private static let hostSuffixes = [
+        "gmail.com": "google.com", "googlemail.com": "google.com", "yahoo.com": "yahoodns.net",
+        "aol.com": "yahoodns.net",
+        "hotmail.com": "outlook.com", "live.com": "outlook.com",
+    ]
+
     /// The name under which delivery knows a provider. A suffix of host names becomes a provider of its own.
     fileprivate mutating func provider(_ text: String, in section: Section, at setting: String) -> String {
         let name = String(text.lowercased().drop { $0 == "." })
@@ -193,6 +206,11 @@ extension Configuration {
                 "names the unknown provider `\(name)`; add it to `delivery.providers`, or write a suffix of MX host names"
             )
             return name
+        }
+        if let suffix = Self.hostSuffixes[name] {
+            section.warning(
+                setting,
+                "names \(name), which is a recipient domain; its MX hosts end in \(suffix), so write that")
         }
         // The hosts keep the provider that they already belong to.
         let owner = delivery.providers.filter { name == $0.key || name.hasSuffix("." + $0.key) }.max {
