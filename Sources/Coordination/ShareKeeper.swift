@@ -64,14 +64,29 @@ final class ShareKeeper: Sendable {
         }
     }
 
-    var problems: [NodeStatus.Problem] { [unconfirmedProblem, earlierCountsProblem].compactMap { $0 } }
+    var problems: [NodeStatus.Problem] {
+        [unconfirmedProblem ?? earlierCountsProblem ?? noHolderProblem].compactMap { $0 }
+    }
+
+    private static func text(_ providers: [String]) -> String {
+        providers[0] + (providers.count > 1 ? " and \(providers.count - 1) more providers" : "")
+    }
+
+    private var noHolderProblem: NodeStatus.Problem? {
+        let providers = seams.dispatcher.providersWithoutHolder.sorted()
+        guard let first = providers.first else { return nil }
+        return .init(
+            .degraded,
+            "mail to \(Self.text(providers)) waits, because each member with a share of the limits is down, drained or full",
+            advice: "`chappe dest show \(first)` names these members; start or undrain one")
+    }
 
     private var earlierCountsProblem: NodeStatus.Problem? {
         let providers = seams.dispatcher.providersAwaitingEarlierCounts.sorted()
         guard let first = providers.first else { return nil }
         return .init(
             .degraded,
-            "this node sends no mail to \(first)\(providers.count > 1 ? " and \(providers.count - 1) more providers" : "") "
+            "this node sends no mail to \(Self.text(providers)) "
                 + "for up to one period of the rate, because another member had its share before, and may have used it up",
             advice: "`chappe dest resume \(first)` on this node sends now, which can exceed the rate once")
     }
@@ -83,7 +98,7 @@ final class ShareKeeper: Sendable {
             separator: ", ")
         return .init(
             .degraded,
-            "the limits of `pace` are only partly used: the new list of members is not confirmed by \(names)",
+            "mail to providers with limits is slowed or stopped: the new list of members is not confirmed by \(names)",
             advice:
                 "start or upgrade each of these nodes, or run `chappe force-leave` if one is gone for good")
     }

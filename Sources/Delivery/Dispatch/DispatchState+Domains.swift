@@ -215,7 +215,7 @@ extension DispatchState {
                 until + spread * Double.random(in: 0...1, using: &random), scheduler.deadline(slot))
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)
             counters.suspended += 1
-            if let unsharedKey { unshared.add(scheduler.id(slot), unsharedKey) }
+            if let unsharedKey { unshared.add(scheduler.id(slot), unsharedKey, now: now) }
         }
         if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
     }

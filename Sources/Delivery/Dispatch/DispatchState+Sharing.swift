@@ -8,28 +8,36 @@ import SourceAddresses
 struct UnsharedMail: Sendable {
     /// A message stays at least this long on a node that can deliver none of it. Members whose settings or DNS answers
     /// differ would otherwise move it back and forth without a pause.
-    static let stayShortest = Duration.seconds(600)
+    static let stayShortest = Duration.seconds(20)
+    /// Mail counts as stuck if no holder was available for this long.
+    static let stuckAfter = Duration.seconds(30)
+
+    struct Queue: Sendable {
+        /// Some of them may have left the schedule.
+        var ids: Deque<QueueID> = []
+        var listed: Set<QueueID> = []
+        var holderSeenAt: Timestamp
+    }
 
     /// They take turns.
     var keys: Deque<PaceKey> = []
-    /// Some of them may have left the schedule.
-    var queues: [PaceKey: Deque<QueueID>] = [:]
-    var listed: Set<QueueID> = []
+    var queues: [PaceKey: Queue] = [:]
     var domains: Set<DomainIndex> = []
     /// Messages from other members, with their number of entries when they arrived.
     var adopted: [QueueID: (entryCount: Int, until: Timestamp)] = [:]
 
-    mutating func add(_ id: QueueID, _ key: PaceKey) {
-        guard listed.insert(id).inserted else { return }
-        if queues[key] == nil { keys.append(key) }
-        queues[key, default: []].append(id)
+    /// A message for several providers is listed for each, so that it can go to any available holder.
+    mutating func add(_ id: QueueID, _ key: PaceKey, now: Timestamp) {
+        if queues[key] == nil {
+            keys.append(key)
+            queues[key] = Queue(holderSeenAt: now)
+        }
+        if queues[key]?.listed.insert(id).inserted == true { queues[key]?.ids.append(id) }
     }
 
     mutating func forget(provider: String) {
-        for key in keys where key.provider == provider {
-            listed.subtract(queues.removeValue(forKey: key) ?? [])
-        }
         keys.removeAll { $0.provider == provider }
+        queues = queues.filter { $0.key.provider != provider }
     }
 }
 
@@ -66,6 +74,7 @@ extension DispatchState {
         for _ in unshared.keys.indices where budget > 0 && batch?.messages.count ?? 0 < countMost {
             guard let key = unshared.keys.popFirst() else { break }
             let holders = pacer.holders(of: key).filter(receivers.contains)
+            if !holders.isEmpty { unshared.queues[key]?.holderSeenAt = now }
             budget -= 1
             if let receiver = batch?.receiver ?? holders.randomElement(using: &random),
                 holders.contains(receiver)
@@ -76,7 +85,7 @@ extension DispatchState {
                     batch = .init(receiver: receiver, messages: (batch?.messages ?? []) + found)
                 }
             }
-            if unshared.queues[key]?.isEmpty == false {
+            if unshared.queues[key]?.ids.isEmpty == false {
                 unshared.keys.append(key)
             } else {
                 unshared.queues[key] = nil
@@ -90,15 +99,15 @@ extension DispatchState {
         _ key: PaceKey, countMost: Int, budget: inout Int, now: Timestamp
     ) -> [(id: QueueID, octets: Int)] {
         var found: [(id: QueueID, octets: Int)] = []
-        for _ in 0..<min(budget, unshared.queues[key]?.count ?? 0) where found.count < countMost {
-            guard let id = unshared.queues[key]?.popFirst() else { break }
+        for _ in 0..<min(budget, unshared.queues[key]?.ids.count ?? 0) where found.count < countMost {
+            guard let id = unshared.queues[key]?.ids.popFirst() else { break }
             budget -= 1
             let entries = scheduler.slots(of: id).map(scheduler.view)
             guard let first = entries.first, first.place != .held else {
-                unshared.listed.remove(id)
+                unshared.queues[key]?.listed.remove(id)
                 continue
             }
-            unshared.queues[key]?.append(id)
+            unshared.queues[key]?.ids.append(id)
             let mustStay =
                 unshared.adopted[id].map { $0.until > now && $0.entryCount == entries.count } ?? false
             if !mustStay, entries.allSatisfy({ $0.place == .waiting }) {
@@ -108,8 +117,26 @@ extension DispatchState {
         return found
     }
 
+    /// The limits whose mail no holder takes. Messages that were deleted meanwhile do not count.
+    func stuckKeys(now: Timestamp) -> [PaceKey] {
+        var keys: [PaceKey] = []
+        for (key, queue) in unshared.queues where now - queue.holderSeenAt >= UnsharedMail.stuckAfter {
+            for id in queue.ids.suffix(Self.unsharedScanMost) where scheduler.knows(id) {
+                keys.append(key)
+                break
+            }
+        }
+        return keys
+    }
+
     mutating func noteAdoption(of id: QueueID, now: Timestamp) {
         unshared.adopted[id] = (scheduler.slots(of: id).count, now + UnsharedMail.stayShortest)
+    }
+
+    mutating func retireCounted(_ effects: inout Effects) {
+        for worker in workers.places where workers.holds(worker) && workers[worker].paceKey != nil {
+            retire(worker, &effects)
+        }
     }
 
     // MARK: Grants

@@ -15,13 +15,14 @@ extension Dispatcher {
     /// Each source address and tenant at each provider with mail or a limit in use. The longest queue comes first.
     package func paceOverview(provider: String?) -> PaceOverview {
         let (now, ahead) = (seams.clock.now, seams.clock.ahead)
-        let (pacer, loads) = state.withLock { ($0.pacer, $0.paceLoads) }
+        let (pacer, loads, unshared) = state.withLock { ($0.pacer, $0.paceLoads, $0.unshared.keys) }
         let name = provider.map(SourceTable.Target.name)
-        let rows = Set(pacer.keys + loads.keys).filter { name ?? $0.provider == $0.provider }.map { key in
-            var row = pacer.row(key, now: now, ahead: ahead)
-            (row.connections, row.ready) = loads[key] ?? (0, 0)
-            return row
-        }
+        let rows = Set(pacer.keys + loads.keys).union(unshared).filter { name ?? $0.provider == $0.provider }
+            .map { key in
+                var row = pacer.row(key, now: now, ahead: ahead)
+                (row.connections, row.ready) = loads[key] ?? (0, 0)
+                return row
+            }
         return PaceOverview(
             rows: rows.sorted { ($1.ready, $0.provider, $0.source) < ($0.ready, $1.provider, $1.source) })
     }

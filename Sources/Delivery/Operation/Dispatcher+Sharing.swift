@@ -9,6 +9,9 @@ extension Dispatcher {
         package var messages: [(id: QueueID, octets: Int)]
     }
 
+    /// Longer than the wait for the answer to QUIT.
+    private static let closingLongest = Duration.seconds(6)
+
     /// A copy.
     package var pacer: Pacer { state.withLock { $0.pacer } }
 
@@ -22,6 +25,24 @@ extension Dispatcher {
     package var providersAwaitingEarlierCounts: Set<String> {
         let (pacer, keys) = state.withLock { ($0.pacer, $0.unshared.keys) }
         return Set(keys.filter(pacer.waitsForEarlierCounts).map(\.provider))
+    }
+
+    /// The providers whose mail waits here because no member with a share is available.
+    package var providersWithoutHolder: Set<String> {
+        let now = seams.clock.now
+        return Set(state.withLock { $0.stuckKeys(now: now) }.map(\.provider))
+    }
+
+    /// Closes the connections that count against shared limits, so that other members can take the shares.
+    package func closeSharedConnections() async {
+        guard hasShares else { return }
+        let end = seams.clock.now + Self.closingLongest
+        change { state, effects in state.retireCounted(&effects) }
+        while case let now = seams.clock.now, now < end, pacer.hasSharedConnections(now: now),
+            !Task.isCancelled
+        {
+            await seams.clock.sleep(until: now + Pacer.closingTime)
+        }
     }
 
     /// - Parameter shares: Nil outside a cluster.

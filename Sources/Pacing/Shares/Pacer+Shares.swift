@@ -35,6 +35,10 @@ extension Pacer {
         return part(of: key, by: shares) == nil
     }
 
+    package func hasSharedConnections(now: Timestamp) -> Bool {
+        lanes.contains { $1.connections(at: now) > 0 && settings.isShared($0) }
+    }
+
     /// The other members that have a share. Empty if the limits are not divided.
     package func holders(of key: PaceKey) -> [NodeID] {
         guard case .shares(let shares) = sharing, settings.isShared(key) else { return [] }

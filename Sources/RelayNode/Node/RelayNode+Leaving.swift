@@ -29,7 +29,12 @@ extension RelayNode {
             resumeIntake: { [weak self] in
                 _ = try? await self?.drain(false, reason: "leave cancelled", by: "leaving")
             },
-            hasLeft: { [cluster] in Task { await cluster.left() } },
+            hasLeft: { [cluster, dispatcher] in
+                Task {
+                    await dispatcher.closeSharedConnections()
+                    await cluster.left()
+                }
+            },
             warnOfDuplicates: { count, receiver in
                 NodeLog.say("warning: node \(receiver.hex.prefix(12)): \(Self.duplicatesWarning(count))")
             })

@@ -146,6 +146,10 @@ struct PaceTests {
                 \.id) ?? []
         }
         #expect(offered(to: []).isEmpty && offered(to: [nodes[1]]).map(\.low) == [1, 3])
+        let stuck = [Duration.zero, UnsharedMail.stuckAfter].map {
+            driver.state.stuckKeys(now: driver.now + $0)
+        }
+        #expect(stuck == [[], [PaceKey(.standard, provider: "big")]])
         driver.state.noteAdoption(of: try #require(offered(to: [nodes[1]]).last), now: driver.now)
         let worker = try #require(driver.connections.keys.first)
         driver.opened(worker)
