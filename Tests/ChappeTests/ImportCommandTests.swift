@@ -68,6 +68,15 @@ final class ImportCommandTests {
         #expect(again.outcome == .refused && again.errors.contains("chappe.yaml exists"))
     }
 
+    @Test("--root without a path reads etc/postfix below that directory")
+    func root() throws {
+        try FileManager.default.createDirectory(
+            atPath: folder + "/etc/postfix", withIntermediateDirectories: true)
+        try write("etc/postfix/main.cf", "myhostname = old.example.org")
+        let run = try CommandRun.here(["import", "postfix", "--root", folder])
+        #expect(run.outcome == .ok && run.output.contains("hostname: old.example.org"))
+    }
+
     @Test("a failed import leaves no password behind")
     func cleansUp() throws {
         try write("main.cf", Self.main + "\nsmtp_helo_name = ${")

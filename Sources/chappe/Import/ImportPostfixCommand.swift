@@ -25,12 +25,13 @@ struct ImportPostfixCommand: ScreenCommand {
             valueName: "directory"))
     var root: String?
 
-    @Argument(help: "Path of main.cf, or of its directory.")
-    var path = "/etc/postfix"
+    @Argument(
+        help: "Path of main.cf, or of its directory. Default: /etc/postfix, below --root if that is given.")
+    var path: String?
 
     func perform(on screen: Screen) throws -> Outcome {
         try ImportPage.reporting {
-            let files = PostfixFiles(path, root: root)
+            let files = PostfixFiles(path ?? (root ?? "") + "/etc/postfix", root: root)
             let (main, master) = (try SourceFile.named(files.mainPath), try files.master())
             let target = try into.map(ImportFolder.init)
             do {
