@@ -94,7 +94,11 @@ struct PostfixImportTests {
         Case(login + "static:m\u{1B}e:x", gives: "its entry is not a plain `user:password`"),
         Case(" mynetworks = 10.0.0.1", gives: "not-taken 1 (line): the first line begins with white space"),
         Case(relay, gives: "not-taken 2 relay_recipient_maps: cannot read /etc/postfix/r"),
-        Case(maps, ["t": "\nbob@a.example smtp:"], gives: "not-taken 2 transport_maps: `bob@a.example`"),
+        Case(
+            maps, ["t": "\nbob@a.example smtp:"],
+            gives:
+                "not-taken 2 transport_maps: `bob@a.example` is an address, and Chappe routes only by domain"),
+        Case(maps, ["t": "a..example smtp:"], gives: "`a..example` is no domain that Postfix looks up"),
     ]
 
     @Test("what is left out is listed with its line and the reason", arguments: reports)

@@ -34,7 +34,9 @@ struct PostfixRoutes {
                 if coversSubdomains { transports["." + pattern] = entry }
             } else {
                 let reason =
-                    "\(entry.key.shown) is no domain that Postfix looks up, and Chappe routes only by domain"
+                    entry.key.contains("@")
+                    ? "\(entry.key.shown) is an address, and Chappe routes only by domain"
+                    : "\(entry.key.shown) is no domain that Postfix looks up"
                 source.items.append(ImportItem(entry.place, "transport_maps", .notTaken, reason))
                 source.steps.append(
                     "Some entries of `transport_maps` are not taken over. Their mail follows the route of its domain."
