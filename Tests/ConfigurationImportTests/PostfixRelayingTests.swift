@@ -74,6 +74,43 @@ struct PostfixRelayingTests {
                 "relay: networks: [\(sample.expected)]"))
     }
 
+    private static let screen = "postscreen_denylist_action = drop\npostscreen_access_list = "
+    private static let table = "cidr:/etc/postfix/a, permit_mynetworks"
+    private static let screening = "smtp inet n - y - 1 postscreen\nsmtpd pass - - y - - smtpd"
+    private static let (all, half) = ("127.0.0.1, 10.0.0.0/22", "127.0.0.1, 10.0.2.0/23")
+    private static let screens: [Case] = [
+        Case(screen + table, gives: half),
+        Case("postscreen_blacklist_action = enforce\npostscreen_access_list = " + table, gives: half),
+        Case("postscreen_access_list = " + table, gives: all),
+        Case(screen + table, ["master.cf": service], gives: all),
+        Case(screen + "permit_mynetworks cidr:/etc/postfix/a", gives: all),
+        Case(screen + "dunno reject", gives: all),
+        Case(screen + "static:REJECT", gives: ""),
+        Case(screen + table, ["a": "10.0.2.0/23 dunno\n10.0.0.0/8 reject"], gives: half),
+        Case(screen + table, ["a": "0.0.0.0/0 permit_mynetworks, reject"], gives: all),
+        Case(
+            screen + "cidr:/etc/postfix/a reject", ["a": "10.0.0.0/24 dunno\n10.0.0.0/23 permit"],
+            gives: "10.0.1.0/24"),
+        Case(screen + "hash:/etc/postfix/a", ["a": "10.0.1 reject\n127.0.0.1 reject"], gives: "10.0.0.0/22"),
+        Case(screen + table, ["a": "!10.0.0.0/24 reject"], gives: "127.0.0.1"),
+        Case(screen + "mysql:/etc/postfix/a permit_mynetworks", gives: "127.0.0.1"),
+        Case(screen + "permit_mynetworks mysql:/etc/postfix/a", gives: all),
+        Case(
+            screen + "permit_mynetworks reject",
+            ["master.cf": screening + " -o mynetworks=10.0.0.1,10.9.0.1"],
+            gives: "10.0.0.1"),
+    ]
+
+    @Test("relay.networks has no client that postscreen refused", arguments: screens)
+    func postscreen(_ sample: Case) throws {
+        let files = sample.files.merging(["master.cf": Self.screening, "a": "10.0.0.0/23 reject"]) { own, _ in
+            own
+        }
+        #expect(
+            try postfix(Self.lan + sample.input, files: files).active.contains(
+                "networks: [\(sample.expected)]"))
+    }
+
     private static let certificate = "smtpd_tls_cert_file = /c.pem\ninet_protocols = ipv4\n"
     private static let listeners: [Case] = [
         Case("", gives: #"kind: mx address: ["0.0.0.0:25", "[::]:25"] - name: local"#),
@@ -85,6 +122,9 @@ struct PostfixRelayingTests {
             client + "cidr:/etc/postfix/a", ["a": "10.0.0.0/8 OK\n0.0.0.0/0 REJECT"],
             gives: #"kind: inside address: ["0.0.0.0:25""#),
         Case(certificate + "smtpd_tls_security_level = encrypt", gives: #"["0.0.0.0:25"] require-tls: true"#),
+        Case(
+            screen + "permit_mynetworks reject", ["master.cf": screening],
+            gives: #"kind: inside address: ["0.0.0.0:25""#),
         Case("smtpd_tls_security_level = encrypt", gives: "listeners: - name: local"),
         Case(
             certificate,

@@ -26,7 +26,7 @@ extension PostfixImport {
             throw ImportError(
                 extra.place, "there are more than \(ImportLimits.listeners) SMTP services; remove some")
         }
-        let receivers = found.map(receiver)
+        let receivers = found.map { screened(receiver($0), by: $0) }
         let candidates = receivers.filter { $0.obstacle == nil && !$0.isForSubmission }
         let main =
             candidates.first { $0.port == 25 && !$0.isLocal } ?? candidates.first { $0.port == 25 }
@@ -108,6 +108,28 @@ extension PostfixImport {
                 ),
             ]
             receiver.obstacle = obstacles.first(where: \.0)?.1
+        }
+        return receiver
+    }
+
+    /// postscreen has its own options, and not those of the `smtpd` behind it.
+    private func screened(_ receiver: Receiver, by service: MasterService) -> Receiver {
+        guard service.command == "postscreen",
+            let screen = reading(as: service, { Postscreen(self, clients: receiver.relaying.networks) })
+        else { return receiver }
+        var receiver = receiver
+        receiver.relaying.networks = screen.networks
+        if !screen.isExact {
+            receiver.relaying.doubt = receiver.relaying.doubt ?? "a table in \(Postscreen.parameter)"
+        }
+        if !screen.admitsStrangers { receiver.admitsStrangers = false }
+        report(
+            ifSet: Postscreen.parameter, "postscreen_denylist_action", "postscreen_blacklist_action",
+            as: .changed,
+            "used to find out who may relay; Chappe does not block the listed clients")
+        if reading(as: service, { parameters[Postscreen.parameter].contains(":") }) {
+            steps.append(
+                "The node does not block the clients in `\(Postscreen.parameter)`. See `chappe block add`.")
         }
         return receiver
     }

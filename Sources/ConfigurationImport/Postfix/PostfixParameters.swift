@@ -29,6 +29,9 @@ final class PostfixParameters {
             mydestination=$myhostname, localhost.$mydomain, localhost
             myorigin=$myhostname
             parent_domain_matches_subdomains=mynetworks,relay_domains,smtpd_access_maps
+            postscreen_access_list=permit_mynetworks
+            postscreen_blacklist_action=ignore
+            postscreen_denylist_action=$postscreen_blacklist_action
             queue_directory=/var/spool/postfix
             relay_transport=relay
             smtp_helo_name=$myhostname

@@ -13,6 +13,8 @@ struct PostfixTable {
         let key: String
         let value: String
         let place: Place
+
+        var matchesEverything: Bool { ["", "0.0.0.0/0", "::/0", "[::]/0"].contains(key) }
     }
 
     private static let indexedTypes = ["hash", "btree", "lmdb", "cdb", "dbm", "sdbm", "texthash"]

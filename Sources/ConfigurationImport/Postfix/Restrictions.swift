@@ -96,7 +96,7 @@ struct Restrictions {
     /// Whether an access table has a refusing entry that matches everything.
     private func refusesTheRest(_ restriction: Restriction, of parameter: String) -> Bool {
         table(of: restriction, in: parameter)?.entries.contains { entry in
-            ["", "0.0.0.0/0", "::/0", "[::]/0"].contains(entry.key)
+            entry.matchesEverything
                 && !(Self.harmlessActions + ["ok", "permit"]).contains(entry.action)
         } ?? false
     }
