@@ -125,3 +125,12 @@ extension Array where Element: Hashable {
         return filter { seen.insert($0).inserted }
     }
 }
+
+extension [String] {
+    /// For a report: the first ones, and the number of the others.
+    var shown: String {
+        let most = 15
+        return prefix(most).map(\.shown).joined(separator: ", ")
+            + (count > most ? " and \(count - most) more" : "")
+    }
+}

@@ -5,7 +5,7 @@ extension PostfixImport {
         var abuse: String?
     }
 
-    private static let roles = ["postmaster", "abuse"]
+    static let roles = ["postmaster", "abuse"]
 
     /// The aliases are copied, because the node's user often may not read Postfix's files.
     func aliases() -> Aliases {

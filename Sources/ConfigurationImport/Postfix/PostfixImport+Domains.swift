@@ -26,6 +26,7 @@ extension PostfixImport {
             "localhost", "localhost.localdomain", "localhost.\(parameters["mydomain"].lowercased())",
         ]
         var entries: [YAMLEntry] = []
+        var access = DomainRecipients(recipientAccess)
         for kind in classes {
             let patterns = patterns(in: kind.domains, except: seen).filter { seen.insert($0).inserted }
             if kind.transport.isEmpty {
@@ -38,9 +39,10 @@ extension PostfixImport {
                         ifSet: name, as: .notTaken, "\(kind.domains) names no domain that can be taken over")
                 }
             } else {
-                entries += domains(patterns, of: kind, routes: &routes)
+                entries += domains(patterns, of: kind, routes: &routes, access: &access)
             }
         }
+        if !entries.isEmpty { steps += access.steps }
         return entries
     }
 
@@ -92,7 +94,8 @@ extension PostfixImport {
     }
 
     private func domains(
-        _ patterns: [String], of kind: AddressClass, routes: inout PostfixRoutes
+        _ patterns: [String], of kind: AddressClass, routes: inout PostfixRoutes,
+        access: inout DomainRecipients
     ) -> [YAMLEntry] {
         let (table, obstacle) = entries(of: kind.recipients)
         let acceptsAll =
@@ -110,12 +113,20 @@ extension PostfixImport {
             let names =
                 (recipients[pattern] ?? []) + (kind.domains == "mydestination" ? recipients[""] ?? [] : [])
             let isOpen = acceptsAll || names.contains("")
-            var list =
-                isOpen ? YAMLEntry("recipients", "any") : YAMLEntry("recipients", list: names.withoutRepeats)
-            var cause = routes.add(pattern, transport: kind.transport)
-            if let obstacle, !isOpen {
-                list = YAMLEntry("recipients", [YAMLEntry("file", "recipients/\(pattern)")])
-                cause = cause ?? "their recipients are unknown (\(kind.recipients): \(obstacle))"
+            let unknown =
+                isOpen
+                ? access.obstacleToAny(at: pattern)
+                : obstacle.map { "their recipients are unknown (\(kind.recipients): \($0))" }
+            let cause = routes.add(pattern, transport: kind.transport) ?? unknown
+            let list: YAMLEntry
+            if unknown != nil {
+                let name = pattern.hasPrefix(".") ? "subdomains" + pattern : pattern
+                list = YAMLEntry("recipients", [YAMLEntry("file", "recipients/\(name)")])
+            } else if isOpen {
+                list = YAMLEntry("recipients", "any")
+                access.acceptAny(at: pattern)
+            } else {
+                list = YAMLEntry("recipients", list: access.unrestricted(names.withoutRepeats, at: pattern))
             }
             if cause != nil, kind.domains == "mydestination", pattern == parameters["myhostname"].domainName {
                 continue

@@ -31,6 +31,9 @@ extension PostfixImport {
         let main =
             candidates.first { $0.port == 25 && !$0.isLocal } ?? candidates.first { $0.port == 25 }
             ?? candidates.first
+        recipientAccess = candidates.filter { !$0.isLocal || $0.service.name == main?.service.name }.map {
+            reading(as: $0.service) { RecipientAccess(self) }
+        }
         let (networks, networkSettings) = relayNetworks(of: main)
         var (sections, names, used): ([[YAMLEntry]], Set<String>, [(IPAddress, Int)]) = ([], [], [])
         func isFree(_ address: IPAddress, _ port: Int) -> Bool {

@@ -7,6 +7,8 @@ package final class PostfixImport {
     let services: [MasterService]
     var items: [ImportItem] = []
     var steps: [String] = []
+    /// For the main service, and for each other one that receives mail from other machines without a login.
+    var recipientAccess: [RecipientAccess] = []
     /// The parameters that have an item.
     private(set) var reported: Set<String> = []
     private var tableCache: [String: Result<PostfixTable, Obstacle>] = [:]

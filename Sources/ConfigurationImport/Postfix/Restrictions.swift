@@ -17,7 +17,7 @@ struct Restrictions {
     static let parameters = ["client", "helo", "sender", "relay", "recipient", "data", "end_of_data"].map {
         "smtpd_\($0)_restrictions"
     }
-    private static let refusingAll = ["reject", "defer", "defer_if_permit"]
+    static let refusingAll = ["reject", "defer", "defer_if_permit"]
     private static let refusingRelay =
         refusingAll + ["reject_unauth_destination", "defer_unauth_destination", "check_relay_domains"]
     /// The beginnings of restrictions that check the form of a message or public lists, and do not select clients.
@@ -29,7 +29,7 @@ struct Restrictions {
         "reject_rbl", "reject_rhsbl_", "reject_authenticated_sender_login_mismatch", "defer_if_reject",
         "sleep",
     ]
-    private static let harmlessActions = ["dunno", "warn", "info", "prepend", "filter", "bcc"]
+    static let harmlessActions = ["dunno", "warn", "info", "prepend", "filter", "bcc"]
 
     private unowned let source: PostfixImport
     private(set) var lists: [(parameter: String, restrictions: [Restriction])] = []
@@ -40,15 +40,21 @@ struct Restrictions {
         let classes = Set(source.parameters.words("smtpd_restriction_classes"))
         for name in Self.parameters {
             let stage = name.cut(at: "_")?.tail.cut(at: "_")?.head ?? ""
-            let restrictions = read(name, stage: stage, classes: classes, depth: 0)
+            let restrictions = read(source.parameters.words(name), stage: stage, classes: classes, depth: 0)
             lists.append((name, restrictions))
         }
     }
 
+    /// The restrictions that the value of an access table's entry stands for.
+    mutating func restrictions(in value: String) -> [Restriction] {
+        let classes = Set(source.parameters.words("smtpd_restriction_classes"))
+        return read(value.words(), stage: "recipient", classes: classes, depth: 0)
+    }
+
     private mutating func read(
-        _ parameter: String, stage: String, classes: Set<String>, depth: Int
+        _ all: [String], stage: String, classes: Set<String>, depth: Int
     ) -> [Restriction] {
-        var words = source.parameters.words(parameter)[...]
+        var words = all[...]
         wordsLeft -= words.count
         guard depth <= ImportLimits.nesting, wordsLeft >= 0 else {
             wordsLeft = -1
@@ -62,7 +68,7 @@ struct Restrictions {
                 onlyWarns = true
                 continue
             } else if classes.contains(word) {
-                found = read(word, stage: stage, classes: classes, depth: depth + 1)
+                found = read(source.parameters.words(word), stage: stage, classes: classes, depth: depth + 1)
             } else if name.contains(":") {
                 found = [Restriction(name: "check_\(stage)_access", argument: word)]
             } else if Self.hasArgument(name) {
@@ -171,5 +177,5 @@ struct Restrictions {
 }
 
 extension PostfixTable.Entry {
-    fileprivate var action: String { value.words().first?.lowercased() ?? "dunno" }
+    var action: String { value.words().first?.lowercased() ?? "dunno" }
 }

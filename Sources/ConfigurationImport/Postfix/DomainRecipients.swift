@@ -1,0 +1,66 @@
+/// Applies recipient access tables and address verification to the recipients of the server's own domains.
+struct DomainRecipients {
+    private let services: [RecipientAccess]
+    /// The restricted keys by their domain and by its parent patterns. Those for all domains have the key "".
+    private var keys: [String: [String]] = [:]
+    private var leftOut: [String] = []
+    private var exposed: [String] = []
+
+    init(_ services: [RecipientAccess]) {
+        self.services = services
+        for key in services.flatMap(\.restrictedKeys).withoutRepeats where !key.isEmpty {
+            let domain = key.cut(at: "@")?.tail ?? key
+            for pattern in [domain] + domain.parentPatterns { keys[pattern, default: []].append(key) }
+        }
+    }
+
+    /// Why `recipients: any` would accept much more mail than Postfix did.
+    func obstacleToAny(at pattern: String) -> String? {
+        if has(.restricted, "", pattern) { return "`check_recipient_access` restricts who may send to them" }
+        return has(.verified, "", pattern)
+            ? "Chappe cannot verify recipients as `reject_unverified_recipient` did, and needs a list of them"
+            : nil
+    }
+
+    /// The names that every client could send to.
+    mutating func unrestricted(_ names: [String], at domain: String) -> [String] {
+        let restricted = Set(names.filter { isRestricted($0, domain) })
+        leftOut += restricted.sorted().map { "\($0)@\(domain)" }
+        return names.filter { !restricted.contains($0) }
+    }
+
+    /// Records the restricted addresses of a domain with `recipients: any`, which has no exceptions.
+    mutating func acceptAny(at pattern: String) {
+        for key in (keys[pattern] ?? []) + (keys[""] ?? []) {
+            let (name, domain) = key.cut(at: "@") ?? ("", key)
+            if isRestricted(name, domain.isEmpty ? pattern : domain) { exposed.append(key) }
+        }
+    }
+
+    var steps: [String] {
+        var steps = services.flatMap(\.obstacles).map {
+            "Every client can send to the addresses that a table of `check_recipient_access` restricted: \($0). "
+                + "Leave them out of `relay.domains`."
+        }
+        if !leftOut.isEmpty {
+            steps.append(
+                "`check_recipient_access` restricted who may send to \(leftOut.shown), so `relay.domains` leaves them out. "
+                    + "If you add one, every client can send to it.")
+        }
+        if !exposed.isEmpty {
+            steps.append(
+                "Every client can send to \(exposed.withoutRepeats.shown), which `check_recipient_access` restricted. "
+                    + "Replace `recipients: any` with a list without them.")
+        }
+        return steps
+    }
+
+    /// Chappe always accepts mail for postmaster and abuse.
+    private func isRestricted(_ name: String, _ domain: String) -> Bool {
+        !PostfixImport.roles.contains(name) && has(.restricted, name, domain)
+    }
+
+    private func has(_ decision: RecipientAccess.Decision, _ name: String, _ domain: String) -> Bool {
+        services.contains { $0.decision(for: name, at: domain) == decision }
+    }
+}
