@@ -9,9 +9,22 @@ struct PostfixRecipientsTests {
     private static let list = "smtpd_recipient_restrictions = permit_mynetworks reject_unauth_destination "
     private static let access = list + "check_recipient_access hash:/etc/postfix/p"
     private static let refused = ["p": "all@a.example REJECT internal list"]
+    private static let virtual = "virtual_alias_maps = hash:/etc/postfix/v\n"
+    private static let info = ["v": "info@a.example bob@a.example"]
     private static let noDomains = #""::1"] routes"#
 
     private static let recipients: [Case] = [
+        Case(listed + virtual, info, gives: "recipients: [all, bob, info]"),
+        Case(
+            listed + "recipient_canonical_maps = hash:/etc/postfix/v", info,
+            gives: "recipients: [all, bob, info]"),
+        Case(
+            listed + virtual + "myorigin = a.example", ["v": "info bob"],
+            gives: "recipients: [all, bob, info]"),
+        Case(listed + virtual, ["v": "info bob\n@a.example bob"], gives: "recipients: [all, bob] routes"),
+        Case(listed + virtual, ["v": "info@b.a.example bob"], gives: "b.a.example: recipients: [info]"),
+        Case(
+            listed + virtual + list + "inline:{info@a.example=REJECT}", info, gives: "recipients: [all, bob]"),
         Case(listed + access, refused, gives: "recipients: [bob]"),
         Case(listed + access, ["p": "all@ 550 no"], gives: "recipients: [bob]"),
         Case(listed + access, ["p": "a.example REJECT\nbob@a.example DUNNO"], gives: "recipients: [bob]"),
@@ -45,6 +58,12 @@ struct PostfixRecipientsTests {
     }
 
     private static let steps: [Case] = [
+        Case(listed + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
+        Case(open + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
+        Case(listed + virtual, ["v": "@a.example bob"], gives: "refuses mail for the aliases `@a.example`"),
+        Case(
+            virtual + "virtual_alias_domains = a.example", info,
+            gives: "refuses mail for the aliases `info@a.example`"),
         Case(
             listed + access, refused,
             gives: "who may send to `all@a.example`, so `relay.domains` leaves them out"),

@@ -27,9 +27,13 @@ extension PostfixImport {
         ]
         var entries: [YAMLEntry] = []
         var access = DomainRecipients(recipientAccess)
+        var aliases = VirtualAliases(self)
+        var aliasDomains: Set<String> = []
         for kind in classes {
             let patterns = patterns(in: kind.domains, except: seen).filter { seen.insert($0).inserted }
+            if kind.domains == "mydestination" { aliases.localDomains.formUnion(patterns) }
             if kind.transport.isEmpty {
+                aliasDomains = Set(patterns)
                 guard !patterns.isEmpty else { continue }
                 report(kind.domains, .notTaken, "Chappe has aliases only for its own host name")
                 steps.append("The node refuses mail for the domains of `\(kind.domains)`.")
@@ -39,10 +43,11 @@ extension PostfixImport {
                         ifSet: name, as: .notTaken, "\(kind.domains) names no domain that can be taken over")
                 }
             } else {
-                entries += domains(patterns, of: kind, routes: &routes, access: &access)
+                entries += domains(patterns, of: kind, aliases: aliases, routes: &routes, access: &access)
             }
         }
         if !entries.isEmpty { steps += access.steps }
+        aliases.report(domains: entries, aliasDomains: aliasDomains)
         return entries
     }
 
@@ -94,7 +99,7 @@ extension PostfixImport {
     }
 
     private func domains(
-        _ patterns: [String], of kind: AddressClass, routes: inout PostfixRoutes,
+        _ patterns: [String], of kind: AddressClass, aliases: VirtualAliases, routes: inout PostfixRoutes,
         access: inout DomainRecipients
     ) -> [YAMLEntry] {
         let (table, obstacle) = entries(of: kind.recipients)
@@ -106,12 +111,13 @@ extension PostfixImport {
         var entries: [YAMLEntry] = []
         var causes: [String] = []
         // Postfix looks up the whole address, so only the subdomains in the table have recipients.
-        let subdomains = recipients.keys.filter {
+        let subdomains = Set(recipients.keys).union(aliases.domains).filter {
             !own.contains($0) && $0.parentPatterns.contains(where: own.contains)
         }
         for pattern in acceptsAll ? patterns : patterns.filter({ !$0.hasPrefix(".") }) + subdomains.sorted() {
             let names =
                 (recipients[pattern] ?? []) + (kind.domains == "mydestination" ? recipients[""] ?? [] : [])
+                + aliases.names(at: pattern)
             let isOpen = acceptsAll || names.contains("")
             let unknown =
                 isOpen
