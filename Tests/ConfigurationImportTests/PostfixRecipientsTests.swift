@@ -58,6 +58,9 @@ struct PostfixRecipientsTests {
     }
 
     private static let steps: [Case] = [
+        Case(
+            virtual, ["v": "root bob\ninfo bob"],
+            gives: "refuses mail for the aliases `info@machine.example.org`."),
         Case(listed + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
         Case(open + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
         Case(listed + virtual, ["v": "@a.example bob"], gives: "refuses mail for the aliases `@a.example`"),

@@ -31,9 +31,12 @@ extension PostfixImport {
         var aliasDomains: Set<String> = []
         for kind in classes {
             let patterns = patterns(in: kind.domains, except: seen).filter { seen.insert($0).inserted }
-            if kind.domains == "mydestination" { aliases.localDomains.formUnion(patterns) }
+            if kind.domains == "mydestination" {
+                aliases.localDomains.formUnion(patterns)
+                aliasDomains.formUnion(patterns)
+            }
             if kind.transport.isEmpty {
-                aliasDomains = Set(patterns)
+                aliasDomains.formUnion(patterns)
                 guard !patterns.isEmpty else { continue }
                 report(kind.domains, .notTaken, "Chappe has aliases only for its own host name")
                 steps.append("The node refuses mail for the domains of `\(kind.domains)`.")

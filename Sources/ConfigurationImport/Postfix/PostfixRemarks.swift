@@ -30,7 +30,7 @@ enum PostfixRemarks {
         recipient_delimiter|Chappe always treats `user+tag` as `user`, and knows no other delimiter
         mynetworks_style|Postfix ignores it if mynetworks is set
         alias_maps|its tables have no entries
-        virtual_alias_maps virtual_maps|!Chappe has aliases only for its own host name; move them to the server that has the mailboxes
+        virtual_alias_maps virtual_maps|!Chappe rewrites addresses only at its own host name, with `aliases`; create the others on the server that has the mailboxes
         alias_database|Chappe needs no alias database
         mailbox_* home_mailbox mail_spool_* virtual_* local_* luser_relay biff forward_* fallback_transport*|Chappe has no mailboxes
         *_directory *_path mail_owner setgid_group default_privs *_database_type|it describes the installation of Postfix

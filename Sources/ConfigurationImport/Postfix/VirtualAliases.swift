@@ -34,9 +34,13 @@ struct VirtualAliases {
     }
 
     /// Names the aliases at the server's own domains, and whether the node accepts them.
+    ///
+    /// - Parameter aliasDomains: own domains that need not be in `domains`.
     func report(domains: [YAMLEntry], aliasDomains: Set<String>) {
         let byKey = Dictionary(domains.map { ($0.key, $0) }) { first, _ in first }
         let lists = byKey.compactMapValues(Self.listed)
+        let hostname = source.parameters["myhostname"].domainName
+        let forwarded = Set(source.entries(of: "alias_maps", keyEnd: ":").entries.map(\.key) + ["root"])
         var (accepted, refused): ([String], [String]) = ([], [])
         for (parameter, entry) in entries {
             let (name, written) = Self.parts(of: entry.key)
@@ -44,7 +48,7 @@ struct VirtualAliases {
                 let own = ([domain] + domain.parentPatterns).lazy.compactMap { byKey[$0] }.first
                 let address = "\(name)@\(domain)"
                 guard own != nil || aliasDomains.contains(domain), entry.value.lowercased() != address,
-                    !PostfixImport.roles.contains(name)
+                    !PostfixImport.roles.contains(name), domain != hostname || !forwarded.contains(name)
                 else { continue }
                 let isAccepted = own.map { $0.isActive && lists[$0.key]?.contains(name) != false } ?? false
                 if isAccepted { accepted.append(address) } else { refused.append(address) }
