@@ -90,6 +90,11 @@ struct PostfixImportTests {
             gives:
                 "changed 1 relayhost: routes: default has smarthost h.example:25; Postfix looked for MX records"
         ),
+        Case("default_destination_rate_delay = 1s", gives: "in `pace.limits` with the key `default`"),
+        Case(
+            maps + "relayhost = [h.example]:587\nsmtp_destination_rate_delay = 1s",
+            ["t": "a.example smtp:[10.0.0.1]"],
+            gives: "in `pace.limits` with the route's host as the key (`h.example`, `10.0.0.1`)"),
         Case("relayhost = $typo", gives: "it refers to `$typo`, which main.cf does not set"),
         Case(login + "static:m\u{1B}e:x", gives: "its entry is not a plain `user:password`"),
         Case(" mynetworks = 10.0.0.1", gives: "not-taken 1 (line): the first line begins with white space"),

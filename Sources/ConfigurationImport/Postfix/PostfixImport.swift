@@ -9,6 +9,8 @@ package final class PostfixImport {
     var steps: [String] = []
     /// For the main service, and for each other one that receives mail from other machines without a login.
     var recipientAccess: [RecipientAccess] = []
+    /// The first host of each route that has hosts.
+    var routeHosts: [String] = []
     /// The parameters that have an item.
     private(set) var reported: Set<String> = []
     private var tableCache: [String: Result<PostfixTable, Obstacle>] = [:]
@@ -90,7 +92,7 @@ package final class PostfixImport {
                     "it refers to \(("$" + other).shown), which main.cf does not set; that was read as empty")
             }
             guard last == definition.place, !reported.contains(name) else { continue }
-            let known = PostfixRemarks.remark(on: name)
+            let known = PostfixRemarks.remark(on: name, routeHosts: routeHosts.withoutRepeats)
             if known == nil, parameters.referenced.contains(name) {
                 report(name, .taken, "other settings use its value")
             } else if definition.text.isEmpty {

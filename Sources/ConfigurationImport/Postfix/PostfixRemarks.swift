@@ -13,7 +13,6 @@ enum PostfixRemarks {
         smtp_fallback_relay fallback_relay|!Chappe has no fallback; a route can list several smarthosts
         relay_clientcerts|!list the SHA-256 fingerprints in `relay.client-certificates`
         smtpd_sender_login_maps|!give each account its senders with `chappe account add --sender`
-        *_rate_delay|!write a rate in `pace.limits`
         defer_transports|!Chappe does not defer by transport; see `hold` of a listener
         relocated_maps|!write a route with `refuse` for a domain that has moved
         tls_server_sni_maps|!add the certificates to `tls.certificates`
@@ -48,11 +47,19 @@ enum PostfixRemarks {
         return (parts[0].split(separator: " "), parts[1])
     }
 
-    static func remark(on name: String) -> (reason: String, needsAction: Bool)? {
+    static func remark(on name: String, routeHosts: [String]) -> (reason: String, needsAction: Bool)? {
+        if matches("*_rate_delay", name) { return (rateAdvice(routeHosts), true) }
         guard let reason = rows.first(where: { $0.patterns.contains { matches($0, name) } })?.reason else {
             return nil
         }
         return (String(reason.drop { $0 == "!" }), reason.first == "!")
+    }
+
+    private static func rateAdvice(_ routeHosts: [String]) -> String {
+        routeHosts.isEmpty
+            ? "write a rate in `pace.limits` with the key `default`"
+            : "write a rate in `pace.limits` with the route's host as the key (\(routeHosts.shown)); "
+                + "the key `default` applies only to MX hosts"
     }
 
     /// A pattern has one `*`, or one at each end, or none.

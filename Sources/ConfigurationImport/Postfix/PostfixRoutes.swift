@@ -84,6 +84,9 @@ struct PostfixRoutes {
         do {
             let route = try route(for: pattern, transport: transport ?? "default_transport")
             value = route.value
+            if case .section(let settings) = value, case .list(let hosts) = settings.first?.value {
+                source.routeHosts += hosts.prefix(1).map(\.hostAndPort.host)
+            }
             reason += " has " + YAMLEntry(key, value: value).summary
             if let difference = route.difference {
                 (state, reason) = (.changed, "\(reason); \(difference)")
