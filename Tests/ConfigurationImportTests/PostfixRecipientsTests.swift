@@ -69,7 +69,7 @@ struct PostfixRecipientsTests {
             gives: "refuses mail for the aliases `info@a.example`"),
         Case(
             listed + access, refused,
-            gives: "who may send to `all@a.example`, so `relay.domains` leaves them out"),
+            gives: "who may send to `all@a.example`, so the node refuses their mail"),
         Case(open + access, refused, gives: "Every client can send to `all@a.example`, which"),
         Case(
             open + access, ["p": "b.a.example REJECT"], gives: "Every client can send to `b.a.example`, which"

@@ -44,8 +44,9 @@ struct DomainRecipients {
         }
         if !leftOut.isEmpty {
             steps.append(
-                "`check_recipient_access` restricted who may send to \(leftOut.shown), so `relay.domains` leaves them out. "
-                    + "If you add one, every client can send to it.")
+                "`check_recipient_access` restricted who may send to \(leftOut.shown), so the node refuses their mail, "
+                    + "also from `relay.networks`. If you add one to `relay.domains`, every client can send to it."
+            )
         }
         if !exposed.isEmpty {
             steps.append(
