@@ -114,8 +114,13 @@ struct RateAccount: Sendable {
         var possible = wanted
         for rate in demand.limits[meter] {
             let name = Self.name(of: rate, meter)
-            let free = freeCount(
-                rate, meter, beside: others, rivalCount: rivals.count { $0 == name }, at: time)
+            let rivalCount = rivals.count { $0 == name }
+            var free = freeCount(rate, meter, beside: others, rivalCount: rivalCount, at: time)
+            // With fewer tokens than processes, the one that had the last token would often get the next one too.
+            if rate.count <= rivalCount, time.now - left.usedAt < .milliseconds(rate.milliseconds) + Self.rest
+            {
+                free = 0
+            }
             if free < wanted { shortRates.append(name) }
             possible = min(possible, free)
         }
