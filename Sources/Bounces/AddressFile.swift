@@ -4,51 +4,88 @@ package import MailValues
 package struct AddressFile: Sendable, Equatable {
     package static let octetsMost = 1 << 30
     /// The columns with these titles are used, in this order of preference. Titles are compared by their letters.
-    private static let titles = ["email", "emailaddress", "recipient", "address", "mail"]
+    private static let titles = [
+        "recipientemail", "recipientemailaddress", "recipientaddress", "email", "emailaddress",
+        "emailadresse",
+        "mailaddress", "mailadresse", "adresseemail", "courriel", "recipient", "empfänger", "address", "mail",
+    ]
+    /// Rows that are searched for the titles. An export may begin with a caption.
+    private static let captionRowsMost = 10
+
+    private typealias Row = (number: Int, octets: ArraySlice<UInt8>)
 
     package private(set) var addresses: [ListAddress] = []
     /// The numbers of the lines that have no address, or several.
     package private(set) var badLines: [Int] = []
 
+    /// One column is used for the whole file, because another column may hold the address of an employee.
     package init(_ file: [UInt8]) throws(FileText.Problem) {
-        var column: Int?
-        var separator: UInt8?
-        var isFirst = true
-        for row in Self.rows(try FileText(file)) {
-            // Excel writes and reads this line.
-            if isFirst, row.octets.starts(with: "sep=".utf8) { continue }
-            separator = separator ?? Self.separator(in: row.octets)
-            let cells = Self.cells(row.octets, separator: separator ?? 0x2C)
+        let rows = Self.rows(try FileText(file))
+        let header = rows.prefix(Self.captionRowsMost).firstIndex { Self.titledColumn(in: $0.octets) != nil }
+        let firstWithAddress = rows.firstIndex { Self.cells($0.octets).contains { Self.address($0) != nil } }
+        let start = header.map { $0 + 1 } ?? firstWithAddress ?? rows.count
+        badLines = rows[..<start].filter { $0.octets.contains(0x40) }.map(\.number)
+        guard let model = (header ?? firstWithAddress).map({ rows[$0].octets }) else { return }
+        let (separator, width) = (Self.separator(in: model), Self.cells(model).count)
+        let titled = Self.titledColumn(in: model)
+        var column = titled
+        for row in rows[start...] {
+            let cells = Self.cells(row.octets, separator: separator)
             guard cells.contains(where: { !$0.isEmpty }) else { continue }
-            defer { isFirst = false }
-            if isFirst, !row.octets.contains(0x40) {
-                let names = cells.map { $0.lowercased().filter(\.isLetter) }
-                column = Self.titles.lazy.compactMap(names.firstIndex).first
-                continue
+            let found = cells.prefix(width).map(Self.address)
+            for index in found.indices where titled == nil && found[index] != nil {
+                guard column ?? index == index else {
+                    throw FileText.Problem(
+                        line: row.number,
+                        message: "several columns have addresses; give exactly one column the title `email`")
+                }
+                column = index
             }
-            let found = (column.map { Array(cells.dropFirst($0).prefix(1)) } ?? cells).compactMap(
-                Self.address)
-            if found.count == 1 { addresses += found } else { badLines.append(row.number) }
+            if let column, column < found.count, let address = found[column],
+                !cells.dropFirst(width).contains(where: { $0.contains("@") })
+            {
+                addresses.append(address)
+            } else {
+                badLines.append(row.number)
+            }
         }
     }
 
-    /// Reads `a@b`, `<a@b>`, `Name <a@b>` and `mailto:a@b`.
+    /// Reads `a@b`, `<a@b>`, `Name <a@b>` and `mailto:a@b`. A pattern such as `*@b` is not an address.
     package static func address(_ cell: String) -> ListAddress? {
-        var text = cell[...]
+        guard cell.utf8.contains(0x40) else { return nil }
+        // Text that is copied from a web page can have invisible characters.
+        var text = Substring(
+            String(cell.unicodeScalars.filter { $0.isASCII || $0.properties.generalCategory != .format }))
+        // Excel marks a text with a leading apostrophe, and Outlook puts two around an address.
+        if text.first == "'" { text = text.dropFirst().dropLast(text.last == "'" ? 1 : 0) }
         if text.last == ">", let start = text.lastIndex(of: "<") {
+            let name = text[..<start].filter { !" '\"".contains($0) }
             text = text[start...].dropFirst().dropLast()
+            guard !name.contains("@") || name.lowercased() == text.lowercased() else { return nil }
         }
         if text.hasPrefix("mailto:") { text = text.dropFirst("mailto:".count) }
-        return text.unicodeScalars.contains { $0 == "\u{FFFD}" } ? nil : ListAddress(String(text))
+        guard !text.unicodeScalars.contains("\u{FFFD}"), text.first == "\"" || !text.utf8.contains(0x2A)
+        else { return nil }
+        return ListAddress(String(text))
+    }
+
+    /// Nil if the row has no known title, or has the preferred one twice.
+    private static func titledColumn(in row: ArraySlice<UInt8>) -> Int? {
+        guard !row.contains(0x40) else { return nil }
+        let names = cells(row).map { $0.lowercased().filter(\.isLetter) }
+        guard let title = titles.first(where: names.contains), names.count(where: { $0 == title }) == 1
+        else { return nil }
+        return names.firstIndex(of: title)
     }
 
     /// Lines of a cell in quotes that are joined. A stray quote must not hide the rest of the file.
     static let cellLinesMost = 20
 
-    private static func rows(_ text: FileText) -> [(number: Int, octets: ArraySlice<UInt8>)] {
+    private static func rows(_ text: FileText) -> [Row] {
         func isOpen(_ octets: ArraySlice<UInt8>) -> Bool { octets.count { $0 == 0x22 } % 2 == 1 }
         var lines = Array(text.lines)[...]
-        var rows: [(number: Int, octets: ArraySlice<UInt8>)] = []
+        var rows: [Row] = []
         while let line = lines.popFirst() {
             guard line.octets.first != 0x23 else { continue }
             var octets = line.octets
@@ -63,10 +100,12 @@ package struct AddressFile: Sendable, Equatable {
     }
 
     private static func separator(in row: ArraySlice<UInt8>) -> UInt8? {
-        [0x09, 0x3B, 0x2C].first { cells(row, separator: $0).count > 1 }
+        [0x09, 0x3B, 0x2C].first { row.contains($0) && cells(row, separator: $0).count > 1 }
     }
 
-    private static func cells(_ row: ArraySlice<UInt8>, separator: UInt8) -> [String] {
+    /// - Parameter separator: nil uses the one that the row has.
+    private static func cells(_ row: ArraySlice<UInt8>, separator: UInt8? = nil) -> [String] {
+        let separator = separator ?? Self.separator(in: row)
         var cells: [[UInt8]] = [[]]
         var isQuoted = false
         for octet in row {
