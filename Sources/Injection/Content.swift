@@ -13,15 +13,21 @@ struct Content: Sendable {
     ]
     /// The message's structure follows from the parts.
     private static let reservedFields = ["mime-version", "content-type", "content-transfer-encoding"]
+    private static let textFields = [
+        ("MIME-Version", "1.0"), ("Content-Type", "text/plain; charset=utf-8"),
+        ("Content-Transfer-Encoding", "8bit"),
+    ]
     static let fieldNameOctetsLongest = 76
 
     private var fields: [Field] = []
     /// Only for a whole message.
     private var body: Template?
+    /// The names of the fields of a whole message, in lower case.
+    private var names: Set<String> = []
     private var texts: [(type: String, template: Template)] = []
     private var attachments: [(entity: [UInt8], isInline: Bool)] = []
 
-    init(whole text: String, isStatic: Bool) throws(RequestError) {
+    init(whole text: String, sender: String, isStatic: Bool) throws(RequestError) {
         let message = Entity.withCRLF(
             Array(text.utf8.dropFirst(text.unicodeScalars.first == "\u{FEFF}" ? 3 : 0)))
         var rest = message[...]
@@ -35,6 +41,7 @@ struct Content: Sendable {
             guard field.contains(0x3A), Self.isFieldName(name) else {
                 throw RequestError(422, "`content` must be header fields, an empty line, and the body")
             }
+            names.insert(name.lowercased())
             let value = field.dropFirst(name.utf8.count + 1).filter { $0 != 0x0D && $0 != 0x0A }
             let template = try Template(value, isStatic: isStatic, at: "content")
             let lineEnd: [UInt8] = field.last == 0x0A ? [] : [0x0D, 0x0A]
@@ -42,6 +49,11 @@ struct Content: Sendable {
                 template.hasPlaceholders ? .rendered(name: name, template) : .verbatim(field + lineEnd))
         }
         guard !fields.isEmpty else { throw RequestError(422, "`content` has no header fields") }
+        if !names.contains("from") {
+            guard !sender.isEmpty else { throw RequestError(422, "`content` has no From field") }
+            fields.append(
+                .rendered(name: "From", Template([.init(octets: Array(sender.utf8), source: .address)])))
+        }
         body = try Template(Array(rest.dropFirst(2)), isStatic: isStatic, at: "content")
     }
 
@@ -116,7 +128,7 @@ struct Content: Sendable {
             switch field {
             case .verbatim(let octets): header += octets
             case .rendered(let name, let template):
-                header += HeaderText.field(name, try template.pieces(with: &variables))
+                header += try HeaderText.field(name, template.pieces(with: &variables))
             }
         }
         guard let body else {
@@ -127,6 +139,12 @@ struct Content: Sendable {
             )
         }
         let text = [0x0D, 0x0A] + Entity.withCRLF(try body.pieces(with: &variables).flatMap(\.octets))
+        if !names.contains("content-type"), text.contains(where: { $0 >= 0x80 }) {
+            // RFC 2045 §5.2: without Content-Type the text would count as ASCII.
+            for (name, value) in Self.textFields where !names.contains(name.lowercased()) {
+                header += "\(name): \(value)\r\n".utf8
+            }
+        }
         return (header, text.last == 0x0A ? text : text + [0x0D, 0x0A])
     }
 

@@ -1,3 +1,4 @@
+import Cryptography
 import MailValues
 import MessageFormat
 
@@ -5,6 +6,8 @@ import MessageFormat
 enum Entity {
     /// Octets of a media type with its parameters, of a file name, and of a Content-ID.
     static let labelOctetsLongest = 255
+    /// With CRLF (RFC 2045 §2.8).
+    private static let lineOctetsLongest = 1000
     private static let hexDigits = Array("0123456789ABCDEF".utf8)
 
     static func text(_ text: [UInt8], type: String) -> [UInt8] {
@@ -12,16 +15,32 @@ enum Entity {
             + quotedPrintable(withCRLF(text))
     }
 
-    /// A single part stands alone. `=_` cannot occur in an encoded body, so the boundary needs no random part.
+    /// A single part stands alone.
     static func multipart(_ subtype: String, _ parts: [[UInt8]]) -> [UInt8] {
         guard parts.count > 1 else { return parts.first ?? [] }
-        var entity = Array("Content-Type: multipart/\(subtype); boundary=\"=_\(subtype)\"\r\n".utf8)
+        let boundary = boundary(subtype, parts)
+        var entity = Array("Content-Type: multipart/\(subtype); boundary=\"\(boundary)\"\r\n".utf8)
+        // RFC 2045 §6.4
+        if parts.contains(where: hasEightBit) { entity += "Content-Transfer-Encoding: 8bit\r\n".utf8 }
         for part in parts {
-            entity += "\r\n--=_\(subtype)\r\n".utf8
+            entity += "\r\n--\(boundary)\r\n".utf8
             entity += part
         }
-        return entity + "\r\n--=_\(subtype)--\r\n".utf8
+        return entity + "\r\n--\(boundary)--\r\n".utf8
     }
+
+    /// `=_` cannot occur in an encoded body. An attached message can have the usual boundary, but not its own digest.
+    private static func boundary(_ subtype: String, _ parts: [[UInt8]]) -> String {
+        let usual = Array("--=_\(subtype)".utf8)
+        let isUsed = parts.contains { part in
+            part.indices.contains { part[$0] == 0x2D && part[$0...].starts(with: usual) }
+        }
+        guard isUsed else { return "=_\(subtype)" }
+        let digest = SHA256.digest(of: Array(parts.joined())).prefix(16)
+        return "=_" + String(decoding: digest.flatMap(hex), as: UTF8.self)
+    }
+
+    private static func hasEightBit(_ octets: [UInt8]) -> Bool { octets.contains { $0 >= 0x80 } }
 
     static func attachment(_ members: Members) throws(RequestError) -> (entity: [UInt8], isInline: Bool) {
         var type = try members.requiredText("content_type")
@@ -43,16 +62,31 @@ enum Entity {
         guard id == id?.printable(limit: labelOctetsLongest) else {
             throw members.error("content_id", "must be at most \(labelOctetsLongest) ASCII characters")
         }
+        // RFC 2046 §5.2.1 forbids Base64 for an attached message. The types message/global… allow it.
+        let isMessage = parsed.name.hasPrefix("message/") && !parsed.name.hasPrefix("message/global")
+        let encoding = !isMessage ? "base64" : hasEightBit(data) ? "8bit" : "7bit"
         var entity = Array(
-            ("Content-Type: \(type)\r\nContent-Transfer-Encoding: base64\r\n"
+            ("Content-Type: \(type)\r\nContent-Transfer-Encoding: \(encoding)\r\n"
                 + (id.map { "Content-ID: <\($0)>\r\n" } ?? "")
                 + "Content-Disposition: \(id == nil ? "attachment" : "inline")\(try fileName(members))\r\n\r\n")
                 .utf8)
+        if isMessage { return (entity + (try lines(of: data, members)), id != nil) }
         let encoded = Base64.encode(data)
         for start in stride(from: 0, to: encoded.count, by: 76) {
             entity += encoded[start...].prefix(76) + [0x0D, 0x0A]
         }
         return (entity, id != nil)
+    }
+
+    private static func lines(of message: [UInt8], _ members: Members) throws(RequestError) -> [UInt8] {
+        let text = withCRLF(message.last == 0x0A ? message : message + [0x0A])
+        guard !text.contains(0), text.split(separator: 0x0A).allSatisfy({ $0.count < lineOctetsLongest })
+        else {
+            throw members.error(
+                "data",
+                "is a message with a NUL byte or too long a line; attach it as application/octet-stream")
+        }
+        return text
     }
 
     /// RFC 2231 §4
@@ -70,7 +104,7 @@ enum Entity {
         return ";\r\n filename*=UTF-8''" + String(decoding: escaped, as: UTF8.self)
     }
 
-    private static func hex(_ octet: UInt8) -> [UInt8] {
+    static func hex(_ octet: UInt8) -> [UInt8] {
         [hexDigits[Int(octet >> 4)], hexDigits[Int(octet & 15)]]
     }
 

@@ -6,7 +6,7 @@ extension HTTPHead {
     ///
     /// A password is checked as with SMTP, so the same limits on failed attempts apply.
     package func login() throws(RequestError) -> AuthenticationStep {
-        guard target.prefix(while: { $0 != "?" }) == InjectAnswer.path else {
+        guard path == InjectAnswer.path else {
             throw RequestError(404, "the only path here is \(InjectAnswer.path)")
         }
         guard method == "POST" else { throw RequestError(405, "the method must be POST") }
@@ -22,6 +22,15 @@ extension HTTPHead {
             throw RequestError(415, "compressed requests are not supported")
         }
         return step
+    }
+
+    /// RFC 9112 §3.2.2: the target may be a whole URL.
+    private var path: Substring {
+        let url = target.prefix { $0 != "?" }
+        guard let scheme = ["http://", "https://"].first(where: url.lowercased().hasPrefix) else {
+            return url
+        }
+        return url.dropFirst(scheme.count).drop { $0 != "/" }
     }
 
     private var step: AuthenticationStep? {

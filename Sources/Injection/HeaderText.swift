@@ -4,6 +4,7 @@ import MailValues
 enum HeaderText {
     /// A longer word is encoded, because it cannot be folded (RFC 5322 §2.1.1).
     static let wordOctetsLongest = 900
+    private static let lineOctetsLongest = 998
     private static let lineOctetsUsual = 76
     /// Octets of text in one encoded word, which then has 64 characters.
     private static let encodedOctets = 39
@@ -15,12 +16,8 @@ enum HeaderText {
     }
 
     /// The field with CRLF at its end.
-    static func field(_ name: String, _ pieces: [Template.Piece]) -> [UInt8] {
-        let pieces = pieces.map {
-            Template.Piece(octets: $0.octets.map { $0 < 0x20 || $0 == 0x7F ? 0x20 : $0 }, source: $0.source)
-        }
-        let words =
-            addressFields.contains(name.lowercased()) ? addressWords(escaped(pieces)) : textWords(pieces)
+    static func field(_ name: String, _ pieces: [Template.Piece]) throws(RecipientError) -> [UInt8] {
+        let words = try words(of: name, pieces)
         var (field, column) = (Array("\(name):".utf8), name.utf8.count + 1)
         for (index, word) in encoded(words).enumerated() {
             if index > 0, column + word.count >= lineOctetsUsual {
@@ -31,6 +28,33 @@ enum HeaderText {
             column += word.count + 1
         }
         return field + [0x0D, 0x0A]
+    }
+
+    private static func words(of name: String, _ pieces: [Template.Piece]) throws(RecipientError) -> [Word] {
+        func failure(_ cause: String) -> RecipientError {
+            RecipientError(Reply(554, EnhancedStatus(5, 6, 0), "The header field \(name) \(cause)"))
+        }
+        let pieces = (ListField.holdsURLs(name) ? ListField.escaped(pieces) : pieces).map {
+            Template.Piece(octets: $0.octets.map { $0 < 0x20 || $0 == 0x7F ? 0x20 : $0 }, source: $0.source)
+        }
+        if addressFields.contains(name.lowercased()) {
+            let text = escaped(pieces)
+            guard !pieces.contains(where: { $0.source == .value }) || hasOnlyAddresses(text) else {
+                throw failure(
+                    "has a value that is not one address; use separate placeholders for name and address")
+            }
+            return addressWords(text)
+        }
+        var words = textWords(pieces)
+        for index in words.indices where ListField.holdsURLs(name) && words[index].octets.contains(0x3C) {
+            let word = words[index].octets
+            guard name.utf8.count + 2 + word.count <= lineOctetsLongest, word.allSatisfy({ $0 < 0x80 }) else {
+                throw failure(
+                    "has a URL that does not fit in a line of \(lineOctetsLongest) ASCII characters")
+            }
+            words[index].isEncoded = false
+        }
+        return words
     }
 
     /// `"Name" <address>`, before any encoding.
@@ -90,12 +114,28 @@ enum HeaderText {
             } else if piece.source == .value, !octets.isEmpty {
                 let isName = pieces[(index + 1)...].first?.octets.first { $0 != 0x20 } == 0x3C
                 let hasSyntax = octets.contains(where: " \"(),:;<>[\\]".utf8.contains) || looksEncoded(octets)
-                if isName || hasSyntax { octets = quoted(octets) }
+                let value = String(decoding: octets, as: UTF8.self)
+                if isName || hasSyntax && Address(value)?.headerText != value { octets = quoted(octets) }
             }
             for octet in octets { lexer.take(octet) }
             text += octets
         }
         return text
+    }
+
+    /// Each item of the list has an `@` outside of quotes, or is a group. Intake would add a domain to any other.
+    private static func hasOnlyAddresses(_ text: [UInt8]) -> Bool {
+        var lexer = Lexer()
+        let outside = text.filter { octet in
+            let wasOutside = !lexer.isQuoted && lexer.commentDepth == 0
+            lexer.take(octet)
+            return wasOutside && octet != 0x20 && octet != 0x28
+        }
+        return outside.split(separator: 0x2C).allSatisfy { item in
+            let address = item[(item.lastIndex { $0 == 0x3A || $0 == 0x3C } ?? item.startIndex)...]
+            return address.contains(0x40) || item.contains(0x40) && item.contains(0x5B)
+                || address.elementsEqual(":;".utf8)
+        }
     }
 
     /// RFC 2047 §5: the words of a name may be encoded, but not in quotes, and an address never.
@@ -152,6 +192,9 @@ enum HeaderText {
             rest = rest.dropFirst(max(1, run.count))
             if run.isEmpty { result.append(first.octets) }
             var text = ArraySlice(run.map(\.octets).joined(separator: [0x20]))
+            // The template may have encoded words of its own.
+            if !run.isEmpty, result.last?.suffix(2).elementsEqual("?=".utf8) == true { text = [0x20] + text }
+            if !run.isEmpty, rest.first?.octets.starts(with: "=?".utf8) == true { text.append(0x20) }
             while !text.isEmpty {
                 var end = min(text.startIndex + encodedOctets, text.endIndex)
                 while end < text.endIndex, end > text.startIndex + 1, text[end] & 0xC0 == 0x80 { end -= 1 }

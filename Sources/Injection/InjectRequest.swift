@@ -45,14 +45,15 @@ package struct InjectRequest: Sendable {
             throw members.error("envelope_sender", "is not a mail address")
         }
         recipients = try Self.recipients(members, countMost: limits.recipientCount)
-        substitutions = try members.table("substitutions")
+        substitutions = try Self.substitutions(members)
         let dialect = try members.text("template_dialect") ?? "Jinja"
         guard dialect == "Jinja" || dialect == "Static" else {
             throw members.error("template_dialect", "must be Jinja or Static; others are not supported")
         }
         let isStatic = dialect == "Static"
         switch members["content"] {
-        case .text(let text): content = try Content(whole: text, isStatic: isStatic)
+        case .text(let text):
+            content = try Content(whole: text, sender: sender?.headerText ?? "", isStatic: isStatic)
         case .object:
             content = try Content(parts: members, sender: sender?.headerText ?? "", isStatic: isStatic)
         default: throw members.error("content", "must be a string or an object")
@@ -70,8 +71,14 @@ package struct InjectRequest: Sendable {
             try each.refuse("metadata", because: "the node stores none")
             return Recipient(
                 email: try each.requiredText("email"), name: try each.text("name"),
-                substitutions: try each.table("substitutions"))
+                substitutions: try substitutions(each))
         }
+    }
+
+    private static func substitutions(_ members: Members) throws(RequestError) -> [String: JSON] {
+        try members.object("substitutions", known: nil)
+            .refuse("to_header", because: "the node builds it from the recipient's `email` and `name`")
+        return try members.table("substitutions")
     }
 
     /// Applies the limits that a session applies before intake sees a message.

@@ -12,6 +12,10 @@ enum JSON: Sendable, Equatable {
     static let valuesMost = 1_000_000
 
     init(_ octets: [UInt8], valuesMost: Int = valuesMost) throws(RequestError) {
+        // RFC 8259 §8.1. In UTF-16 and UTF-32, one of the first two octets is zero or a byte order mark.
+        guard !octets.prefix(2).contains(where: { $0 == 0 || $0 >= 0xFE }) else {
+            throw RequestError(400, "the body is in UTF-16 or UTF-32; send it in UTF-8")
+        }
         var parser = Parser(
             octets: octets, valuesMost: valuesMost, index: octets.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
         self = try parser.value(depth: 0)

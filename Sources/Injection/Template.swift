@@ -108,15 +108,15 @@ struct Variables {
     private func text(at path: [String]) throws(RecipientError) -> String {
         if path == ["email"] { return address }
         if path == ["name"], let name { return name }
-        var value = own[path[0]] ?? common[path[0]] ?? (path == ["name"] ? JSON.null : nil)
+        let given = [own[path[0]], common[path[0]]].compactMap { $0 }.first { $0 != .null }
+        var value = given ?? (path == ["name"] ? JSON.text("") : nil)
         for key in path.dropFirst() {
             if case .object(let members) = value { value = members[key] } else { value = nil }
         }
         switch value {
         case .text(let text), .number(let text): return text
         case .flag(let flag): return "\(flag)"
-        case .null?: return ""
-        case .list, .object, nil:
+        case .null?, .list, .object, nil:
             let name = path.joined(separator: ".").printable(limit: 100)
             throw RecipientError(
                 Reply(554, EnhancedStatus(5, 6, 0), "The substitution `\(name)` is missing or not text"))

@@ -61,6 +61,8 @@ struct HTTPReaderTests {
         var head = HTTPHead(method: "POST", target: InjectAnswer.path)
         head.fields = ["authorization": "basic YTpiOmM=", "content-type": "application/json; charset=utf-8"]
         #expect(try head.login() == .begin(mechanism: "PLAIN", initialResponse: Array("\0a\0b:c".utf8)))
+        head.target = "HTTP://host:8443\(InjectAnswer.path)?a=/b"
+        #expect(throws: Never.self) { try head.login() }
         head.fields["content-type"] = "text/plain"
         #expect(#expect(throws: RequestError.self) { try head.login() }?.status == 415)
         head.fields["authorization"] = nil

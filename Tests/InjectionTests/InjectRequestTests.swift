@@ -21,13 +21,18 @@ struct InjectRequestTests {
         String(decoding: try request.submission(for: request.recipients[0]).content, as: UTF8.self)
     }
 
-    @Test("a whole message gets its values and CRLF, and is otherwise unchanged")
+    @Test("a whole message gets its values, CRLF and missing fields, and is otherwise unchanged")
     func whole() throws {
         let made = try request(
             #""X-Kept:  a\n\tb\nTo: \"{{ name }}\" <{{email}}>\n\n{{ order.id }} {{ a }} \ud83d\ude00""#,
             recipient: #""name": "B", "substitutions": {"a": true},"#,
             more: #""substitutions": {"a": "no", "order": {"id": 1.50}},"#)
-        #expect(try message(made) == "X-Kept:  a\r\n\tb\r\nTo: \"B\" <b@to.example>\r\n\r\n1.50 true 😀\r\n")
+        #expect(
+            try message(made) == "X-Kept:  a\r\n\tb\r\nTo: \"B\" <b@to.example>\r\nFrom: a@from.example\r\n"
+                + "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
+                + "Content-Transfer-Encoding: 8bit\r\n\r\n1.50 true 😀\r\n")
+        let complete = try request(#""from: c@d\nContent-type: text/html\n\nä""#)
+        #expect(try message(complete) == "from: c@d\r\nContent-type: text/html\r\n\r\nä\r\n")
         #expect(try made.submission(for: made.recipients[0]).mail.body == .eightBitMIME)
     }
 
@@ -41,17 +46,58 @@ struct InjectRequestTests {
             ("To: {{name}} <{{email}}>", "e@x, B", #"To: "e@x, B" <b@to.example>"#),
             ("To: {{email}} ({{name}})", "), e@x (", #"To: b@to.example (\), e@x \()"#),
             ("To: {{to_header}}", #"J\"ö"#, "To: =?UTF-8?B?SiLDtg==?= <b@to.example>"),
+            ("Subject: =?UTF-8?B?w6Q=?= {{name}}", "ö", "Subject: =?UTF-8?B?w6Q=?= =?UTF-8?B?IMO2?="),
+            ("Subject: {{name}} =?UTF-8?B?w6Q=?=", "ö", "Subject: =?UTF-8?B?w7Yg?= =?UTF-8?B?w6Q=?="),
+            ("Reply-To: {{name}}", #"\"a b\"@c.example"#, #"Reply-To: "a b"@c.example"#),
+            ("To: {{name}}:;", "All", "To: All:;"),
+            ("List-Help: <https://x/?t={{name}}>", "a b=ü>", "List-Help: <https://x/?t=a%20b%3D%C3%BC%3E>"),
+            ("List-Help: <https://x/?t={{name}}>", "a+x@c", "List-Help: <https://x/?t=a%2Bx%40c>"),
+            ("List-Help: <mailto:{{name}}>", "a+x@c", "List-Help: <mailto:a%2Bx@c>"),
+            ("List-Help: <{{name}}>", "https://x/ü?a=%20>", "List-Help: <https://x/%C3%BC?a=%20%3E>"),
+            (
+                "List-Help: {{name}}", "<https://x/?a=b>, <mailto:a@c>",
+                "List-Help: <https://x/?a=b>, <mailto:a@c>"
+            ),
         ])
     func headerText(field: String, name: String, expected: String) throws {
         #expect(
-            try message(request("\"\(field)\"", recipient: "\"name\": \"\(name)\",")) == expected + "\r\n\r\n"
+            try message(request("\"\(field)\"", recipient: "\"name\": \"\(name)\",")) == expected
+                + "\r\nFrom: a@from.example\r\n\r\n"
         )
+    }
+
+    @Test(
+        "a value that cannot be written fails the recipient",
+        arguments: [
+            ("Reply-To: {{ v }}", #""Ann <ann@news.example>""#), ("Cc: A <{{ v }}>", #""ann""#),
+            ("List-Help: <https://x/{{ v }}>", "\"\(String(repeating: "a", count: 1000))\""),
+            ("Subject: {{ v }}", "null"),
+        ])
+    func unwritable(field: String, value: String) throws {
+        let made = try request("\"\(field)\"", recipient: #""substitutions": {"v": \#(value)},"#)
+        #expect(#expect(throws: RecipientError.self) { try message(made) }?.reply.code == 554)
+    }
+
+    @Test("an attached message is not encoded, and cannot end its part")
+    func attachedMessage() throws {
+        let attachment = #"{"content_type": "message/rfc822", "data": "A: b\n\n--=_mixed\nä"}"#
+        let text = try message(request(#"{"text_body": "t", "attachments": [\#(attachment)]}"#))
+        #expect(text.contains("\r\n\r\nA: b\r\n\r\n--=_mixed\r\nä\r\n") && text.contains("Encoding: 8bit"))
+        #expect(!text.contains("base64") && !text.contains("boundary=\"=_mixed"))
+    }
+
+    @Test(
+        "JSON in UTF-16 is refused by that name",
+        arguments: [[0xFF, 0xFE], [0x7B, 0], [0, 0x7B]] as [[UInt8]])
+    func encoding(start: [UInt8]) {
+        #expect(
+            #expect(throws: RequestError.self) { try JSON(start) }?.description.contains("UTF-16") == true)
     }
 
     @Test("a long subject is folded, and reads the same", arguments: ["ä€ x", "x", "word "])
     func folding(unit: String) throws {
         let subject = String(repeating: unit, count: HeaderText.wordOctetsLongest + 1) + "."
-        let field = HeaderText.field("Subject", [.init(octets: Array(subject.utf8), source: .value)])
+        let field = try HeaderText.field("Subject", [.init(octets: Array(subject.utf8), source: .value)])
         #expect(field.split(separator: 0x0A).allSatisfy { $0.count <= 77 })
         #expect(EncodedWords.decoded(unfolded(field.dropFirst(8))) == Array(subject.utf8))
     }
@@ -81,6 +127,8 @@ struct InjectRequestTests {
             (#""A: b""#, #""deferred_spool": true,"#, "`deferred_spool`"),
             (#""A: b""#, #""trace_headers": {"received_header": true},"#, "`trace_headers`"),
             (#""A: b""#, #""template_dialect": "Handlebars","#, "`template_dialect`"),
+            (#""A: b""#, #""substitutions": {"to_header": "x"},"#, "`substitutions.to_header`"),
+            (#"{"attachments": [{"content_type": "message/rfc822", "data": "\u0000"}]}"#, "", "NUL"),
             (#""A: b""#, #""colour": 1,"#, "`colour`"), (#""A: b""#, #""content": 1,"#, "repeated"),
             (#""A: {% if a %}""#, "", "template syntax"), (#""A: {{ a | upper }}""#, "", "template syntax"),
             (#""A: {{""#, "", "template syntax"), (#""Hello""#, "", "header fields"),
@@ -101,7 +149,7 @@ struct InjectRequestTests {
     func staticText() throws {
         #expect(
             try message(request(#""A: {{ a }}""#, more: #""template_dialect": "Static","#))
-                == "A: {{ a }}\r\n\r\n")
+                == "A: {{ a }}\r\nFrom: a@from.example\r\n\r\n")
     }
 
     @Test(
@@ -113,7 +161,7 @@ struct InjectRequestTests {
     func recipientLimits(body: String, code: UInt16) throws {
         var limits = SessionLimits()
         (limits.messageOctets, limits.textLineOctets) = (20, 10)
-        let made = try request("\"A: b\\n\\n\(body)\"", limits: limits)
+        let made = try request("\"From:\\n\\n\(body)\"", limits: limits)
         #expect(#expect(throws: RecipientError.self) { try message(made) }?.reply.code == code)
     }
 
