@@ -26,11 +26,49 @@ struct BounceClassTests {
             ("5.4.7", "No", "expired"),
             ("5.4.1", "No answer", "connection"),
             ("", "Requested action not taken: mailbox unavailable", "other"),
+            ("5.5.0", "Requested action not taken: mailbox unavailable (S2017062302).", "invalid-recipient"),
+            ("5.4.1", "Recipient address rejected: Access denied. AS(201806281)", "invalid-recipient"),
+            (
+                "5.4.1", "Recipient address rejected: Access denied. See https://aka.ms/EXOSmtpErrors",
+                "invalid-recipient"
+            ),
+            ("5.4.1", "Recipient address rejected: Access denied", "connection"),
+            ("5.7.13", "User account disabled", "policy"),
+            ("5.7.1", "Your account has been disabled", "invalid-sender"),
+            ("5.7.1", "Sending account is disabled", "invalid-sender"),
+            ("5.1.1", "Temporary lookup failure", "other"),
+            ("5.1.1", "Authentication required", "authentication"),
+            ("5.1.1", "Service refuse. Service refused, please try later", "policy"),
+            ("5.1.1", "Boite du destinataire pleine.", "mailbox-full"),
+            ("", "Mailbox disabled: storage full", "mailbox-full"),
+            ("5.1.1", "Refused due to recipient preferences", "policy"),
+            ("", "Unrouteable address", "routing"),
         ])
     func classes(status: String, text: String, expected: String) {
         let numbers = status.split(separator: ".").compactMap { UInt16($0) }
         let enhanced = numbers.isEmpty ? nil : EnhancedStatus(5, numbers[1], numbers[2])
         #expect(BounceClass(Reply(550, enhanced, text)).rawValue == expected)
+    }
+
+    @Test(
+        "a reply suppresses only if it is about the recipient",
+        arguments: [
+            (550, "<Bob@to.example>... User unknown", true),
+            (550, "bob@to.example... User unknown; ask postmaster@to.example.", true),
+            (
+                550, "The email account that you tried to reach does not exist. Please try double-checking",
+                true
+            ),
+            (550, "<bounces@news.example>... User unknown", false),
+            (550, "<bob@to.example>: left@else.example: User unknown", false),
+            (550, "Verification failed: 450 4.1.1 User unknown", false),
+            (550, "Invalid recipient. OFR_416 [416]", true),
+            (525, "User account disabled", false), (552, "Postilaatikko on täynnä", false),
+        ])
+    func proof(code: Int, text: String, isDead: Bool) {
+        let reply = Reply(UInt16(code), EnhancedStatus(5, 1, 1), text)
+        let bob = Mailbox(localPart: "bob", domain: Domain("to.example"))
+        #expect(FailureText.provesDead(bob, by: reply) == isDead)
     }
 
     @Test("only the start of a long text is searched")

@@ -14,13 +14,14 @@ struct IncomingReportTests {
         return IncomingReport(octets, hasSender: hasSender, secrets: [[2], [1]], now: now)
     }
 
-    private func report(_ type: String, _ fields: String, id: String = id) -> String {
+    private func report(_ type: String, _ fields: String, id: String = id, text: String = "A text.") -> String
+    {
         """
         Content-Type: multipart/report; report-type=\(type); boundary=b
 
         --b
 
-        A text for people.
+        \(text)
         --b
         Content-Type: message/\(type)
 
@@ -52,6 +53,51 @@ struct IncomingReportTests {
         #expect(read(bounce(("eve", "failed", "5.1.1"), ("bob", "failed", "5.2.2")))?.suppression == nil)
         #expect(read(bounce(("bob", "failed", "4.1.1")))?.suppression == nil)
         #expect(read(bounce(("bob", "delayed", "4.1.1")))?.kind == .notice)
+    }
+
+    @Test(
+        "a report suppresses nobody if the failure was temporary, or about the sender, the message or an alias",
+        arguments: [
+            ("550 5.1.1 <bob@to.example>: User unknown", "(in reply to RCPT TO command)", true),
+            ("450 4.1.1 <bob@to.example>: User unknown: retry timeout exceeded", "", false),
+            ("450 User unknown", "", false), ("550 User unknown", "retry timeout exceeded", false),
+            ("550 5.1.1 <bounces@news.example>... User unknown", "", false),
+            ("550 User unknown", "(in reply to MAIL\n FROM command)", false),
+            ("550 User unknown", "after MAIL FROM:<bounces@news.example>:", false),
+            ("550 Unknown user", ">>> DATA\n<<< 550 Unknown user\n554 5.0.0 Service unavailable", false),
+            ("550 Unknown user", ">>> DATA\n<<< 550 Unknown user\n<<< 503 5.0.0 Need RCPT", true),
+            ("550 Unknown user", "(in reply to end of\n DATA command)", false),
+            ("554 dd This user doesn't have a yahoo.com account", "(in reply to end of DATA command)", true),
+            ("550 User unknown", "left@else.example (generated from bob@to.example)", false),
+        ])
+    func circumstances(diagnostic: String, text: String, suppresses: Bool) {
+        let fields =
+            "A: b\n\nFinal-Recipient: rfc822; bob@to.example\nAction: failed\nStatus: 5.0.0\n"
+            + "Diagnostic-Code: smtp; \(diagnostic)"
+        #expect((read(report("delivery-status", fields, text: text))?.suppression != nil) == suppresses)
+    }
+
+    @Test("a dead forwarding target does not suppress the address that forwards")
+    func forwarding() {
+        let fields =
+            "A: b\n\nOriginal-Recipient: rfc822; bob@to.example\nFinal-Recipient: rfc822; left@else.example\n"
+            + "Action: failed\nStatus: 5.1.1"
+        for text in [
+            report("delivery-status", fields), bounce(("left", "failed", "5.1.1")),
+            bounce(("bob", "failed", "5.1.1"), ("bob", "delivered", "2.0.0")),
+        ] {
+            #expect(read(text)?.provenFailure != nil && read(text)?.suppression == nil)
+        }
+    }
+
+    @Test("a complaint in the format of Hotmail suppresses")
+    func hotmail() {
+        let found = read(
+            "From: staff@hotmail.com\nContent-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822\n\n"
+                + "X-HmXmrOriginalRecipient: bob@to.example\nX-Bounce-ID: \(Self.id)\n\ntext\n--b--\n",
+            hasSender: true)
+        #expect(found?.kind == .feedback(type: "abuse", recipient: "bob@to.example"))
+        #expect(found?.suppression?.reason == .complaint)
     }
 
     @Test("a changed, foreign or old id proves nothing")
@@ -95,7 +141,32 @@ struct IncomingReportTests {
                 "MAILER-DAEMON@to.example",
                 "<bob@to.example>:\nSorry, no mailbox here by that name. (#5.1.1)", true
             ),
-            ("Mail Delivery System <x@to.example>", "bob@to.example\n  Unrouteable address", true),
+            ("Mail Delivery System <x@to.example>", "bob@to.example\n  Unrouteable address", false),
+            (
+                "Mail Delivery System <x@to.example>",
+                "bob@to.example\n  after RCPT TO:<bob@to.example>: 550 No such user", true
+            ),
+            (
+                "MAILER-DAEMON@to.example",
+                "left@else.example\n (generated from bob@to.example)\n 550 No such user", false
+            ),
+            ("MAILER-DAEMON@to.example", "<left@else.example>:\nNo such user (#5.1.1)", false),
+            ("MAILER-DAEMON@to.example", "Remote host said: 450 User unknown", false),
+            ("MAILER-DAEMON@to.example", "User unknown\nThis message has been in the queue too long.", false),
+            ("MAILER-DAEMON@to.example", "error after MAIL FROM:\n 550 User unknown", false),
+            ("MAILER-DAEMON@to.example", "550 It failed.\nSubject: The\n account has been disabled", false),
+            ("MAILER-DAEMON@to.example", "Your mail with the subject \"User unknown\" failed.", false),
+            ("MAILER-DAEMON@to.example", "From: a@news.example\nSubject: Spam\n\n550 User unknown", true),
+            (
+                "MAILER-DAEMON@to.example", "Possible reasons: a typo (user unknown), or the server is down",
+                false
+            ),
+            ("postmaster@to.example", "This account is inactive until 3 January", false),
+            ("postmaster@to.example", "This account is inactive.", false),
+            (
+                "postmaster@to.example\nSubject: Out of office", "For errors like user unknown, call us.",
+                false
+            ),
             ("robot@to.example", "The host said: 550-5.1.1 no", true),
             ("MAILER-DAEMON@to.example", "Your message is delayed: user unknown", false),
             ("MAILER-DAEMON@to.example", "It failed.", false),

@@ -11,7 +11,7 @@ package protocol BounceObserver: AnyObject, Sendable {
     func owns(_ sender: Mailbox) -> Bool
     /// A header field that identifies one VERP copy of a message with several recipients.
     func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
-    /// A host has refused the recipient permanently, and the reply cannot be about another address.
+    /// A host has refused the recipient permanently, at a command where the reply can be about its address.
     func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply)
     /// Called for each recipient whose failure is stored.
     func bounced(_ bounceClass: BounceClass)
@@ -38,7 +38,10 @@ extension Dispatcher {
                 case .refused(_, let command) = outcome.recipients[place]
             else { continue }
             let verb = command.uppercased().prefix(4)
-            guard verb == "RCPT" || verb != "MAIL" && batch.count == 1 else { continue }
+            guard
+                verb == "RCPT"
+                    || verb != "MAIL" && batch.count == 1 && FailureText(result.reply.text).countsAfterData
+            else { continue }
             seams.bounces?.refused(
                 envelope.recipients[result.index].mailbox, of: envelope, with: result.reply)
         }

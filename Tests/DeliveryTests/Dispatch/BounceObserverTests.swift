@@ -29,11 +29,16 @@ private final class RecordingObserver: BounceObserver {
 struct BounceObserverTests {
     @Test(
         "a reply counts against a recipient only if it cannot be about another address",
-        arguments: [("RCPT", 2, ["1", "2"]), ("MAIL", 1, []), ("DATA", 1, ["1"]), ("DATA", 2, [])])
-    func refusals(command: String, count: Int, expected: [String]) async {
+        arguments: [
+            ("RCPT", "user unknown", 2, ["1", "2"]), ("MAIL", "user unknown", 1, []),
+            ("DATA", "user unknown", 1, []), ("end of data", "Unknown user", 1, []),
+            ("end of data", "dd This user doesn't have a yahoo.com account", 1, ["1"]),
+            ("end of data", "dd This user doesn't have a yahoo.com account", 2, []),
+        ])
+    func refusals(command: String, text: String, count: Int, expected: [String]) async {
         let observer = RecordingObserver()
         let dialer = ScriptedDialer(answering: { transaction, _, _ in
-            .allRefused(transaction, Reply(550, nil, "user unknown"), command: command)
+            .allRefused(transaction, Reply(550, nil, text), command: command)
         })
         let fixture = DeliveryFixture(dialer: dialer, bounces: observer)
         await fixture.run {
