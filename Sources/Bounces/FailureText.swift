@@ -12,7 +12,7 @@ package struct FailureText: Sendable {
     private static let expiry = Words.list(
         "retry timeout|retry time|queue too long|too long in|expired|timed out|long failure period|deferred"
             + "|giving up after|gave up after|could not be delivered for|could not deliver for")
-    private static let forwarding = Words.list("generated from|expanded from|forwarded to|forwarding to")
+    private static let forwarding = Words.list("generated from|expanded from|forwarded to")
     private static let senderStage = [
         "mail from:", "mail from command", "after mail from", "reply to mail from", "sender was rejected",
     ]

@@ -60,6 +60,10 @@ struct IncomingReportTests {
         arguments: [
             ("550 5.1.1 <bob@to.example>: User unknown", "(in reply to RCPT TO command)", true),
             ("450 4.1.1 <bob@to.example>: User unknown: retry timeout exceeded", "", false),
+            (
+                "550 5.1.10 RecipientNotFound", "The recipient may have set up forwarding to a wrong address",
+                true
+            ),
             ("450 User unknown", "", false), ("550 User unknown", "retry timeout exceeded", false),
             ("550 5.1.1 <bounces@news.example>... User unknown", "", false),
             ("550 User unknown", "(in reply to MAIL\n FROM command)", false),
