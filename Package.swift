@@ -468,7 +468,11 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
 /// Simulations and damage tests spend most of their time in the busy targets, so debug builds optimise them too.
 /// Assertions stay on. Targets that handle no mail are optimised for size, which compiles faster.
 func optimisation(of name: String) -> [SwiftSetting] {
-    if ["NodeConfiguration", "RelayNode", "AdminProtocol", "AdminServer", "chappe"].contains(name) {
+    let small = [
+        "NodeConfiguration", "ConfigurationImport", "Coordination", "RelayNode", "AdminProtocol",
+        "AdminServer", "chappe",
+    ]
+    if small.contains(name) {
         return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
     }
     let busy = ["MailValues", "Convergence", "Membership", "ClusterSimulation", "StoreFiles"]
