@@ -66,8 +66,25 @@ package struct HandoverMachine: Sendable {
         for action in receiverActions {
             switch action {
             case .send(let frame, let node): send(frame, to: node, now: now, &actions)
-            case .adopt, .writeChunk, .forget, .storeTransfer: actions.append(.receiver(action))
+            case .adopt, .writeChunk, .forget, .storeTransfer:
+                if let refusal = refusal(of: action) {
+                    handle(.receiver(refusal), now: now, &actions)
+                } else {
+                    actions.append(.receiver(action))
+                }
             }
+        }
+    }
+
+    /// † A deletion that was reported as failed is repeated, although it may have reached the disk. If the message came
+    /// back before that, the repetition would delete its only copy.
+    private func refusal(of action: HandoverReceiver.Action) -> HandoverReceiver.Event? {
+        switch action {
+        case .adopt(let adoption) where leavingNode.unmarking.contains(adoption.receipt.id):
+            .adopted(adoption.leavingNode, adoption.session, [OfferAnswer(adoption.count, .busy)])
+        case .writeChunk(let id, let number, _) where leavingNode.unmarking.contains(id):
+            .chunkWritten(id, number: number, isDone: false)
+        case .adopt, .writeChunk, .send, .forget, .storeTransfer: nil
         }
     }
 

@@ -37,7 +37,7 @@ extension HandoverNotation {
         case "marked IDS for NODE": .marked(line.node, line.ids, busy: [], gone: [])
         case "marking IDS for NODE failed": .markFailed(line.node, line.ids)
         case "unmarked IDS", "removed IDS": .unmarked(line.ids)
-        case "unmarking IDS failed": .unmarkFailed(line.ids)
+        case "unmarking IDS failed", "removing IDS failed": .unmarkFailed(line.ids)
         case "start with IDS marked for NODE":
             .found(line.messages.map { LeavingNode.FoundMark($0, Envelope.Handover(line.node, epoch: 1)) })
         default: nil
