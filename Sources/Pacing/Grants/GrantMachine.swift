@@ -50,6 +50,10 @@ package struct GrantMachine: Sendable {
         let seconds: Int
         var id: Int64?
         var renewAt = Timestamp(milliseconds: 0)
+        /// Since the last read. Otherwise the two leases would take turns for ever if etcd answers slowly.
+        var isRenewed = false
+
+        func isDue(at now: Timestamp) -> Bool { id == nil || (renewAt <= now && !isRenewed) }
     }
 
     private struct Lane: Sendable {
@@ -104,7 +108,7 @@ package struct GrantMachine: Sendable {
             $1.quietUntil ?? time.now <= time.now || $1.demand.isActive || $1.account.isOver(at: time)
         }
         .map { (key: $0, folder: $1.folder) }.sorted { $0.folder < $1.folder }
-        (step, hasFailed) = (nil, false)
+        (step, hasFailed, long.isRenewed, short.isRenewed) = (nil, false, false, false)
     }
 
     /// Nil ends the round.
@@ -115,14 +119,14 @@ package struct GrantMachine: Sendable {
             step = .revoking
             return .revokeLease(formerLease)
         }
-        for (lease, isLong) in [(long, true), (short, false)] where lease.id == nil || lease.renewAt <= now {
+        for (lease, isLong) in [(long, true), (short, false)] where lease.isDue(at: now) {
             step = .leasing(isLong: isLong, askedAt: now)
             return lease.id.map { .renewLease($0) } ?? .createLease(seconds: lease.seconds)
         }
         guard !due.isEmpty else { return nil }
         let keys = Array(due.suffix(Self.keysPerRequest))
         due.removeLast(keys.count)
-        step = .reading(keys.map(\.key))
+        (step, long.isRenewed, short.isRenewed) = (.reading(keys.map(\.key)), false, false)
         return .read(keys.map(\.folder))
     }
 
@@ -156,8 +160,8 @@ package struct GrantMachine: Sendable {
     /// † The term counts from the request, because etcd may have answered long before the answer arrives.
     private mutating func leased(_ id: Int64, isLong: Bool, askedAt: Timestamp, now: Timestamp) {
         let renewAt = now + Self.renewalInterval
-        guard isLong else { return (short.id, short.renewAt) = (id, renewAt) }
-        (long.id, long.renewAt) = (id, renewAt)
+        guard isLong else { return (short.id, short.renewAt, short.isRenewed) = (id, renewAt, true) }
+        (long.id, long.renewAt, long.isRenewed) = (id, renewAt, true)
         let life = Duration.seconds(long.seconds)
         update.term = GrantTerm(closeAt: askedAt + life * 3 / 5, resetAt: askedAt + life * 4 / 5)
     }
