@@ -69,6 +69,8 @@ final class GrantKeeper: Sendable {
         WorkerThread.nap(Pacer.closingTime)
         // Reports the last messages. Otherwise all reserved tokens would count as used.
         round(&machine, &client)
+        // After an unanswered QUIT the provider may still have the connection, so its claim must run out by itself.
+        guard !seams.dispatcher.pacer.hasSharedConnections(now: seams.clock.now) else { return }
         if let lease = machine.lease { _ = client.send(.revokeLease(lease)) }
     }
 
