@@ -33,6 +33,10 @@ struct PaceConfigurationTests {
                 "limits: {google: {rates: [1/1s,1/2s,1/3s,1/4s,1/5s,1/6s,1/7s,1/8s,1/9s]}}",
                 "more than 8 rates"
             ),
+            (
+                "unknown-recipients: {rates: [1/1s,1/2s,1/3s,1/4s,1/5s,1/6s,1/7s,1/8s,1/9s]}",
+                "more than 8 rates"
+            ),
             ("rules: {a: {pause: true}}", "would match every refusal"),
             ("rules: {a: {texts: [], pause: true}}", "would match every refusal"),
             ("rules: {a: {providers: default, codes: 421, pause: true}}", "leave `providers` out"),

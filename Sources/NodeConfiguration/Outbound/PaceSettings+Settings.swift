@@ -89,6 +89,9 @@ extension PaceSettings {
             Setting(
                 "for", \.pace.unknownRecipients.duration, .duration(from: "1s", to: "7d"),
                 "Time after the last unknown recipient.")
+            Setting<Configuration>(step: { section, configuration in
+                checkCount(of: configuration.pace.unknownRecipients.rates, "rates", in: section)
+            })
         }
     }
 
@@ -124,8 +127,12 @@ extension PaceSettings {
 
     private static func rates(_ name: String, in section: Section) -> [Rate] {
         let rates = section.values(name, rateKind)
-        if rates.count > ratesMost { section.error(name, "has more than \(ratesMost) rates; remove some") }
+        checkCount(of: rates, name, in: section)
         return rates
+    }
+
+    private static func checkCount(of rates: [Rate], _ name: String, in section: Section) {
+        if rates.count > ratesMost { section.error(name, "has more than \(ratesMost) rates; remove some") }
     }
 
     private static func rule(
