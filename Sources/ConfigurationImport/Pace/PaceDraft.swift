@@ -85,7 +85,7 @@ struct PaceDraft {
             {
                 report(
                     limit.place, limit.setting, .changed,
-                    "\(result), but for each source address and node, not for all together")
+                    "\(result), but for each source address, not for all together")
             } else {
                 report(limit.place, limit.setting, .taken, result)
             }
@@ -178,7 +178,7 @@ struct PaceDraft {
             title: "Imported from \(files.map(\.path).joined(separator: ", ")).", settings: settings,
             items: items,
             steps: [
-                "Merge these sections into chappe.yaml. If several nodes send from one address, divide the limits among them."
+                "Merge these sections into chappe.yaml on every node. The limits hold for all nodes together."
             ] + steps)
     }
 
