@@ -37,6 +37,17 @@ struct DeliveryReportTests {
             recipients: recipients)
     }
 
+    @Test(
+        "a sender with misplaced dots is quoted in the header",
+        arguments: [
+            ("aki..mori", "\"aki..mori\""), ("hanako.", "\"hanako.\""), ("a.b", "a.b"),
+            ("\"a..b\"", "\"a..b\""),
+        ])
+    func dots(localPart: String, shown: String) {
+        let sender = Mailbox(localPart: localPart, domain: Domain("sender.example"))
+        #expect(text(report(sender: sender)).contains("To: <\(shown)@sender.example>"))
+    }
+
     private func text(_ report: DeliveryReport) -> String {
         String(decoding: report.built().content.joined(), as: UTF8.self)
     }
