@@ -3,7 +3,7 @@ internal import COpenSSL
 /// One `SSL_CTX`, set up once and then only read.
 ///
 /// `@unchecked Sendable`: many threads may make sessions of a context that nobody changes any more
-/// (SSL_CTX_new(3)).
+/// (SSL_CTX_new(3)). Its session cache has a lock of its own.
 final class LibraryContext: @unchecked Sendable {
     let raw: OpaquePointer
 

@@ -4,14 +4,17 @@ internal import Synchronization
 
 /// Everything a listener needs for its handshakes: certificates by name, versions, what it asks of clients.
 ///
-/// Immutable. A reload makes a new one and puts it in the store; sessions keep the one they began with. The
-/// keys of session tickets live and die with it.
+/// Immutable. A reload makes a new one and puts it in the store; sessions keep the one they began with. Sessions
+/// can be resumed only until then.
 package final class TLSServerContext: Sendable {
     /// What is shown for a name, for `status` and for warnings before it ends.
     package struct Certificate: Sendable, Equatable {
         package let names: [String]
         package let notAfter: Timestamp
     }
+
+    /// Sessions that clients can resume, of about 1 KiB each. A new one replaces the oldest.
+    static let resumableSessionsMost = 20_000
 
     package let certificates: [Certificate]
 
@@ -20,6 +23,7 @@ package final class TLSServerContext: Sendable {
     let verifiesClients: Bool
 
     var raw: OpaquePointer { first.raw }
+    var resumableSessionCount: Int { SSL_CTX_ctrl(raw, SSL_CTRL_SESS_NUMBER, 0, nil) }
 
     package init(settings: TLSServerSettings) throws(TLSConfigurationError) {
         var faces: [Face] = []
@@ -60,7 +64,9 @@ package final class TLSServerContext: Sendable {
         // Level 1 for the world: what we refuse here would come in clear. TLS 1.0 signs with SHA-1: level 0.
         let context = try LibraryContext(
             .server, oldest: settings.oldestVersion, securityLevel: settings.oldestVersion == .v10 ? 0 : 1)
-        SSL_CTX_set_options(context.raw, chappe_SSL_OP_CIPHER_SERVER_PREFERENCE())
+        // A ticket only names a session in the cache. Encrypting the session into it would cost a sixteenth of the
+        // handshake, and would need a long-lived key.
+        SSL_CTX_set_options(context.raw, chappe_SSL_OP_CIPHER_SERVER_PREFERENCE() | chappe_SSL_OP_NO_TICKET())
         chappe_SSL_CTX_set_dh_auto(context.raw)
         if case .asked(let authorities) = settings.clientCertificates {
             if let authorities { try context.trust(authorities) }
@@ -68,11 +74,14 @@ package final class TLSServerContext: Sendable {
             SSL_CTX_set_cert_verify_callback(context.raw, takeAnyCertificate, nil)
             // A resumed session shows no certificate, only a memory of one, perhaps older than the
             // authorities.
-            SSL_CTX_set_options(context.raw, chappe_SSL_OP_NO_TICKET())
             SSL_CTX_set_num_tickets(context.raw, 0)
         } else {
             // Two are OpenSSL's choice, for clients that open connections side by side; each costs some 30 µs.
             SSL_CTX_set_num_tickets(context.raw, 1)
+            chappe_SSL_CTX_set_session_cache_mode(context.raw, Int(SSL_SESS_CACHE_SERVER))
+            SSL_CTX_ctrl(context.raw, SSL_CTRL_SET_SESS_CACHE_SIZE, resumableSessionsMost, nil)
+            // There are no authorities from which each handshake could complete the chain.
+            chappe_SSL_CTX_set_mode(context.raw, Int(SSL_MODE_NO_AUTO_CHAIN))
         }
         return context
     }

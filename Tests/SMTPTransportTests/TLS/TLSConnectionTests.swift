@@ -51,12 +51,24 @@ import Testing
         // The session ticket leaves with the first reply.
         pair.server.send("220 mx.example.test\r\n")
         let first = try #require(pair.server.nextWrite())
-        #expect(first.count > 200)
+        #expect(first.count > 100)
         #expect(pair.server.nextWrite() == nil)
         pair.server.connection.send([UInt8](repeating: 0x61, count: 50_000))
         let wire = try #require(pair.server.nextWrite())
         #expect(pair.server.nextWrite() == nil)
         #expect(wire.count > 50_000 && wire.count < 50_300)
+    }
+
+    @Test(
+        "a session is kept for resumption, unless clients are asked for certificates",
+        arguments: [false, true])
+    func keepsSessions(asksForCertificates: Bool) throws {
+        let context: TLSServerContext =
+            try asksForCertificates ? .fixture(clients: .asked(authorities: nil)) : .fixture()
+        let pair = try TLSPair(server: context, client: .fixture())
+        pair.carry()
+        pair.server.connection.close(after: Array("221 bye\r\n".utf8))
+        #expect(context.resumableSessionCount == (asksForCertificates ? 0 : 1))
     }
 
     @Test("output before the end of the handshake is never sent in clear")
