@@ -396,7 +396,7 @@ let suites: [Target] = [
     tests("StoreFilesTests", on: ["StoreFiles"]),
     tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport"]),
     tests("DNSResolutionTests", on: ["DNSResolution"]),
-    tests("QueueStorageTests", on: ["QueueStorage", "StoreCrasher", protobuf]),
+    tests("QueueStorageTests", on: ["Threads", "QueueStorage", "StoreCrasher", protobuf]),
     tests("GossipTransportTests", on: ["GossipTransport"]),
     tests("FileInspectionTests", on: ["FileInspection"]),
     tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),

@@ -32,6 +32,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     /// The current message, from its first octet to the reply.
     var incoming: IncomingMessage?
     var gateMemory = GateMemory()
+    var syncPatience: SyncPatience
     /// The last right, as events call it.
     var rightMemory: (right: Right, text: String)?
     /// For events; a session's client stays who it is.
@@ -49,6 +50,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         terms = policy.listeners[listener]
         kind = terms?.kind ?? .mx
         clientName = facts.clientName
+        syncPatience = SyncPatience(connectedAt: flow.clock())
         isTrusted = policy.relay.right(of: ClientIdentity(address: facts.client, listener: .mx)) != nil
         accountAtProxy = facts.login.flatMap { PreparedName($0)?.text }
         account = accountAtProxy

@@ -113,9 +113,13 @@ package struct NewMessage: Sendable {
     package var envelope: Envelope
     /// Piece 0, head first: the whole message, or chunk 0 if that was reserved. Empty if chunk 0 is written already.
     package var content: [[UInt8]]
-    package init(envelope: Envelope, content: [[UInt8]]) {
+    /// How long the store may wait for other commits, so that they share one sync.
+    package var patience: Duration
+
+    package init(envelope: Envelope, content: [[UInt8]], patience: Duration = .zero) {
         self.envelope = envelope
         self.content = content
+        self.patience = patience
     }
 }
 

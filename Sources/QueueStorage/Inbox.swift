@@ -8,6 +8,17 @@ final class Inbox: Sendable {
         var changes: [QueueChange]
         var lane: any Lane
         var completion: StoreCompletion
+        /// Until then it may wait for other commits. Nil if it may not.
+        let dueAt: ContinuousClock.Instant?
+
+        init(changes: [QueueChange], lane: any Lane, completion: @escaping StoreCompletion) {
+            (self.changes, self.lane, self.completion) = (changes, lane, completion)
+            if case .accept(let message) = changes.first, message.patience > .zero {
+                dueAt = .now + message.patience
+            } else {
+                dueAt = nil
+            }
+        }
 
         func accepts(_ id: QueueID) -> Bool {
             changes.contains {
@@ -30,6 +41,14 @@ final class Inbox: Sendable {
         var drops: [(id: QueueID, count: UInt32)] = []
         var isClosing = false
         var isEmpty: Bool { commits.isEmpty && chunks.isEmpty && drops.isEmpty }
+
+        /// When the first commit's patience ends. Nil if something cannot wait, or the batch is large enough.
+        var dueAt: ContinuousClock.Instant? {
+            guard chunks.isEmpty, drops.isEmpty, commits.count < BatchTarget.commitsMost,
+                commits.allSatisfy({ $0.dueAt != nil })
+            else { return nil }
+            return commits.lazy.compactMap(\.dueAt).min()
+        }
     }
 
     private struct State {
@@ -38,7 +57,24 @@ final class Inbox: Sendable {
         /// The writer is woken once this many commits wait; with 0, by anything.
         var commitsWanted = 0
         var isClosing = false
-        var isWorthWaking: Bool { isWriterAsleep && waiting.commits.count >= commitsWanted }
+        /// Set while the writer sleeps although commits wait, because all of them are patient.
+        var lingerEnd: ContinuousClock.Instant?
+
+        var isWorthWaking: Bool {
+            guard isWriterAsleep else { return false }
+            guard let lingerEnd else { return waiting.commits.count >= commitsWanted }
+            return waiting.dueAt.map { $0 < lingerEnd } ?? true
+        }
+
+        /// Returns how long the writer must sleep, if at all.
+        mutating func beginLinger() -> Duration? {
+            lingerEnd = nil
+            guard !isClosing, let end = waiting.dueAt else { return nil }
+            let rest = end - .now
+            guard rest > .zero else { return nil }
+            (lingerEnd, isWriterAsleep) = (end, true)
+            return rest
+        }
     }
 
     private let state = Mutex(State())
@@ -91,15 +127,21 @@ final class Inbox: Sendable {
     /// Everything that waits, in exchange for an empty `waiting` whose arrays keep their capacity.
     ///
     /// Sleeps while there is nothing; `patience` bounds the sleep where the writer has something else to come
-    /// back to. `forCommits`: only they end it early.
+    /// back to. `forCommits`: only they end it early. Without `patience`, it also sleeps while all commits can wait.
     func take(into waiting: inout Waiting, patience: Duration?, forCommits: Bool = false) {
+        if patience == nil { linger() }
         if swapped(&waiting, mayDoze: patience != .zero, forCommits: forCommits) { return }
         if let patience {
             if patience > .zero { sleep(atMost: patience) }
         } else {
             semaphore.wait()
+            linger()
         }
         _ = swapped(&waiting, mayDoze: false, forCommits: false)
+    }
+
+    private func linger() {
+        while let rest = state.withLock({ $0.beginLinger() }) { sleep(atMost: rest) }
     }
 
     private func sleep(atMost limit: Duration) {

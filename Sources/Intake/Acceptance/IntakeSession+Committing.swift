@@ -11,10 +11,11 @@ extension IntakeSession {
         guard let transaction = transaction.take() else { return }
         let envelope = envelope(of: transaction, message, end.facts, judgement)
         let line = reception(envelope, transaction, judgement, messageID: message.messageID).encoded()
+        let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         message.phase = .committing
         flow.store.commit(
             [
-                .accept(NewMessage(envelope: envelope, content: message.firstPiece)),
+                .accept(NewMessage(envelope: envelope, content: message.firstPiece, patience: patience)),
                 .ledger(LedgerLine(id: envelope.id, at: envelope.acceptedAt, line: line)),
             ], lane: end.asker.lane
         ) { [self] result in

@@ -15,11 +15,13 @@ extension IntakeSession {
     ) -> Answer? {
         guard let transaction else { return nil }
         let whole = envelope(of: transaction, message, end.facts, judgement)
+        let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         var changes: [QueueChange] = []
         for copy in copies {
             let tags = copy.tags(after: judgement.tags)
             var new = NewMessage(
-                envelope: copy.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece)
+                envelope: copy.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece,
+                patience: patience)
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }
