@@ -130,18 +130,18 @@ extension Timestamp {
 extension [UInt8] {
     /// Appends a number in decimal, with leading zeros up to `width`.
     package mutating func appendDecimal(_ number: some BinaryInteger, width: Int = 1) {
-        var digits: (UInt64, Int) = (UInt64(number.magnitude), 1)
         if number < 0 { append(0x2D) }
-        var power: UInt64 = 1
-        while digits.0 / power >= 10 {
-            power *= 10
-            digits.1 += 1
-        }
-        for _ in 0..<Swift.max(0, width - digits.1) { append(0x30) }
-        while power > 0 {
-            append(0x30 + UInt8(digits.0 / power % 10))
-            power /= 10
-        }
+        // Only divisions by a constant, which the compiler turns into multiplications.
+        var rest = UInt64(number.magnitude)
+        var digits = InlineArray<20, UInt8>(repeating: 0)
+        var first = digits.count
+        repeat {
+            first -= 1
+            digits[first] = 0x30 + UInt8(rest % 10)
+            rest /= 10
+        } while rest > 0
+        for _ in 0..<Swift.max(0, width - (digits.count - first)) { append(0x30) }
+        for index in first..<digits.count { append(digits[index]) }
     }
 
     package mutating func append(_ text: StaticString) {

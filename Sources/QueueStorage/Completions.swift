@@ -3,7 +3,12 @@ import QueueEngine
 
 /// The completions of one batch, grouped so that each lane is woken once.
 struct Completions {
-    private typealias Told = (completion: StoreCompletion, result: Result<Void, StoreError>)
+    /// A struct, because an array of tuples is destroyed by slow generic code.
+    private struct Told {
+        let completion: StoreCompletion
+        let result: Result<Void, StoreError>
+    }
+
     private var lanes: [(lane: any Lane, told: [Told])] = []
 
     mutating func add(
@@ -11,10 +16,10 @@ struct Completions {
     ) {
         // A node has a handful of lanes: looking through them beats hashing.
         for index in lanes.indices where lanes[index].lane === lane {
-            lanes[index].told.append((completion, result))
+            lanes[index].told.append(Told(completion: completion, result: result))
             return
         }
-        lanes.append((lane, [(completion, result)]))
+        lanes.append((lane, [Told(completion: completion, result: result)]))
     }
 
     mutating func deliver() {

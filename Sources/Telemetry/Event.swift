@@ -18,10 +18,16 @@ package struct Event: Sendable {
         case list([String])
     }
 
+    /// A struct, because an array of tuples is destroyed by slow generic code.
+    package struct Field: Sendable {
+        package let name: StaticString
+        package let value: Value
+    }
+
     package let at: Timestamp
     package let kind: EventKind
     package let message: QueueID?
-    package private(set) var fields: [(name: StaticString, value: Value)]
+    package private(set) var fields: [Field] = []
 
     package init(
         _ kind: EventKind, at: Timestamp, message: QueueID? = nil,
@@ -30,15 +36,17 @@ package struct Event: Sendable {
         self.kind = kind
         self.at = at
         self.message = message
-        self.fields = fields
         // As many as mail that is taken or delivered has: else the array grows five times.
         self.fields.reserveCapacity(16)
+        for field in fields { add(field.name, field.value) }
     }
 
-    package mutating func add(_ name: StaticString, _ value: Value) { fields.append((name, value)) }
+    package mutating func add(_ name: StaticString, _ value: Value) {
+        fields.append(Field(name: name, value: value))
+    }
 
     package mutating func add(_ name: StaticString, _ text: String?) {
-        if let text { fields.append((name, .text(text))) }
+        if let text { add(name, .text(text)) }
     }
 }
 

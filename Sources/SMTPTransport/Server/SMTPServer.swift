@@ -19,13 +19,16 @@ package final class SMTPServer: Sendable {
     /// Starts to accept connections. They are spread over the event loops in turn.
     package func serve(_ socket: BoundSocket, _ settings: SMTPListenerSettings) -> OpenListener {
         let listener = ListenerContext(settings: settings, registry: registry, clock: clock)
+        // Only behind a wildcard address does the kernel have to be asked, for each connection.
+        let isFixed = socket.port != 0 && socket.address.octets.contains { $0 != 0 }
+        let local = isFixed ? SocketAddress(socket.address, port: socket.port) : nil
         let acceptor = Acceptor(socket, on: lanes.next(), pause: settings.acceptPause) { cause in
             settings.report(
                 "the listener `\(settings.name)` cannot accept connections, and keeps trying: \(cause)")
         } accepted: { [self] descriptor, client in
             let lane = lanes.next()
-            if lane.isCurrent { return open(descriptor, from: client, listener, on: lane) }
-            if !lane.runLater({ self.open(descriptor, from: client, listener, on: lane) }) {
+            if lane.isCurrent { return open(descriptor, from: client, to: local, listener, on: lane) }
+            if !lane.runLater({ self.open(descriptor, from: client, to: local, listener, on: lane) }) {
                 close(descriptor)
             }
         }
@@ -34,10 +37,11 @@ package final class SMTPServer: Sendable {
     }
 
     private func open(
-        _ descriptor: CInt, from client: SocketAddress, _ listener: ListenerContext, on lane: EventLoopLane
+        _ descriptor: CInt, from client: SocketAddress, to local: SocketAddress?, _ listener: ListenerContext,
+        on lane: EventLoopLane
     ) {
         let connection = Connection(descriptor, on: lane)
-        guard let local = SocketAddress(localOf: descriptor) else { return connection.close() }
+        guard let local = local ?? SocketAddress(localOf: descriptor) else { return connection.close() }
         let facts = ConnectionFacts(
             session: sessionNumbers.next(), client: client.address, clientPort: client.port,
             local: local.address, localPort: local.port)
