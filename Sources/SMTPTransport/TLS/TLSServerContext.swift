@@ -15,6 +15,9 @@ package final class TLSServerContext: Sendable {
 
     /// Sessions that clients can resume, of about 1 KiB each. A new one replaces the oldest.
     static let resumableSessionsMost = 20_000
+    /// In older versions of OpenSSL the cache can grow without limit (CVE-2024-2511), so they get encrypted tickets.
+    static let cachesSessions =
+        (0x3000_00E0..<0x3010_0000).contains(OpenSSL_version_num()) || OpenSSL_version_num() >= 0x3020_0020
 
     package let certificates: [Certificate]
 
@@ -64,9 +67,7 @@ package final class TLSServerContext: Sendable {
         // Level 1 for the world: what we refuse here would come in clear. TLS 1.0 signs with SHA-1: level 0.
         let context = try LibraryContext(
             .server, oldest: settings.oldestVersion, securityLevel: settings.oldestVersion == .v10 ? 0 : 1)
-        // A ticket only names a session in the cache. Encrypting the session into it would cost a sixteenth of the
-        // handshake, and would need a long-lived key.
-        SSL_CTX_set_options(context.raw, chappe_SSL_OP_CIPHER_SERVER_PREFERENCE() | chappe_SSL_OP_NO_TICKET())
+        SSL_CTX_set_options(context.raw, chappe_SSL_OP_CIPHER_SERVER_PREFERENCE())
         chappe_SSL_CTX_set_dh_auto(context.raw)
         if case .asked(let authorities) = settings.clientCertificates {
             if let authorities { try context.trust(authorities) }
@@ -74,16 +75,24 @@ package final class TLSServerContext: Sendable {
             SSL_CTX_set_cert_verify_callback(context.raw, takeAnyCertificate, nil)
             // A resumed session shows no certificate, only a memory of one, perhaps older than the
             // authorities.
+            SSL_CTX_set_options(context.raw, chappe_SSL_OP_NO_TICKET())
             SSL_CTX_set_num_tickets(context.raw, 0)
         } else {
             // Two are OpenSSL's choice, for clients that open connections side by side; each costs some 30 µs.
             SSL_CTX_set_num_tickets(context.raw, 1)
-            chappe_SSL_CTX_set_session_cache_mode(context.raw, Int(SSL_SESS_CACHE_SERVER))
-            SSL_CTX_ctrl(context.raw, SSL_CTRL_SET_SESS_CACHE_SIZE, resumableSessionsMost, nil)
+            if cachesSessions { cacheSessions(in: context) }
             // There are no authorities from which each handshake could complete the chain.
             chappe_SSL_CTX_set_mode(context.raw, Int(SSL_MODE_NO_AUTO_CHAIN))
         }
         return context
+    }
+
+    /// A ticket then only names a session. Encrypting the session into it costs a sixteenth of the handshake, and needs a
+    /// long-lived key.
+    private static func cacheSessions(in context: LibraryContext) {
+        SSL_CTX_set_options(context.raw, chappe_SSL_OP_NO_TICKET())
+        chappe_SSL_CTX_set_session_cache_mode(context.raw, Int(SSL_SESS_CACHE_SERVER))
+        SSL_CTX_ctrl(context.raw, SSL_CTRL_SET_SESS_CACHE_SIZE, resumableSessionsMost, nil)
     }
 
     /// Verifies, notes the outcome, and goes on in any case: a fingerprint may be all that we want.

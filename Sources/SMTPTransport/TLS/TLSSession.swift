@@ -44,7 +44,11 @@ final class TLSSession {
         SSL_set_bio(raw, bio, bio)
     }
 
-    deinit { SSL_free(raw) }
+    deinit {
+        // Otherwise a client that hangs up without QUIT could not resume its session (RFC 5246 §7.2.1 allows it).
+        if isEstablished, !hasFailed { SSL_set_shutdown(raw, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN) }
+        SSL_free(raw)
+    }
 
     convenience init?(accepting context: TLSServerContext, bindsLogins: Bool = true) {
         self.init(

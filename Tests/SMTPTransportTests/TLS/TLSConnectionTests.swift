@@ -60,15 +60,16 @@ import Testing
     }
 
     @Test(
-        "a session is kept for resumption, unless clients are asked for certificates",
+        "a session stays resumable after a hang-up, unless clients are asked for certificates",
         arguments: [false, true])
     func keepsSessions(asksForCertificates: Bool) throws {
         let context: TLSServerContext =
             try asksForCertificates ? .fixture(clients: .asked(authorities: nil)) : .fixture()
         let pair = try TLSPair(server: context, client: .fixture())
         pair.carry()
-        pair.server.connection.close(after: Array("221 bye\r\n".utf8))
-        #expect(context.resumableSessionCount == (asksForCertificates ? 0 : 1))
+        pair.server.connection.end(.closedByPeer)
+        let isCached = TLSServerContext.cachesSessions && !asksForCertificates
+        #expect(context.resumableSessionCount == (isCached ? 1 : 0))
     }
 
     @Test("output before the end of the handshake is never sent in clear")
