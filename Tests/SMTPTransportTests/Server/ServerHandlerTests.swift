@@ -157,9 +157,10 @@ struct ServerDrainTests {
         let server = try await TestServer()
         let client = try await server.greeted()
         #expect(try await client.ask("MAIL FROM:<a@example.org>")?.hasPrefix("250") == true)
-        let drain = Task { await server.server.drain(grace: .seconds(3_600)) }
+        // An immediate task has notified the first session's loop before this goes on. The 421 of a new session alone
+        // would not show that.
+        let drain = Task.immediate { await server.server.drain(grace: .seconds(3_600)) }
         let other = try await server.connect()
-        // A second session hears it at once: the drain has reached both.
         while let reply = try await other.reply(), !reply.hasPrefix("421") {}
         try await client.send("RCPT TO:<b@example.test>\r\nDATA\r\n")
         #expect(try await client.codes(2) == ["250", "354"])
