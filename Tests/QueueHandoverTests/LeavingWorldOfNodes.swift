@@ -75,12 +75,16 @@ final class LeavingWorldOfNodes: Sendable {
     }
 
     /// Waits until it is so, and fails after a while.
+    ///
+    /// Simulations can occupy all threads for tasks, which stops the nodes too. Such a pause counts as one second.
     func until(
         _ what: String, seconds: Int = 60, _ isSo: () -> Bool
     ) async throws {
-        let end = ContinuousClock.now + .seconds(seconds)
+        var (waited, lastPoll) = (Duration.zero, ContinuousClock.now)
         while !isSo() {
-            guard ContinuousClock.now < end else {
+            let now = ContinuousClock.now
+            (waited, lastPoll) = (waited + min(now - lastPoll, .seconds(1)), now)
+            guard waited < .seconds(seconds) else {
                 Issue.record("not \(what): \(nodes.map(\.progress))")
                 throw Late()
             }
