@@ -33,7 +33,7 @@ final class GrantKeeper: Sendable {
         seams.dispatcher.useGrants()
     }
 
-    /// Cancel it after delivery has ended. It then gives all connections back.
+    /// Cancel it after delivery has ended. It then gives its connections back, unless a QUIT got no answer.
     func run() async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in

@@ -50,7 +50,7 @@ package struct GrantMachine: Sendable {
         let seconds: Int
         var id: Int64?
         var renewAt = Timestamp(milliseconds: 0)
-        /// Since the last read. Otherwise the two leases would take turns for ever if etcd answers slowly.
+        /// It was renewed since the last read. Without this, a slow etcd would get only renewals, for ever.
         var isRenewed = false
 
         func isDue(at now: Timestamp) -> Bool { id == nil || (renewAt <= now && !isRenewed) }

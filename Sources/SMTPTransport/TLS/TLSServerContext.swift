@@ -4,8 +4,8 @@ internal import Synchronization
 
 /// Everything a listener needs for its handshakes: certificates by name, versions, what it asks of clients.
 ///
-/// Immutable. A reload makes a new one and puts it in the store; sessions keep the one they began with. Sessions
-/// can be resumed only until then.
+/// Immutable. A reload makes a new one and puts it in the store; sessions keep the one they began with. After a
+/// reload, clients cannot resume earlier TLS sessions.
 package final class TLSServerContext: Sendable {
     /// What is shown for a name, for `status` and for warnings before it ends.
     package struct Certificate: Sendable, Equatable {
