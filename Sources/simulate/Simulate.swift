@@ -33,9 +33,8 @@ struct Simulate: ParsableCommand {
 
     func validate() throws {
         guard (1...4_096).contains(nodes) else { throw ValidationError("a cluster has 1 to 4096 nodes") }
-        guard limits == nil || (seconds == nil && threads == 0) else {
-            throw ValidationError(
-                "--seconds and --threads apply only to scenarios; leave them out with --limits")
+        if limits != nil, seconds != nil || threads != 0 {
+            FileHandle.standardError.write(Data("warning: --limits ignores --seconds and --threads\n".utf8))
         }
     }
 

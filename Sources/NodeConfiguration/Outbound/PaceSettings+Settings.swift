@@ -90,7 +90,10 @@ extension PaceSettings {
                 "for", \.pace.unknownRecipients.duration, .duration(from: "1s", to: "7d"),
                 "Time after the last unknown recipient.")
             Setting<Configuration>(step: { section, configuration in
-                checkCount(of: configuration.pace.unknownRecipients.rates, "rates", in: section)
+                // Only a warning, because earlier versions accepted this.
+                if configuration.pace.unknownRecipients.rates.count > ratesMost {
+                    section.warning("rates", tooManyRates)
+                }
             })
         }
     }
@@ -127,13 +130,11 @@ extension PaceSettings {
 
     private static func rates(_ name: String, in section: Section) -> [Rate] {
         let rates = section.values(name, rateKind)
-        checkCount(of: rates, name, in: section)
+        if rates.count > ratesMost { section.error(name, tooManyRates) }
         return rates
     }
 
-    private static func checkCount(of rates: [Rate], _ name: String, in section: Section) {
-        if rates.count > ratesMost { section.error(name, "has more than \(ratesMost) rates; remove some") }
-    }
+    private static let tooManyRates = "has more than \(ratesMost) rates; remove some"
 
     private static func rule(
         _ name: String, in section: Section, _ configuration: inout Configuration
