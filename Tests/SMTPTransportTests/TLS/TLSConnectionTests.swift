@@ -51,8 +51,11 @@ import Testing
         // The session ticket leaves with the first reply.
         pair.server.send("220 mx.example.test\r\n")
         let first = try #require(pair.server.nextWrite())
-        #expect(first.count > 100)
         #expect(pair.server.nextWrite() == nil)
+        pair.server.send("220 mx.example.test\r\n")
+        let second = try #require(pair.server.nextWrite())
+        // A record with a ticket has 22 octets of framing, and at least a session id of 32.
+        #expect(first.count >= second.count + 22 + 32)
         pair.server.connection.send([UInt8](repeating: 0x61, count: 50_000))
         let wire = try #require(pair.server.nextWrite())
         #expect(pair.server.nextWrite() == nil)
