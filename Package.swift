@@ -154,6 +154,8 @@ let flows: [Target] = [
 let system: [Target] = [
     // Named threads
     library(4, "Threads"),
+    // Other programs as child processes
+    library(4, "ChildProcesses"),
     // Bounded reading and durable writing of whole files
     library(4, "SmallFiles"),
     // RocksDB's file formats, read without the library
@@ -189,7 +191,7 @@ let inputOutput: [Target] = [
         5, "VirusScanning",
         on: [
             "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
-            "SmallFiles",
+            "SmallFiles", "ChildProcesses",
         ]),
     // HTTPS requests
     library(5, "WebTransport", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
@@ -249,6 +251,14 @@ let services: [Target] = [
         ]),
     // From an HTTP request to intake
     library(6, "InjectService", on: ["MailValues", "SMTPProtocol", "Injection", "SMTPTransport"]),
+    // The etcd that the cluster runs itself
+    library(
+        6, "EtcdService",
+        on: [
+            "COpenSSL", "MailValues", "FilterValues", "AdminProtocol", "TransportSecurity", "Pacing",
+            "Threads",
+            "SmallFiles", "ChildProcesses", "WebTransport",
+        ]),
     // The running filter
     library(
         7, "FilterService",
@@ -273,7 +283,7 @@ let services: [Target] = [
         on: [
             "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
-            "Delivery", "Threads", "SmallFiles", "WebTransport", "ClusterSharing",
+            "Delivery", "Threads", "SmallFiles", "WebTransport", "ClusterSharing", "EtcdService",
         ]),
     // The running cluster member
     library(
@@ -295,7 +305,7 @@ let node: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
-            "HandoverProtocol", "Coordination",
+            "HandoverProtocol", "Coordination", "EtcdService",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
@@ -392,6 +402,7 @@ let suites: [Target] = [
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
     tests("ThreadsTests", on: ["Threads"]),
+    tests("ChildProcessesTests", on: ["ChildProcesses"]),
     tests("SmallFilesTests", on: ["SmallFiles"]),
     tests("StoreFilesTests", on: ["StoreFiles"]),
     tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport"]),
@@ -413,6 +424,7 @@ let suites: [Target] = [
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("BounceServiceTests", on: ["BounceService", "TestSupport"]),
     tests("InjectServiceTests", on: ["InjectService"]),
+    tests("EtcdServiceTests", on: ["EtcdService", "TestSupport"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
     tests("CoordinationTests", on: ["Coordination"]),
@@ -470,7 +482,7 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
 func optimisation(of name: String) -> [SwiftSetting] {
     let small = [
         "NodeConfiguration", "ConfigurationImport", "Coordination", "RelayNode", "AdminProtocol",
-        "AdminServer", "chappe",
+        "AdminServer", "chappe", "EtcdService",
     ]
     if small.contains(name) {
         return [.unsafeFlags(["-Osize"], .when(configuration: .release))]

@@ -17,6 +17,8 @@ package final class SharedCluster: ClusterAccess {
         package var older: Set<NodeID> = []
         /// All members that have not left, by this node's store. Empty outside a cluster.
         package var admitted: Set<NodeID> = []
+        /// The cluster's id, and the address at which the members reach this node. Nil outside a cluster.
+        package var place: (cluster: String, address: IPAddress)?
         /// Queues a frame on the bulk channel. Returns false if the queue is full.
         package var send: @Sendable ([UInt8], NodeID) -> Bool = { _, _ in false }
 
@@ -55,6 +57,8 @@ package final class SharedCluster: ClusterAccess {
     package var ownMember: MemberIdentity { roster.withLock { $0.own } }
 
     package var admitted: (own: NodeID, members: Set<NodeID>) { roster.withLock { ($0.own.id, $0.admitted) } }
+
+    package var currentRoster: Roster { roster.withLock { $0 } }
 
     package var members: [MemberIdentity] {
         roster.withLock { $0.others + [$0.own] }.sorted { $0.name < $1.name }

@@ -1,6 +1,8 @@
 package import AdminProtocol
 package import ClusterSharing
 package import Delivery
+package import EtcdService
+import FilterValues
 package import MailValues
 package import Pacing
 import QueueEngine
@@ -37,24 +39,52 @@ package final class Coordinator: Sendable {
     /// It also runs beside etcd, so that its book is current if the operator changes the coordinator.
     private let shares: ShareKeeper
     private let grants: GrantKeeper?
+    /// It also runs with fixed shares, so that the operator can set etcd up before the nodes use it.
+    package let ownEtcd: EtcdService
 
-    /// - Parameter etcd: Nil for fixed shares.
-    package init(etcd: EtcdSettings?, _ seams: Seams) {
+    /// - Parameter usesEtcd: False for fixed shares.
+    package init(
+        etcd: EtcdSettings, usesEtcd: Bool, dataDirectory: String, clusterPort: UInt16, _ seams: Seams
+    ) {
+        let usesOwn = usesEtcd && etcd.endpoints.isEmpty
+        ownEtcd = EtcdService(
+            etcd, isInUse: usesOwn, dataDirectory: dataDirectory, clusterPort: clusterPort, seams.forEtcd)
         shares = ShareKeeper(seams)
-        grants = etcd.map { GrantKeeper($0, seams) }
+        grants = usesEtcd ? GrantKeeper(etcd, own: usesOwn ? ownEtcd : nil, seams) : nil
     }
 
     /// Call it after the cluster has started, and before delivery does. Cancel the task after delivery has ended.
     package func start() -> Task<Void, Never> {
         let book = shares.start()
         return Task {
+            // etcd stops last, because the grants are given back to it.
+            let serving = Task { await ownEtcd.run() }
             async let granting: Void? = grants?.run()
             await shares.run(book)
             await granting
+            serving.cancel()
+            await serving.value
         }
     }
 
-    package var problems: [NodeStatus.Problem] { shares.problems + [grants?.problem].compactMap { $0 } }
+    package var problems: [NodeStatus.Problem] {
+        shares.problems + [grants?.problem].compactMap { $0 } + ownEtcd.problems
+    }
+}
+
+extension Coordinator.Seams {
+    fileprivate var forEtcd: EtcdService.Seams {
+        var seams = EtcdService.Seams(cluster: cluster, now: { clock.now }, wallTime: { clock.wallTime })
+        seams.membership = {
+            let roster = cluster.currentRoster
+            return roster.place.map {
+                .init(cluster: $0.cluster, node: roster.own.id, address: $0.address, members: roster.admitted)
+            }
+        }
+        seams.isConfirmed = { !dispatcher.isOnHold }
+        seams.log = { log($0, detail: $1) }
+        return seams
+    }
 }
 
 extension QueueStore {

@@ -11,15 +11,17 @@ struct EtcdClient {
 
     /// Why the last request to each endpoint failed, if it did.
     private(set) var failures: [String: String] = [:]
-    private let endpoints: [String]
+    let settings: EtcdSettings
+    /// Of the files that the settings name.
+    let version: Int
     private let messages: EtcdMessages
     private let session: JSONSession
     private var current: Int
 
-    init(_ settings: EtcdSettings) {
-        precondition(!settings.endpoints.isEmpty, "the configuration demands an endpoint")
-        (endpoints, messages) = (settings.endpoints, EtcdMessages(prefix: settings.prefix + "/"))
-        current = .random(in: endpoints.indices)
+    init(_ settings: EtcdSettings, version: Int = 0) {
+        (self.settings, self.version) = (settings, version)
+        messages = EtcdMessages(prefix: settings.prefix + "/")
+        current = settings.endpoints.indices.randomElement() ?? 0
         session = JSONSession(
             authoritiesFile: settings.authoritiesFile, certificateFile: settings.certificateFile,
             keyFile: settings.keyFile,
@@ -27,6 +29,8 @@ struct EtcdClient {
     }
 
     mutating func send(_ request: GrantMachine.Request) -> GrantMachine.Answer {
+        let endpoints = settings.endpoints
+        guard !endpoints.isEmpty else { return .failed }
         let (endpoint, post) = (endpoints[current], messages.post(for: request))
         do {
             let reply = try session.post(Array(post.body.utf8), to: endpoint + post.path)

@@ -1,5 +1,6 @@
 import AdminProtocol
 import Delivery
+import EtcdService
 import MailValues
 import Pacing
 import QueueEngine
@@ -24,12 +25,14 @@ final class GrantKeeper: Sendable {
     }
 
     private let settings: EtcdSettings
+    /// Nil if the operator runs etcd.
+    private let own: EtcdService?
     private let seams: Coordinator.Seams
     private let outage = Mutex<Outage?>(nil)
     private let isStopping = Atomic(false)
 
-    init(_ settings: EtcdSettings, _ seams: Coordinator.Seams) {
-        (self.settings, self.seams) = (settings, seams)
+    init(_ settings: EtcdSettings, own: EtcdService?, _ seams: Coordinator.Seams) {
+        (self.settings, self.own, self.seams) = (settings, own, seams)
         seams.dispatcher.useGrants()
     }
 
@@ -51,8 +54,8 @@ final class GrantKeeper: Sendable {
         guard let outage = outage.withLock({ $0 }), outage.isReported else { return nil }
         return .init(
             .degraded, "etcd cannot be used, so mail to providers with limits waits: \(outage.causes)",
-            advice:
-                "check etcd, its gRPC gateway and the section `etcd`; other mail is not affected (runbook pace.md)"
+            advice: (own?.outageAdvice ?? "check etcd, its gRPC gateway and the section `etcd`")
+                + "; other mail is not affected (runbook etcd.md)"
         )
     }
 
@@ -70,11 +73,16 @@ final class GrantKeeper: Sendable {
         // Reports the last messages. Otherwise all reserved tokens would count as used.
         round(&machine, &client)
         // After an unanswered QUIT the provider may still have the connection, so its claim must run out by itself.
-        guard !seams.dispatcher.pacer.hasSharedConnections(now: seams.clock.now) else { return }
+        guard !seams.dispatcher.pacer.hasSharedConnections(now: seams.clock.now) else {
+            return store(lease: "none")
+        }
         if let lease = machine.lease { _ = client.send(.revokeLease(lease)) }
     }
 
     private func round(_ machine: inout GrantMachine, _ client: inout EtcdClient) {
+        if let access = own?.access, access.settings != client.settings || access.version != client.version {
+            client = EtcdClient(access.settings, version: access.version)
+        }
         let lease = machine.lease
         var last: GrantMachine.Answer?
         machine.begin(seams.dispatcher.takeDemands(), at: time)
@@ -85,11 +93,12 @@ final class GrantKeeper: Sendable {
             last = answer
         }
         if let last { note(failures: last == .failed ? client.failures : nil) }
-        if let new = machine.lease, new != lease, let bootID {
-            seams.store.commit(
-                [.note(key: Self.leaseKey, value: Array("\(bootID) \(new)".utf8))], lane: seams.lane
-            ) { _ in }
-        }
+        if let new = machine.lease, new != lease, let bootID { store(lease: "\(bootID) \(new)") }
+    }
+
+    /// The next process revokes this lease.
+    private func store(lease: String) {
+        seams.store.commit([.note(key: Self.leaseKey, value: Array(lease.utf8))], lane: seams.lane) { _ in }
     }
 
     private var time: GrantTime { GrantTime(now: seams.clock.now, wallTime: seams.clock.wallTime) }
@@ -105,9 +114,10 @@ final class GrantKeeper: Sendable {
             if outage.withLock({ $0.take() })?.isReported == true { seams.log("etcd-back") }
             return
         }
-        let (now, causes) = (
-            seams.clock.now, failures.map { "\($0): \($1)" }.sorted().joined(separator: "; ")
-        )
+        let now = seams.clock.now
+        let causes =
+            failures.isEmpty
+            ? "no member runs etcd" : failures.map { "\($0): \($1)" }.sorted().joined(separator: "; ")
         let isNew = outage.withLock { outage in
             let (since, wasReported) = (outage?.since ?? now, outage?.isReported ?? false)
             outage = Outage(since: since, causes: causes, isReported: now - since >= Self.failureQuiet)

@@ -71,12 +71,6 @@ extension Configuration {
                 "etcd", section: \.etcd, EtcdSettings.settings, "For `coordinator: etcd`.", .needsRestart,
                 .perNode,
                 .shownBefore("dns"))
-            Setting<Configuration>(step: { section, configuration in
-                guard configuration.coordinator == .etcd, configuration.etcd.endpoints.isEmpty else { return }
-                section.error(
-                    "coordinator",
-                    "is `etcd`, but `etcd.endpoints` is empty; list the client URLs of etcd there")
-            })
             Setting(
                 "dkim", group: dkimSettings, "DKIM signatures; see runbooks/dkim.md.", .shownBefore("dns"))
             Setting(

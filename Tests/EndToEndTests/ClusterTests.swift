@@ -7,12 +7,14 @@ struct ClusterTests {
     final class Cluster {
         let sink: Sink
         private let listener: String
+        private let extra: String
         private(set) var nodes: [NodeProcess] = []
         private let folder: String
 
         /// `isSilent`: nothing is delivered, so that queues stay full. `listener`: what its settings are besides.
-        init(_ count: Int, isSilent: Bool = false, listener: String = "dsn: false") throws {
-            self.listener = listener
+        init(_ count: Int, isSilent: Bool = false, listener: String = "dsn: false", extra: String = "") throws
+        {
+            (self.listener, self.extra) = (listener, extra)
             sink = try Sink(isSilent: isSilent)
             folder = try Folder.temporary()
             for number in 1...count { try add(number) }
@@ -26,11 +28,11 @@ struct ClusterTests {
 
         /// A node in no cluster.
         func spare() throws -> NodeProcess {
-            let port = try FreePort.take(run: 5)
+            let port = try FreePort.take(run: 7)
             let node = try NodeProcess(
                 .init(
                     sinkPort: sink.port, listener: listener,
-                    extra: "cluster: {address: 127.0.0.1, port: \(port)}",
+                    extra: "cluster: {address: 127.0.0.1, port: \(port)}\n" + extra,
                     operatorKey: folder + "/operator.key"))
             try node.waitForAdmin()
             return node

@@ -63,7 +63,7 @@ struct PaceConfigurationTests {
     @Test(
         "a mistake about etcd is named with its remedy",
         arguments: [
-            ("coordinator: etcd", "`etcd.endpoints` is empty"),
+            ("etcd: {program: bin/etcd}", "an absolute path"),
             ("etcd: {endpoints: '10.0.0.5:2379'}", "a URL such as"),
             ("etcd: {endpoints: 'https://root:secret@a'}", "a URL such as"),
             ("etcd: {endpoints: 'http://a/v3'}", "without a path"),

@@ -682,7 +682,11 @@ coordinator: none                  # [restart]
 
 # For `coordinator: etcd`.
 etcd:                              # [restart]
-  endpoints: []                    # client URLs of the etcd members
+  # Client URLs of an etcd that you run. Without any, the nodes use the etcd of `chappe coordinator add`.
+  endpoints: []
+
+  # The program that a coordinator runs.
+  program: etcd
 
   # Start of all keys. Nodes with the same prefix share their limits.
   prefix: chappe
@@ -690,10 +694,10 @@ etcd:                              # [restart]
   # How long the connections of a node that is frozen or cut off stay reserved for it.
   linger: 5m
 
-  # CA certificates (PEM) of etcd. Default: the system's CA store.
+  # CA certificates (PEM) of the `endpoints`. Default: the system's CA store.
   #authorities: etcd/ca.pem
 
-  # Client certificate (PEM), if etcd demands one.
+  # Client certificate (PEM), if the `endpoints` demand one.
   #certificate: etcd/client.pem
 
   # Its private key (PEM).
@@ -773,7 +777,8 @@ cluster:                           # [restart]
   # This node's address. Default: the one given with --address, or the one that routes to the cluster.
   #address: 10.0.0.11
 
-  # First of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`.
+  # First of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`. A coordinator also uses
+  # the next two for etcd.
   port: 7946
 
 # Event log.

@@ -15,6 +15,9 @@ extension ClusterService {
         }
         roster.older = member.others.filter { member.abilities[$0]?.contains(.sharing) == false }
         roster.admitted = member.others.subtracting(member.history.absent).union([member.me])
+        roster.place = member.directory.introduction(of: member.me)?.contact.map {
+            ("\(member.book.cluster)", $0.address)
+        }
         roster.send = { [transport = member.driver.transport] in transport.send($0, to: $1, on: .bulk) }
         sharing.update(roster)
     }

@@ -93,6 +93,9 @@ package final class Dispatcher: MessageFeed {
         !isPaused.load(ordering: .acquiring) && seams.store.deliveryRefusal == nil
     }
 
+    /// True while the cluster does not allow this node to deliver.
+    package var isOnHold: Bool { isPaused.load(ordering: .acquiring) }
+
     package func arrived(_ envelope: Envelope, content: [[UInt8]], on lane: (any Lane)? = nil) {
         let now = seams.clock.now
         let ahead = seams.clock.ahead

@@ -14,7 +14,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
                 .example("10.0.0.11"))
             Setting(
                 "port", \.port, .port(highest: 65_531),
-                "First of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`.")
+                "First of five ports: gossip, queue handover, joining, and two for `chappe rotate-link-key`. A coordinator also uses the next two for etcd."
+            )
             Setting<Self>(step: { $1.checkAddress($0) })
         }
     }

@@ -13,7 +13,14 @@ extension EtcdSettings {
             Setting(
                 "endpoints", list: \.endpoints,
                 SettingKind("a URL such as https://10.0.0.5:2379, without a path", endpoint),
-                "client URLs of the etcd members")
+                "Client URLs of an etcd that you run. Without any, the nodes use the etcd of `chappe coordinator add`."
+            )
+            Setting(
+                "program", \.program,
+                SettingKind<String>.text.limited("a name such as etcd, or an absolute path") {
+                    $0.hasPrefix("/") || !($0.isEmpty || $0.contains("/"))
+                },
+                "The program that a coordinator runs.")
             Setting(
                 "prefix", \.prefix, SettingKind<String>.text.limited("a name such as chappe") { !$0.isEmpty },
                 "Start of all keys. Nodes with the same prefix share their limits.")
@@ -22,10 +29,11 @@ extension EtcdSettings {
                 "How long the connections of a node that is frozen or cut off stay reserved for it.")
             Setting(
                 "authorities", optional: \.authoritiesFile, .file(),
-                "CA certificates (PEM) of etcd. Default: the system's CA store.", .example("etcd/ca.pem"))
+                "CA certificates (PEM) of the `endpoints`. Default: the system's CA store.",
+                .example("etcd/ca.pem"))
             Setting(
                 "certificate", optional: \.certificateFile, .file(),
-                "Client certificate (PEM), if etcd demands one.",
+                "Client certificate (PEM), if the `endpoints` demand one.",
                 .example("etcd/client.pem"))
             Setting(
                 "key", optional: \.keyFile, .file(isSecret: true), "Its private key (PEM).",

@@ -1,6 +1,6 @@
 /// The etcd that grants the limits. All nodes with the same etcd and prefix share them.
 package struct EtcdSettings: Sendable, Equatable {
-    /// Each is a scheme, a host and a port.
+    /// Each is a scheme, a host and a port. Without any, the cluster runs etcd itself.
     package var endpoints: [String] = []
     package var prefix = "chappe"
     /// How long the connections of a node stay claimed after its last contact with etcd.
@@ -8,6 +8,8 @@ package struct EtcdSettings: Sendable, Equatable {
     package var authoritiesFile: String?
     package var certificateFile: String?
     package var keyFile: String?
+    /// What a coordinator runs: a name in PATH, or a path.
+    package var program = "etcd"
 
     package init() {}
 }

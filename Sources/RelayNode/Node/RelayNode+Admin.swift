@@ -5,6 +5,7 @@ import Coordination
 import Cryptography
 import DNSResolution
 import Delivery
+import EtcdService
 import EventRecording
 import FilterService
 import Glibc
@@ -36,7 +37,7 @@ extension RelayNode: AdminBackend, HealthSource {
             settings, backend: self, cluster: self,
             operations: bounces.operations + filter.operations + quarantine.operations
                 + sourceWatch.operations + tlsOperations
-                + paceOperations,
+                + paceOperations + coordinator.ownEtcd.operations,
             onRunning: opened)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }

@@ -1,9 +1,11 @@
 package import AdminProtocol
 import ClusterNode
 import Convergence
+import Coordination
 import Cryptography
 import DNSResolution
 import Delivery
+import EtcdService
 import Filtering
 import HandoverProtocol
 import HostSystem
@@ -105,7 +107,9 @@ extension RelayNode: ClusterBackend {
     }
 
     package func canStop() async throws(AdminProblem) -> Checkup {
-        Checkup(await cluster.examineStop(queued: queuedMessages) + quarantineStopFindings)
+        Checkup(
+            await cluster.examineStop(queued: queuedMessages) + quarantineStopFindings
+                + coordinator.ownEtcd.stopFindings)
     }
 }
 

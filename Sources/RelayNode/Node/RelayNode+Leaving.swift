@@ -1,7 +1,9 @@
 package import AdminProtocol
 import ClusterNode
 import ClusterSharing
+import Coordination
 import Delivery
+import EtcdService
 import FilterValues
 package import GossipTransport
 import HandoverProtocol
@@ -103,7 +105,9 @@ extension RelayNode {
             if let problem = await cluster.leaveObstacle() { throw problem }
             return try await leaveProgress()
         }
-        if isOn, let problem = await cluster.leaveObstacle() { throw problem }
+        if isOn, let problem = await cluster.leaveObstacle() ?? coordinator.ownEtcd.leaveObstacle {
+            throw problem
+        }
         var event = Event(.admin, at: WallClock.now())
         event.add("action", isOn ? "leave" : "stay")
         event.add("by", who)

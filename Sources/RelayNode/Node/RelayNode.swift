@@ -194,7 +194,8 @@ package final class RelayNode: Sendable {
             node: SharedKnowledge.nobody, settings: SharedKnowledge.Settings(configuration),
             clock: SharedKnowledge.systemClock())
         coordinator = Coordinator(
-            etcd: configuration.coordinator == .etcd ? configuration.etcd : nil,
+            etcd: configuration.etcd, usesEtcd: configuration.coordinator == .etcd,
+            dataDirectory: configuration.dataDirectory, clusterPort: configuration.cluster.port,
             .init(
                 name: configuration.hostname.name, dispatcher: dispatcher, delivery: seams,
                 cluster: cluster.sharing,

@@ -19,6 +19,7 @@ struct InitCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var identity: MemberOptions
+    @OptionGroup var etcd: CoordinatorOption
 
     /// Short, because the token goes straight to the local node.
     private static let permitLifetime: Duration = .seconds(300)
@@ -38,6 +39,7 @@ struct InitCommand: NodeCommand {
             throw Complaint(
                 "this node is in a cluster already (\(Table.harmless(cluster))): see `chappe members`")
         }
+        try etcd.check(client)
         let (key, isNew) = try key.loadOrMake()
         var random = SecureRandom()
         let cluster = ClusterID(using: &random)
@@ -51,8 +53,9 @@ struct InitCommand: NodeCommand {
         let answer = Answer(
             cluster: list.cluster ?? "\(cluster)", operatorKey: key.node.hex, operatorKeyFile: self.key.path,
             isNewKey: isNew, members: list.members)
-        try screen.answer(form, answer, brief: [answer.cluster], page: page(answer))
-        return .ok
+        let (lines, outcome) = try etcd.perform(client, on: screen)
+        try screen.answer(form, answer, brief: [answer.cluster], page: page(answer) + lines)
+        return outcome
     }
 
     private func page(_ answer: Answer) -> [String] {

@@ -12,6 +12,7 @@ struct JoinCommand: NodeCommand {
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var identity: MemberOptions
+    @OptionGroup var etcd: CoordinatorOption
 
     // The value name is part of the released command line.
     @Argument(
@@ -29,12 +30,14 @@ struct JoinCommand: NodeCommand {
         guard screen.now < known.permit.expires else {
             throw Complaint(JoinRefusal.expired.sentence)
         }
+        try etcd.check(client)
         let list = try join(client)
+        let (lines, outcome) = try etcd.perform(client, on: screen)
         try screen.answer(
             form, list, rows: list.members, brief: list.cluster.map { [$0] } ?? [],
             page: [Table.harmless(Self.sentence(list))]
-                + form.lines(MembersPage.table(list, wide: form.output == .wide)))
-        return .ok
+                + form.lines(MembersPage.table(list, wide: form.output == .wide)) + lines)
+        return outcome
     }
 
     /// Tries each address of the host until one answers.

@@ -1,0 +1,42 @@
+/// What a member does for the etcd that the cluster runs itself.
+package enum CoordinatorRole: String, Sendable, Codable {
+    case client, joining, voter, leaving
+}
+
+/// The answer of `coordinators`, and of its operations.
+package struct CoordinatorList: Sendable, Equatable, Codable {
+    package struct Row: Sendable, Equatable, Codable {
+        package var name: String
+        package var isSelf: Bool
+        package var role: CoordinatorRole
+        package var url: String
+        /// Nil if its etcd answers and has a quorum.
+        package var problem: String?
+
+        package init(name: String, isSelf: Bool, role: CoordinatorRole, url: String, problem: String?) {
+            (self.name, self.isSelf, self.role, self.url, self.problem) = (name, isSelf, role, url, problem)
+        }
+    }
+
+    package var schema = AdminAPI.schema
+    package var coordinators: [Row]
+    /// Whether this node's configuration takes its limits from this etcd.
+    package var isInUse: Bool
+    /// Why this node cannot run etcd.
+    package var obstacle: String?
+
+    package init(coordinators: [Row], isInUse: Bool, obstacle: String?) {
+        (self.coordinators, self.isInUse, self.obstacle) = (coordinators, isInUse, obstacle)
+    }
+
+    package var own: Row? { coordinators.first(where: \.isSelf) }
+    package var voters: [Row] { coordinators.filter { $0.role == .voter } }
+}
+
+/// The body of `coordinators/add`, `remove` and `reset`.
+package struct CoordinatorRequest: Sendable, Codable {
+    /// Skips the safety check of `remove` and `reset`.
+    package var force: Bool?
+
+    package init(force: Bool? = nil) { self.force = force }
+}

@@ -1,0 +1,97 @@
+import FoundationEssentials
+import MailValues
+import TransportSecurity
+import WebTransport
+
+/// The calls of etcd's JSON gateway that list and change its members. It blocks, and belongs to one thread.
+struct EtcdAPI {
+    private static let timeout = Duration.seconds(2)
+
+    private let session: JSONSession
+
+    /// Make a new one after the files have changed, because libcurl keeps what it has read.
+    init(_ folder: EtcdFolder) {
+        session = JSONSession(
+            authoritiesFile: folder.trustFile, certificateFile: folder.ownFile, keyFile: folder.ownFile,
+            timeout: Self.timeout)
+    }
+
+    /// Fails without a quorum.
+    func members(at url: String) throws(EtcdFailure) -> [EtcdMember] {
+        // etcd 3.4 lists what this one member knows, which can be old. A read first makes it catch up with the leader.
+        _ = try post("kv/range", #"{"key":"AA=="}"#, to: url)
+        return try Self.members(in: try post("cluster/member/list", "{}", to: url))
+    }
+
+    func addLearner(_ peerURL: String, at url: String) throws(EtcdFailure) {
+        try change("add", #"{"peerURLs":["\#(peerURL)"],"isLearner":true}"#, at: url)
+    }
+
+    func move(_ id: UInt64, to peerURL: String, at url: String) throws(EtcdFailure) {
+        try change("update", #"{"ID":"\#(id)","peerURLs":["\#(peerURL)"]}"#, at: url)
+    }
+
+    func promote(_ id: UInt64, at url: String) throws(EtcdFailure) {
+        try change("promote", #"{"ID":"\#(id)"}"#, at: url)
+    }
+
+    func remove(_ id: UInt64, at url: String) throws(EtcdFailure) {
+        try change("remove", #"{"ID":"\#(id)"}"#, at: url)
+    }
+
+    private func change(_ verb: String, _ body: String, at url: String) throws(EtcdFailure) {
+        do { _ = try post("cluster/member/" + verb, body, to: url) } catch {
+            throw EtcdFailure("etcd cannot \(verb) the member yet (\(error))")
+        }
+    }
+
+    private func post(_ call: String, _ body: String, to url: String) throws(EtcdFailure) -> [UInt8] {
+        let answer: [UInt8]
+        do { answer = try session.post(Array(body.utf8), to: "\(url)/v3/\(call)").body } catch {
+            throw EtcdFailure("\(error)")
+        }
+        _ = try Self.reply(answer)
+        return answer
+    }
+
+    static func members(in answer: [UInt8]) throws(EtcdFailure) -> [EtcdMember] {
+        let listed = try reply(answer).members ?? []
+        let members = listed.compactMap { member in
+            UInt64(member.ID).map {
+                EtcdMember(
+                    id: $0, name: member.name ?? "", peerURL: member.peerURLs.first ?? "",
+                    isLearner: member.isLearner ?? false)
+            }
+        }
+        // A node that is missing from the list deletes its data.
+        guard !members.isEmpty, members.count == listed.count else {
+            throw EtcdFailure("etcd's list of members is incomplete")
+        }
+        return members
+    }
+
+    private static func reply(_ answer: [UInt8]) throws(EtcdFailure) -> Reply {
+        let reply = try? JSONDecoder().decode(Reply.self, from: Data(answer))
+        if let message = reply?.message { throw EtcdFailure(message) }
+        guard let reply, reply.header != nil else {
+            throw EtcdFailure("the answer is not from etcd's v3 API")
+        }
+        return reply
+    }
+}
+
+// swift-format-ignore: AlwaysUseLowerCamelCase
+private struct Reply: Decodable {
+    struct Header: Decodable {}
+
+    struct Member: Decodable {
+        var ID: String
+        var name: String?
+        var peerURLs: [String]
+        var isLearner: Bool?
+    }
+
+    var header: Header?
+    var members: [Member]?
+    var message: String?
+}

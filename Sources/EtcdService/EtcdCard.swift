@@ -1,0 +1,44 @@
+import AdminProtocol
+import FoundationEssentials
+import MailValues
+
+/// What a node tells the other members about its part in etcd.
+struct EtcdCard: Sendable, Equatable, Codable {
+    static let octetsLongest = 4096
+    static let problemOctetsLongest = 400
+
+    var role: CoordinatorRole
+    var address: String
+    /// For clients. The next port is for etcd's peers.
+    var port: UInt16
+    /// In PEM.
+    var certificate: String
+    /// See `EtcdBook.generation`.
+    var generation: Int64
+    /// It founds etcd in its next round, unless another node says the same.
+    var isFounding = false
+    /// Why its etcd does not work.
+    var problem: String?
+
+    var clientURL: String { "https://\(host):\(port)" }
+    var peerURL: String { "https://\(host):\(Int(port) + 1)" }
+    var mayVote: Bool { role == .voter || role == .leaving }
+
+    private var host: String { address.contains(":") ? "[\(address)]" : address }
+
+    var octets: [UInt8] { (try? Array(JSONEncoder().encode(self))) ?? [] }
+}
+
+extension EtcdCard {
+    /// Reads another member's card. The address and the certificate are written anew, because they end up in URLs and files.
+    init?(octets: [UInt8]) {
+        guard octets.count <= Self.octetsLongest,
+            var card = try? JSONDecoder().decode(Self.self, from: Data(octets)),
+            let address = IPAddress(card.address),
+            let certificate = EtcdCertificate.first(in: card.certificate)
+        else { return nil }
+        (card.address, card.certificate) = ("\(address)", certificate)
+        card.problem = card.problem?.printable(limit: Self.problemOctetsLongest)
+        self = card
+    }
+}

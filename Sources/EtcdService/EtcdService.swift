@@ -1,0 +1,201 @@
+import AdminProtocol
+package import FilterValues
+package import MailValues
+package import Pacing
+import Synchronization
+import Threads
+
+/// The etcd that the cluster runs itself. Every member has this service; on a coordinator it also runs the program.
+///
+/// It writes no file and calls no member until the cluster has a coordinator.
+package final class EtcdService: Sendable {
+    /// A node's place in its cluster.
+    package struct Membership: Sendable, Equatable {
+        let cluster: String
+        let node: NodeID
+        let address: IPAddress
+        /// All members that have not left.
+        let members: Set<NodeID>
+
+        package init(cluster: String, node: NodeID, address: IPAddress, members: Set<NodeID>) {
+            (self.cluster, self.node, self.address, self.members) = (cluster, node, address, members)
+        }
+    }
+
+    package struct Seams: Sendable {
+        let cluster: any ClusterAccess
+        let now: @Sendable () -> Timestamp
+        let wallTime: @Sendable () -> Timestamp
+        /// Nil outside a cluster.
+        package var membership: @Sendable () -> Membership? = { nil }
+        /// False until the members have confirmed that this node is no copy of another.
+        package var isConfirmed: @Sendable () -> Bool = { true }
+        package var log: @Sendable (_ state: String, _ detail: String?) -> Void = { _, _ in }
+
+        package init(
+            cluster: any ClusterAccess, now: @escaping @Sendable () -> Timestamp,
+            wallTime: @escaping @Sendable () -> Timestamp
+        ) { (self.cluster, self.now, self.wallTime) = (cluster, now, wallTime) }
+    }
+
+    /// etcd's two ports follow the five of `cluster.port`.
+    static let portOffset: UInt16 = 5
+    private static let tick = Duration.milliseconds(250)
+    private static let ticksIdle = 4
+
+    struct State {
+        /// Nil until this node has had to do with etcd.
+        var view: EtcdView?
+        var problem: (text: String, since: Timestamp)?
+        var isFounding = false
+        /// A node that was away first learns whether its etcd has been replaced.
+        var hasAsked = false
+    }
+
+    let settings: EtcdSettings
+    let isInUse: Bool
+    let seams: Seams
+    let folder: EtcdFolder
+    let port: UInt16?
+    let state = Mutex(State())
+    /// Held while files are written, so that readers of `state` never wait for the disk.
+    private let writing = Mutex(())
+    private let stopping = Atomic(false)
+
+    /// - Parameter isInUse: Whether the configuration takes the limits from this etcd.
+    package init(
+        _ settings: EtcdSettings, isInUse: Bool, dataDirectory: String, clusterPort: UInt16, _ seams: Seams
+    ) {
+        (self.settings, self.isInUse, self.seams) = (settings, isInUse, seams)
+        folder = EtcdFolder(path: dataDirectory + "/etcd")
+        port = clusterPort < .max - Self.portOffset ? clusterPort + Self.portOffset : nil
+        answerCalls()
+    }
+
+    /// Cancel it after the last use of etcd.
+    package func run() async {
+        async let exchanging: Void = exchangeCards()
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                WorkerThread(name: "etcd-supervisor") {
+                    self.supervise()
+                    continuation.resume()
+                }.letGo()
+            }
+        } onCancel: {
+            stopping.store(true, ordering: .releasing)
+        }
+        await exchanging
+    }
+
+    /// How a client reaches this etcd. The number changes with the content of the files.
+    package var access: (settings: EtcdSettings, version: Int) {
+        var access = settings
+        guard let view = current else { return (access, 0) }
+        access.endpoints = ((view.card.mayVote ? [view.card] : []) + view.book.voters).map(\.clientURL)
+        (access.authoritiesFile, access.certificateFile) = (folder.trustFile, folder.ownFile)
+        access.keyFile = folder.ownFile
+        return (access, view.trust.hashValue)
+    }
+
+    var isStopping: Bool { stopping.load(ordering: .acquiring) }
+
+    /// Nil outside a cluster, and until this node has had to do with etcd.
+    var current: EtcdView? {
+        guard let membership = seams.membership() else { return nil }
+        return state.withLock { state in
+            guard var view = state.view, view.book.membership == membership.name else { return nil }
+            view.card.isFounding = state.isFounding
+            view.card.problem = view.card.role == .client ? nil : state.problem?.text
+            return view
+        }
+    }
+
+    /// What the supervisor may act on.
+    var view: EtcdView? { state.withLock(\.hasAsked) ? current : nil }
+
+    private func supervise() {
+        var supervisor = EtcdSupervisor(self)
+        while !isStopping {
+            let ticks = supervisor.round() ? 1 : Self.ticksIdle
+            for _ in 0..<ticks where !isStopping { WorkerThread.nap(Self.tick) }
+        }
+        supervisor.stop()
+    }
+
+    func note(problem: String?) {
+        let (text, now) = (problem?.printable(limit: EtcdCard.problemOctetsLongest), seams.now())
+        state.withLock { state in state.problem = text.map { ($0, state.problem?.since ?? now) } }
+    }
+
+    /// Does nothing if a command or another member has changed the role or the generation since `card`.
+    func become(_ role: CoordinatorRole, after card: EtcdCard) throws(EtcdFailure) {
+        try change { book in
+            if (book.role, book.generation) == (card.role, card.generation) {
+                (book.role, book.startsAt) = (role, nil)
+            }
+        }
+    }
+
+    // MARK: Storage
+
+    /// Changes the book, and drops the cards of former members. The result is on disk before anybody sees it.
+    func change(_ change: (inout EtcdBook) -> Void) throws(EtcdFailure) {
+        try writing.withLock { _ throws(EtcdFailure) in
+            guard let membership = seams.membership() else { throw EtcdFailure("this node is in no cluster") }
+            guard let port else {
+                throw EtcdFailure("`cluster.port` leaves no room for the two ports of etcd")
+            }
+            let old = current
+            var book =
+                (old == nil ? try storedBook(of: membership) : old?.book)
+                ?? EtcdBook(membership: membership.name)
+            let (role, generation) = (book.role, book.generation)
+            change(&book)
+            let members = Set(membership.members.map(\.hex))
+            book.cards = book.cards.filter { members.contains($0.key) && $0.key != membership.node.hex }
+            let address = "\(membership.address)"
+            let kept = old?.card.address == address ? old?.card.certificate : nil
+            let certificate = if let kept { kept } else { try folder.certificate(for: address) }
+            let card = EtcdCard(
+                role: book.role, address: address, port: port, certificate: certificate,
+                generation: book.generation)
+            let view = EtcdView(node: membership.node.hex, card: card, book: book)
+            if view.trust != old?.trust { try folder.write(Array(view.trust.utf8), to: folder.trustFile) }
+            if book.durable != old?.book.durable { try folder.write(book.durable) }
+            state.withLock { $0.view = view }
+            if book.generation != generation { seams.log("etcd-generation", "\(book.generation)") }
+            if book.role != role { seams.log("etcd-role", book.role.rawValue) }
+        }
+    }
+
+    func storedBook(of membership: Membership) throws(EtcdFailure) -> EtcdBook? {
+        try folder.readBook().flatMap { $0.membership == membership.name ? $0 : nil }
+    }
+}
+
+extension EtcdService.Membership {
+    var name: String { "\(cluster) \(node.hex)" }
+}
+
+/// The book, with this node's own card.
+struct EtcdView: Sendable {
+    let node: String
+    var card: EtcdCard
+    let book: EtcdBook
+    /// The certificates of all members.
+    let trust: String
+
+    init(node: String, card: EtcdCard, book: EtcdBook) {
+        (self.node, self.card, self.book) = (node, card, book)
+        trust = (book.cards.values.map(\.certificate) + [card.certificate]).sorted().joined()
+    }
+
+    var cards: [String: EtcdCard] { book.cards.merging([node: card]) { $1 } }
+
+    var setup: EtcdProcess.Setup {
+        .init(
+            name: EtcdMember.name(of: node), clientURL: card.clientURL, peerURL: card.peerURL,
+            generation: book.generation, trust: trust)
+    }
+}

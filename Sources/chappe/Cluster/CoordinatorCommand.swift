@@ -1,0 +1,157 @@
+import AdminClient
+import AdminProtocol
+import ArgumentParser
+import MailValues
+
+/// `chappe coordinator …`
+struct CoordinatorCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "coordinator", abstract: "Choose the members that run etcd for the cluster.",
+        discussion: """
+            With `coordinator: etcd` in the configuration, etcd divides the limits of `pace` among the nodes. \
+            Make three members coordinators, so that one may fail. Each needs the package etcd-server.
+            """,
+        subcommands: [List.self, Add.self, Remove.self, Reset.self])
+
+    struct List: NodeCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "ls", abstract: "Show the coordinators, and whether their etcd works.",
+            discussion: "Exits 1 if one of them has a problem.")
+
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
+
+        func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let list: CoordinatorList = try client.get("coordinators")
+            try list.tell(form, on: screen)
+            return list.coordinators.allSatisfy { $0.problem == nil } ? .ok : .partial
+        }
+    }
+
+    struct Add: NodeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Run a member of etcd on this node.",
+            discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
+
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
+
+        func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let list = try CoordinatorList.add(client, on: screen)
+            try list.tell(form, on: screen)
+            return list.isOwnWorking ? .ok : .partial
+        }
+    }
+
+    struct Remove: NodeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take this node out of etcd, and delete its etcd data.",
+            discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
+
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
+        @Flag(help: "Stop at once, even if etcd then has no quorum or no member.") var force = false
+
+        func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let begun: CoordinatorList = try client.send(
+                CoordinatorRequest(force: force), to: "coordinators/remove")
+            let list = try begun.follow(client, on: screen) { $0.own?.role != .leaving }
+            try list.tell(form, on: screen)
+            return list.own == nil ? .ok : .partial
+        }
+    }
+
+    struct Reset: NodeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Replace an etcd that has lost its quorum for good with an empty one on this node.",
+            discussion: """
+                Run it on one node. The new etcd starts after `etcd.linger`, and the other coordinators then \
+                join it. It does not know what was sent before, so a rate can be exceeded once.
+                """)
+
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
+        @Flag(help: "Reset even if etcd answers.") var force = false
+
+        func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let list: CoordinatorList = try client.send(
+                CoordinatorRequest(force: force), to: "coordinators/reset")
+            try screen.answer(
+                form, list,
+                page: [
+                    "The new etcd starts on this node after `etcd.linger`. `chappe coordinator ls` shows the time."
+                ])
+            return .ok
+        }
+    }
+}
+
+/// `--coordinator` of `init` and `join`.
+struct CoordinatorOption: ParsableArguments {
+    @Flag(name: .long, help: "Also run etcd for the cluster on this node; see `chappe coordinator`.")
+    var coordinator = false
+
+    /// Call it before the node enters the cluster.
+    func check(_ client: AdminClient) throws {
+        guard coordinator, let obstacle = try (client.get("coordinators") as CoordinatorList).obstacle else {
+            return
+        }
+        throw Complaint("--coordinator: \(Table.harmless(obstacle))", .refused)
+    }
+
+    /// Returns lines for the page.
+    func perform(_ client: AdminClient, on screen: Screen) throws -> (lines: [String], outcome: Outcome) {
+        guard coordinator else { return ([], .ok) }
+        let list = try CoordinatorList.add(client, on: screen)
+        guard list.isOwnWorking else {
+            let why = Table.harmless(list.own?.problem ?? "etcd is starting")
+            screen.warn(
+                "chappe: the node is a member, but no coordinator yet: \(why). See `chappe coordinator ls`.")
+            return ([], .partial)
+        }
+        return (["This node runs etcd."] + list.advice, .ok)
+    }
+}
+
+extension CoordinatorList {
+    private static let patience = Duration.seconds(60)
+
+    fileprivate var isOwnWorking: Bool { own?.role == .voter && own?.problem == nil }
+
+    fileprivate static func add(_ client: AdminClient, on screen: Screen) throws -> Self {
+        let begun: Self = try client.send(CoordinatorRequest(), to: "coordinators/add")
+        return try begun.follow(client, on: screen, until: \.isOwnWorking)
+    }
+
+    fileprivate func follow(
+        _ client: AdminClient, on screen: Screen, until isDone: (Self) -> Bool
+    ) throws -> Self {
+        let progress = ProgressLine(on: screen)
+        defer { progress.clear() }
+        var list = self
+        while !isDone(list), let now = screen.pause(.milliseconds(250)), now - screen.now < Self.patience {
+            progress.show(Table.harmless(String((list.own?.problem ?? "waiting for etcd").prefix(79))))
+            list = try client.get("coordinators")
+        }
+        return list
+    }
+
+    fileprivate func tell(_ form: OutputOptions, on screen: Screen) throws {
+        var table = Table([("NAME", .left), ("ROLE", .left), ("URL", .left), ("STATE", .left)])
+        for row in coordinators { table.add([row.name, row.role.rawValue, row.url, row.problem ?? "ok"]) }
+        try screen.answer(
+            form, self, rows: coordinators, brief: coordinators.map(\.name),
+            page: coordinators.isEmpty
+                ? ["No member runs etcd. `chappe coordinator add` starts it on this node."]
+                : form.lines(table))
+        if form.isTable, !coordinators.isEmpty { advice.forEach(screen.warn) }
+    }
+
+    fileprivate var advice: [String] {
+        let few =
+            "With fewer than three coordinators, mail with shared limits waits while one of them is down."
+        let unused =
+            "This node does not use this etcd. To use it, set `coordinator: etcd` on all members and restart them."
+        return (coordinators.count < 3 ? [few] : []) + (isInUse ? [] : [unused])
+    }
+}
