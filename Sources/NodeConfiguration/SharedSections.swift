@@ -1,4 +1,5 @@
 import Cryptography
+import MailAuthentication
 import MailValues
 import Yams
 
@@ -7,8 +8,9 @@ package struct SharedSections {
     /// Their order is that of the digests on the wire: new ones are added at the end, and none is ever removed.
     package static let names = [
         "authentication", "relay", "routes", "aliases", "listeners", "tls", "limits", "gate", "credentials",
-        "delivery", "dns", "queue", "events", "shutdown", "further settings",
+        "delivery", "dns", "queue", "events", "shutdown", "further settings", "DKIM keys",
     ]
+    private static let (restPlace, keysPlace) = (14, 15)
 
     /// These decide who may send and where mail goes, so `status` warns if they differ. The others may follow from the
     /// machine's size; `doctor` names them.
@@ -36,8 +38,22 @@ package struct SharedSections {
                 rest.append((name, value))
             }
         }
-        if !rest.isEmpty { digests[Self.names.count - 1] = digest(of: rest) }
+        if !rest.isEmpty { digests[Self.restPlace] = digest(of: rest) }
         return digests
+    }
+
+    /// Adds the public parts of the keys that sign. They are in a directory, and in no setting.
+    static func add(_ signer: DKIMSigner, to digests: inout [UInt32]) {
+        guard !signer.isEmpty, digests.indices.contains(keysPlace) else { return }
+        var digest = SHA256()
+        for line in signer.domains.flatMap({ signer.keys(for: Domain($0)) }).map(\.zoneLine).sorted() {
+            SharedDigest.add("s", line, to: &digest)
+        }
+        digests[keysPlace] = shortened(&digest)
+    }
+
+    private static func shortened(_ digest: inout SHA256) -> UInt32 {
+        digest.finish().prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
     }
 
     private func digest(of settings: [(name: String, value: Node)]) -> UInt32 {
@@ -46,7 +62,7 @@ package struct SharedSections {
             SharedDigest.add("k", name, to: &digest)
             add(value, at: name, to: &digest)
         }
-        return digest.finish().prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+        return Self.shortened(&digest)
     }
 
     private func add(_ node: Node, at path: String, to digest: inout SHA256) {

@@ -1,3 +1,5 @@
+import Cryptography
+import MailAuthentication
 import Testing
 
 @testable import NodeConfiguration
@@ -84,5 +86,22 @@ struct SharedSectionsTests {
         #expect(first.count == SharedSections.names.count)
         let differ = SharedSections.names.indices.filter { first[$0] != second[$0] }
         #expect(differ.map { SharedSections.names[$0] } == sample.differ)
+    }
+
+    @Test("members differ if one lacks a DKIM key, or has another under the same name")
+    func comparesKeys() {
+        let keys = (0..<2).map { _ in
+            DKIMSigningKey(domain: "example.org", selector: "s", key: .generate(.ed25519))
+        }
+        let digests = [[], [keys[0]], [keys[1]], keys, keys.reversed()].map { (keys: [DKIMSigningKey]) in
+            var digests = [UInt32](repeating: 0, count: SharedSections.names.count)
+            SharedSections.add(DKIMSigner(keys), to: &digests)
+            return digests
+        }
+        #expect(Set(digests).count == 4 && digests[3] == digests[4])
+        #expect(
+            SharedSections.names.indices.filter { digests[1][$0] != 0 }.map { SharedSections.names[$0] } == [
+                "DKIM keys"
+            ])
     }
 }

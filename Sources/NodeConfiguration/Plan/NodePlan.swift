@@ -56,6 +56,7 @@ package struct NodePlan: Sendable {
             throw ConfigurationError(path: path, problems: reader.problems.inOrder)
         }
         self.configuration = configuration
+        SharedSections.add(delivery.signer, to: &self.configuration.sharedSections)
         self.listeners = listeners
         intake = Self.intake(configuration, accounts, pools, delivery)
         self.delivery = delivery
