@@ -136,7 +136,8 @@ extension ClusterService {
                 .init(
                     .ok, "\(strangers) connections with keys that are not admitted were refused",
                     advice:
-                        "an evicted member or an intruder: check which hosts can reach the cluster's ports"))
+                        "a few are normal while members join or start. More can mean an evicted member or an intruder: check which hosts can reach the cluster's ports"
+                ))
         }
         if statistics.joinPortStrangers > 0 {
             findings.append(

@@ -36,7 +36,9 @@ extension SourceWatch.State {
             return NodeStatus.Problem(
                 .critical,
                 "pool \(name) has no clean \(hasCleanV6 ? "IPv4" : "source") address on this node, so "
-                    + (sends ? "it sends from the least bad" : waits), advice: advice)
+                    + (sends ? "it sends from the least bad" : waits),
+                advice: pool.weights.keys.allSatisfy(missing.contains)
+                    ? "add its addresses to an interface of this host, or correct `node`" : advice)
         }
         let providers = Set(conditions.values.flatMap { $0.refusedBy.union($0.suspendedFor) })
         let closed = providers.filter { exhaustedPools(for: $0) != exhausted }.sorted()

@@ -3,6 +3,7 @@ import AdminProtocol
 import ArgumentParser
 import FilterValues
 import MailValues
+import Pacing
 import SourceWatch
 
 /// `chappe ip …`
@@ -86,6 +87,14 @@ struct SourceCommand: ParsableCommand {
                     throw Complaint("--provider expects one name without spaces", .usage)
                 }
                 return order.description
+            }
+            if let provider, let inUse = try? (client.get("destinations") as PaceOverview).rows,
+                !inUse.contains(where: { $0.provider == provider.lowercased() })
+            {
+                screen.warn(
+                    Table.harmless(
+                        "chappe: this node sends nothing to a provider named \(provider) now. Check the name: it is one from "
+                            + "`delivery.providers` or the first MX host, not the recipient's domain."))
             }
             return try order.add(texts, to: .sourceAddresses, form, with: client, on: screen) {
                 "\(SourceOrder($0)?.address.description ?? "") is suspended"
