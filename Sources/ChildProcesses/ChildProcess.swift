@@ -3,16 +3,19 @@ import Glibc
 
 /// Another program, in a process group of its own. It inherits no descriptors and no signal settings.
 ///
-/// It belongs to one thread. The group is killed when the last reference goes.
+/// It belongs to one thread. If it still runs when the last reference goes, the group is killed.
 package final class ChildProcess {
     package enum Ending: Sendable, Equatable, CustomStringConvertible {
         case exit(code: Int32)
         case signal(Int32)
+        /// This process ignores SIGCHLD, so the kernel has discarded the status.
+        case unknown
 
         package var description: String {
             switch self {
             case .exit(let code): "exit code \(code)"
             case .signal(let number): "signal \(number)"
+            case .unknown: "an unknown status"
             }
         }
     }
@@ -71,9 +74,12 @@ package final class ChildProcess {
 
     /// Nil while it runs. It does not wait.
     package func poll() -> Ending? {
+        guard ending == nil else { return ending }
         var status: Int32 = 0
-        if ending == nil, waitpid(id, &status, WNOHANG) != 0 {
-            ending = status & 0x7F == 0 ? .exit(code: status >> 8) : .signal(status & 0x7F)
+        switch waitpid(id, &status, WNOHANG) {
+        case 0: break
+        case id: ending = status & 0x7F == 0 ? .exit(code: status >> 8) : .signal(status & 0x7F)
+        default: ending = .unknown
         }
         return ending
     }

@@ -1,6 +1,7 @@
 import AdminProtocol
 import Delivery
 import EtcdService
+import Glibc
 import MailValues
 import Pacing
 import QueueEngine
@@ -137,9 +138,11 @@ final class GrantKeeper: Sendable {
         return Int64(words[1])
     }
 
+    /// The systemd unit hides the file, and sets the variable instead.
     private var bootID: String? {
-        (try? SmallFile("/proc/sys/kernel/random/boot_id").read(limitOctets: 64)).map {
-            String(decoding: $0.prefix { $0 > 0x20 }, as: UTF8.self)
-        }
+        getenv("CHAPPE_BOOT_ID").map { String(cString: $0) }
+            ?? (try? SmallFile("/proc/sys/kernel/random/boot_id").read(limitOctets: 64)).map {
+                String(decoding: $0.prefix { $0 > 0x20 }, as: UTF8.self)
+            }
     }
 }

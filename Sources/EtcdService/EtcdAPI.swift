@@ -23,6 +23,14 @@ struct EtcdAPI {
         return try Self.members(in: try post("cluster/member/list", "{}", to: url))
     }
 
+    /// Whether the port gives any answer over TLS.
+    func reaches(_ url: String) -> Bool { (try? session.post([], to: url + "/version")) != nil }
+
+    /// With an alarm, etcd answers reads but refuses writes.
+    func alarm(at url: String) -> String? {
+        (try? Self.reply(post("maintenance/alarm", #"{"action":"GET"}"#, to: url)))?.alarms?.first?.alarm
+    }
+
     func addLearner(_ peerURL: String, at url: String) throws(EtcdFailure) {
         try change("add", #"{"peerURLs":["\#(peerURL)"],"isLearner":true}"#, at: url)
     }
@@ -41,7 +49,10 @@ struct EtcdAPI {
 
     private func change(_ verb: String, _ body: String, at url: String) throws(EtcdFailure) {
         do { _ = try post("cluster/member/" + verb, body, to: url) } catch {
-            throw EtcdFailure("etcd cannot \(verb) the member yet (\(error))")
+            let advice =
+                error.description.hasSuffix("unhealthy cluster")
+                ? "; all coordinators must be up and reach each other" : ""
+            throw EtcdFailure("etcd cannot \(verb) the member yet (\(error))" + advice)
         }
     }
 
@@ -83,6 +94,7 @@ struct EtcdAPI {
 // swift-format-ignore: AlwaysUseLowerCamelCase
 private struct Reply: Decodable {
     struct Header: Decodable {}
+    struct Alarm: Decodable { var alarm: String? }
 
     struct Member: Decodable {
         var ID: String
@@ -93,5 +105,6 @@ private struct Reply: Decodable {
 
     var header: Header?
     var members: [Member]?
+    var alarms: [Alarm]?
     var message: String?
 }

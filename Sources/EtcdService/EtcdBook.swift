@@ -3,13 +3,15 @@ import MailValues
 
 /// What a node stores about the cluster's etcd.
 struct EtcdBook: Sendable, Equatable, Codable {
-    /// A generation further ahead of the clock is ignored, so that a bad member cannot use up the numbers.
-    static let leadLongest = Duration.seconds(86_400)
+    /// The low bits of a generation are random, so that two founders at the same time get different ones.
+    static let saltBits: Int64 = 20
+    /// One card raises the generation by at most this much, so that a bad member cannot use up the numbers.
+    static let leapLongest: Int64 = 1024 << saltBits
 
     /// The cluster and this node's id. The book of another membership is discarded.
     var membership: String
     var role = CoordinatorRole.client
-    /// Tells one etcd from the next: the microsecond in which it was founded, or 0. The highest replaces all others.
+    /// Tells one etcd from the next; 0 before the first. The highest replaces all others.
     var generation: Int64 = 0
     /// On the founder, until etcd has answered: when its first member may start, in milliseconds of the wall clock.
     var startsAt: Int64?
@@ -26,23 +28,30 @@ struct EtcdBook: Sendable, Equatable, Codable {
         var book = self
         for node in cards.keys {
             book.cards[node]?.problem = nil
+            book.cards[node]?.unreachable = nil
             book.cards[node]?.isFounding = false
         }
         return book
     }
 
-    mutating func take(_ card: EtcdCard, from node: String, wallTime: Timestamp) {
+    var hasPredecessor: Bool { generation >> Self.saltBits > 1 }
+
+    /// This node wants to be a coordinator, and knows no etcd that it could join.
+    var isCandidate: Bool {
+        role == .joining && startsAt == nil
+            && !cards.values.contains { $0.carriesEtcd && $0.generation == generation }
+    }
+
+    mutating func take(_ card: EtcdCard, from node: String) {
         cards[node] = card
-        if card.generation > generation, card.generation / 1000 < (wallTime + Self.leadLongest).milliseconds {
-            enter(card.generation)
-        }
+        if card.generation > generation { enter(min(card.generation, generation + Self.leapLongest)) }
         // A founder that was restored from a snapshot must not found the same etcd again.
         if card.generation == generation, card.mayVote { startsAt = nil }
     }
 
-    /// Replaces any etcd with an empty one on this node. `salt` separates two founders of the same millisecond.
+    /// Replaces any etcd with an empty one on this node.
     mutating func found(after wait: Duration, wallTime: Timestamp, salt: Int64) {
-        enter(max(generation + 1, wallTime.milliseconds * 1000 + salt))
+        enter((((generation >> Self.saltBits) + 1) << Self.saltBits) | (salt & ((1 << Self.saltBits) - 1)))
         (role, startsAt) = (.joining, (wallTime + wait).milliseconds)
     }
 
@@ -52,7 +61,7 @@ struct EtcdBook: Sendable, Equatable, Codable {
     }
 }
 
-/// Decides which node founds the first etcd.
+/// Decides which node founds etcd if no member has one.
 ///
 /// A candidate first announces its intent, and then asks all members again. Of two candidates at least one sees the other's
 /// announcement, so only one founds.
@@ -64,9 +73,12 @@ enum Founding: Equatable {
     ///   - answers: Of all other members; nil if one did not answer.
     init(node: String, own: EtcdCard, answers: [String: EtcdCard?]) {
         let mayFound =
-            own.role == .joining && own.generation == 0
+            own.role == .joining && !own.carriesEtcd
             && answers.allSatisfy { other, card in
-                card.map { $0.generation == 0 && ($0.role != .joining || other > node) } ?? false
+                card.map {
+                    $0.generation == own.generation && !$0.carriesEtcd
+                        && ($0.role != .joining || other > node)
+                } ?? false
             }
         let isAlone = own.isFounding && !answers.values.contains { $0?.isFounding == true }
         self = !mayFound ? .wait : isAlone ? .found : .announce

@@ -4,7 +4,7 @@ import MailValues
 
 /// What a node tells the other members about its part in etcd.
 struct EtcdCard: Sendable, Equatable, Codable {
-    static let octetsLongest = 4096
+    static let octetsLongest = 8192
     static let problemOctetsLongest = 400
 
     var role: CoordinatorRole
@@ -15,16 +15,22 @@ struct EtcdCard: Sendable, Equatable, Codable {
     var certificate: String
     /// See `EtcdBook.generation`.
     var generation: Int64
+    /// See `EtcdBook.startsAt`.
+    var startsAt: Int64?
     /// It founds etcd in its next round, unless another node says the same.
     var isFounding = false
     /// Why its etcd does not work.
     var problem: String?
+    /// The coordinators that it cannot connect to: their node ids, and the port.
+    var unreachable: [String: UInt16]?
 
     var clientURL: String { "https://\(host):\(port)" }
     var peerURL: String { "https://\(host):\(Int(port) + 1)" }
     var mayVote: Bool { role == .voter || role == .leaving }
+    /// It runs the etcd of its generation, or will start it.
+    var carriesEtcd: Bool { mayVote || startsAt != nil }
 
-    private var host: String { address.contains(":") ? "[\(address)]" : address }
+    var host: String { address.contains(":") ? "[\(address)]" : address }
 
     var octets: [UInt8] { (try? Array(JSONEncoder().encode(self))) ?? [] }
 }

@@ -26,19 +26,32 @@ enum EtcdCertificate {
         }
     }
 
-    /// The first certificate of a PEM text, alone. Nil if there is none, or if it is not for `address`.
-    static func first(in text: String, address: String? = nil) -> String? {
+    /// The first certificate of a PEM text, alone.
+    ///
+    /// - Parameter ownAddress: If given, the certificate must be for it, and the text must contain its key.
+    static func first(in text: String, ownAddress: String? = nil) -> String? {
         defer { ERR_clear_error() }  // the error queue belongs to the thread, and TLS reads it
-        let certificate = text.withCString { start -> OpaquePointer? in
+        // Without the callbacks, OpenSSL would ask for a password on the terminal.
+        guard let certificate = read(text, { PEM_read_bio_X509($0, nil, { _, _, _, _ in -1 }, nil) }) else {
+            return nil
+        }
+        defer { X509_free(certificate) }
+        if let ownAddress {
+            let key = read(text) { PEM_read_bio_PrivateKey($0, nil, { _, _, _, _ in -1 }, nil) }
+            defer { EVP_PKEY_free(key) }
+            guard key != nil, X509_check_private_key(certificate, key) == 1,
+                X509_check_ip_asc(certificate, ownAddress, 0) == 1
+            else { return nil }
+        }
+        return written { PEM_write_bio_X509($0, certificate) == 1 }
+    }
+
+    private static func read(_ text: String, _ parse: (OpaquePointer) -> OpaquePointer?) -> OpaquePointer? {
+        text.withCString { start in
             guard let memory = BIO_new_mem_buf(start, -1) else { return nil }
             defer { BIO_free(memory) }
-            // Without this callback, OpenSSL would ask for a password on the terminal.
-            return PEM_read_bio_X509(memory, nil, { _, _, _, _ in -1 }, nil)
+            return parse(memory)
         }
-        guard let certificate else { return nil }
-        defer { X509_free(certificate) }
-        if let address, X509_check_ip_asc(certificate, address, 0) != 1 { return nil }
-        return written { PEM_write_bio_X509($0, certificate) == 1 }
     }
 
     private static func describe(_ certificate: OpaquePointer, address: String) -> Bool {

@@ -50,7 +50,9 @@ struct EtcdFolder: Sendable {
     }
 
     func write(_ book: EtcdBook) throws(EtcdFailure) {
-        guard let octets = try? JSONEncoder().encode(book) else {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        guard let octets = try? encoder.encode(book) else {
             throw EtcdFailure("cannot encode \(bookFile)")
         }
         try write(Array(octets), to: bookFile)
@@ -59,7 +61,7 @@ struct EtcdFolder: Sendable {
     /// This node's certificate. It makes a new one if it has none for this address.
     func certificate(for address: String) throws(EtcdFailure) -> String {
         let stored = String(decoding: try read(ownFile) ?? [], as: UTF8.self)
-        if let certificate = EtcdCertificate.first(in: stored, address: address) { return certificate }
+        if let certificate = EtcdCertificate.first(in: stored, ownAddress: address) { return certificate }
         guard let pair = EtcdCertificate.make(address: address),
             let certificate = EtcdCertificate.first(in: pair)
         else { throw EtcdFailure("OpenSSL cannot make a P-256 certificate for \(address)") }
@@ -67,7 +69,9 @@ struct EtcdFolder: Sendable {
         return certificate
     }
 
+    /// Does nothing if the file has this content.
     func write(_ octets: [UInt8], to file: String) throws(EtcdFailure) {
+        guard (try? read(file)) != octets else { return }
         do {
             try Folder(path).create(owner: nil)
             try SmallFile(file).replace(with: octets)

@@ -55,7 +55,9 @@ final class EtcdProcess {
             shortenLog()
             return nil
         }
-        return "etcd ended with \(ending)" + (Self.cause(in: tail).map { ": \($0)" } ?? "")
+        return "etcd ended with \(ending)"
+            + (Self.cause(in: tail).map { ": \($0)" }
+                ?? " and logged no cause; check the free disk space and memory")
     }
 
     func stop() {
@@ -75,7 +77,9 @@ final class EtcdProcess {
         guard let wrapper = ChildProcess.find("setpriv") else {
             throw EtcdFailure("the program `setpriv` is missing; run `apt install util-linux`")
         }
-        return [wrapper, "--pdeathsig", "KILL", etcd]
+        // If memory runs out, the kernel should kill etcd before the node.
+        let script = #"echo 500 2>/dev/null >/proc/self/oom_score_adj; exec "$@""#
+        return ["/bin/sh", "-c", script, "sh", wrapper, "--pdeathsig", "KILL", etcd]
     }
 
     /// etcd refuses an unknown option, but ignores an unknown variable. So these need not exist in every version.

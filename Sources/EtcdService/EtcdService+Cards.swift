@@ -1,6 +1,7 @@
 import AdminProtocol
 import FilterValues
 import MailValues
+import Pacing
 import Synchronization
 
 /// The exchange of cards over the members' encrypted links. A request is the caller's card, the answer the other's.
@@ -10,68 +11,96 @@ extension EtcdService {
     private static let timeout = Duration.seconds(2)
     /// A changed card is sent at once. An unchanged one is sent again after this time, in case an older one overtook it.
     private static let refresh = Duration.seconds(10)
+    /// After a start, a member that is down delays etcd and its clients by this time.
+    private static let firstAnswersLongest = Duration.seconds(4)
 
-    private typealias Sent = [NodeID: (card: EtcdCard, at: Timestamp)]
+    private struct Exchange {
+        let membership: String
+        let began: Timestamp
+        /// Whether the stored book has been looked for.
+        var hasLoaded = false
+        var sent: [NodeID: (card: EtcdCard, at: Timestamp)] = [:]
+    }
 
     func answerCalls() {
-        seams.cluster.answer(Self.call) { [weak self] request, member throws(CallFailure) in
+        seams.cluster.answer(Self.call) { [weak self] request, member async throws(CallFailure) in
             guard let self, seams.isConfirmed() else { throw CallFailure("it is starting") }
             guard let card = EtcdCard(octets: request) else { throw CallFailure("the card is invalid") }
-            do throws(EtcdFailure) {
-                try change { $0.take(card, from: member.id.hex, wallTime: seams.wallTime()) }
+            do {
+                try await onDiskQueue { try self.change { $0.take(card, from: member.id.hex) } }
             } catch { throw CallFailure("\(error)") }
             return current?.card.octets ?? []
         }
     }
 
     func exchangeCards() async {
-        var sent = Sent()
-        var loaded: String?
+        var last: Exchange?
         while !Task.isCancelled {
             if let membership = seams.membership(), seams.isConfirmed() {
-                do throws(EtcdFailure) {
-                    var isInvolved = current != nil
-                    if !isInvolved, loaded != membership.name {
-                        isInvolved = try storedBook(of: membership) != nil
-                    }
-                    if isInvolved {
-                        try await exchange(in: membership, &sent)
-                    } else if state.withLock(\.problem) != nil {
-                        note(problem: nil)
-                    }
-                    loaded = membership.name
-                } catch { note(problem: "\(error)") }
+                var exchange =
+                    last.flatMap { $0.membership == membership.name ? $0 : nil }
+                    ?? Exchange(membership: membership.name, began: seams.now())
+                do { try await round(&exchange, in: membership) } catch { note(problem: "\(error)") }
+                last = exchange
             }
             try? await Task.sleep(for: Self.pause)
         }
     }
 
-    private func exchange(in membership: Membership, _ sent: inout Sent) async throws(EtcdFailure) {
-        try change { _ in }
+    private func round(_ exchange: inout Exchange, in membership: Membership) async throws {
+        if !exchange.hasLoaded {
+            try await onDiskQueue { try self.load(membership) }
+            exchange.hasLoaded = true
+            if current == nil { note(problem: nil) }
+        }
         guard let view = current else { return }
-        let (now, isCandidate) = (seams.now(), view.card.role == .joining && view.card.generation == 0)
-        sent = sent.filter { membership.members.contains($0.key) }
+        let now = seams.now()
+        exchange.sent = exchange.sent.filter { membership.members.contains($0.key) }
         let due = membership.members.filter { member in
             guard member != membership.node else { return false }
             // Two members that only use etcd need nothing from each other.
             let matters = view.card.role != .client || view.book.cards[member.hex]?.role ?? .client != .client
-            guard let last = sent[member] else { return matters }
-            return isCandidate || last.card != view.card || (matters && now - last.at >= Self.refresh)
+            guard let last = exchange.sent[member] else { return matters }
+            return view.book.isCandidate || last.card != view.card
+                || (matters && now - last.at >= Self.refresh)
         }
         let answers = await send(view.card, to: due)
-        for case (let member, .success) in answers { sent[member] = (view.card, now) }
+        for case (let member, .success) in answers { exchange.sent[member] = (view.card, now) }
         let cards = Dictionary(uniqueKeysWithValues: answers.map { ($0.key.hex, try? $0.value.get()) })
-        let founding = Founding(node: view.node, own: view.card, answers: cards)
+        let founding =
+            view.book.isCandidate ? Founding(node: view.node, own: view.card, answers: cards) : .wait
+        try await onDiskQueue { try self.take(cards, founds: founding == .found, after: view.card) }
+        let hasAsked = !cards.values.contains(nil) || now - exchange.began >= Self.firstAnswersLongest
+        state.withLock { ($0.isFounding, $0.hasAsked) = (founding == .announce, $0.hasAsked || hasAsked) }
+        if view.book.isCandidate { note(problem: waitOfCandidate(answers)) }
+    }
+
+    private func load(_ membership: Membership) throws(EtcdFailure) {
+        guard try storedBook(of: membership) != nil else { return }
         try change { book in
-            for case (let node, let card?) in cards {
-                book.take(card, from: node, wallTime: seams.wallTime())
+            // The members may hear of this node's reset only now, and have used the old etcd so far.
+            guard book.startsAt != nil, book.hasPredecessor, !folder.hasData(of: book.generation) else {
+                return
             }
-            if founding == .found, book.role == .joining, book.generation == 0 {
-                book.found(after: .zero, wallTime: seams.wallTime(), salt: .random(in: 0..<1000))
-            }
+            book.startsAt = (seams.wallTime() + settings.linger).milliseconds
         }
-        state.withLock { ($0.isFounding, $0.hasAsked) = (founding == .announce, true) }
-        if isCandidate { note(problem: waitOfCandidate(answers)) }
+    }
+
+    private func take(_ cards: [String: EtcdCard?], founds: Bool, after own: EtcdCard) throws(EtcdFailure) {
+        try change { book in
+            for (node, card) in cards {
+                if let card {
+                    book.take(card, from: node)
+                } else {
+                    book.cards[node]?.problem = "the node does not answer; see `chappe members`"
+                }
+            }
+            guard founds, book.isCandidate, book.generation == own.generation else { return }
+            // Connections that an earlier etcd has granted end within `linger`.
+            book.found(
+                after: book.generation == 0 ? .zero : settings.linger, wallTime: seams.wallTime(),
+                salt: .random(in: 0 ... .max))
+        }
     }
 
     private func waitOfCandidate(_ answers: [NodeID: Result<EtcdCard, CallFailure>]) -> String {
@@ -79,7 +108,7 @@ extension EtcdService {
             if case .failure(let why) = answers[member.id] { "\(member.name) (\(why))" } else { nil }
         }
         guard !silent.isEmpty else { return "etcd is starting" }
-        return "the first etcd needs an answer from every member; start, upgrade or evict "
+        return "a new etcd needs an answer from every member; start, upgrade or evict "
             + silent.joined(separator: ", ")
     }
 

@@ -1,4 +1,5 @@
 import AdminProtocol
+import Dispatch
 package import FilterValues
 package import MailValues
 package import Pacing
@@ -47,6 +48,7 @@ package final class EtcdService: Sendable {
         /// Nil until this node has had to do with etcd.
         var view: EtcdView?
         var problem: (text: String, since: Timestamp)?
+        var unreachable: [String: UInt16] = [:]
         var isFounding = false
         /// A node that was away first learns whether its etcd has been replaced.
         var hasAsked = false
@@ -60,6 +62,8 @@ package final class EtcdService: Sendable {
     let state = Mutex(State())
     /// Held while files are written, so that readers of `state` never wait for the disk.
     private let writing = Mutex(())
+    /// Tasks write files here, because a sync must not block their threads.
+    private let diskQueue = DispatchQueue(label: "etcd-files")
     private let stopping = Atomic(false)
 
     /// - Parameter isInUse: Whether the configuration takes the limits from this etcd.
@@ -91,7 +95,7 @@ package final class EtcdService: Sendable {
     /// How a client reaches this etcd. The number changes with the content of the files.
     package var access: (settings: EtcdSettings, version: Int) {
         var access = settings
-        guard let view = current else { return (access, 0) }
+        guard let view else { return (access, 0) }
         access.endpoints = ((view.card.mayVote ? [view.card] : []) + view.book.voters).map(\.clientURL)
         (access.authoritiesFile, access.certificateFile) = (folder.trustFile, folder.ownFile)
         access.keyFile = folder.ownFile
@@ -106,13 +110,14 @@ package final class EtcdService: Sendable {
         return state.withLock { state in
             guard var view = state.view, view.book.membership == membership.name else { return nil }
             view.card.isFounding = state.isFounding
-            view.card.problem = view.card.role == .client ? nil : state.problem?.text
+            guard view.card.role != .client else { return view }
+            (view.card.problem, view.card.unreachable) = (state.problem?.text, state.unreachable)
             return view
         }
     }
 
-    /// What the supervisor may act on.
-    var view: EtcdView? { state.withLock(\.hasAsked) ? current : nil }
+    /// What the supervisor and the clients may act on.
+    var view: EtcdView? { state.withLock(\.hasAsked) && seams.isConfirmed() ? current : nil }
 
     private func supervise() {
         var supervisor = EtcdSupervisor(self)
@@ -128,6 +133,8 @@ package final class EtcdService: Sendable {
         state.withLock { state in state.problem = text.map { ($0, state.problem?.since ?? now) } }
     }
 
+    func note(unreachable: [String: UInt16]) { state.withLock { $0.unreachable = unreachable } }
+
     /// Does nothing if a command or another member has changed the role or the generation since `card`.
     func become(_ role: CoordinatorRole, after card: EtcdCard) throws(EtcdFailure) {
         try change { book in
@@ -140,7 +147,7 @@ package final class EtcdService: Sendable {
     // MARK: Storage
 
     /// Changes the book, and drops the cards of former members. The result is on disk before anybody sees it.
-    func change(_ change: (inout EtcdBook) -> Void) throws(EtcdFailure) {
+    func change(repairsFiles: Bool = false, _ change: (inout EtcdBook) -> Void) throws(EtcdFailure) {
         try writing.withLock { _ throws(EtcdFailure) in
             guard let membership = seams.membership() else { throw EtcdFailure("this node is in no cluster") }
             guard let port else {
@@ -152,20 +159,29 @@ package final class EtcdService: Sendable {
                 ?? EtcdBook(membership: membership.name)
             let (role, generation) = (book.role, book.generation)
             change(&book)
+            if book.role == .client { book.startsAt = nil }
             let members = Set(membership.members.map(\.hex))
             book.cards = book.cards.filter { members.contains($0.key) && $0.key != membership.node.hex }
             let address = "\(membership.address)"
-            let kept = old?.card.address == address ? old?.card.certificate : nil
+            let kept = old?.card.address == address && !repairsFiles ? old?.card.certificate : nil
             let certificate = if let kept { kept } else { try folder.certificate(for: address) }
             let card = EtcdCard(
                 role: book.role, address: address, port: port, certificate: certificate,
-                generation: book.generation)
+                generation: book.generation, startsAt: book.startsAt)
             let view = EtcdView(node: membership.node.hex, card: card, book: book)
-            if view.trust != old?.trust { try folder.write(Array(view.trust.utf8), to: folder.trustFile) }
-            if book.durable != old?.book.durable { try folder.write(book.durable) }
+            if repairsFiles || view.trust != old?.trust {
+                try folder.write(Array(view.trust.utf8), to: folder.trustFile)
+            }
+            if repairsFiles || book.durable != old?.book.durable { try folder.write(book.durable) }
             state.withLock { $0.view = view }
             if book.generation != generation { seams.log("etcd-generation", "\(book.generation)") }
             if book.role != role { seams.log("etcd-role", book.role.rawValue) }
+        }
+    }
+
+    func onDiskQueue<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+        try await withCheckedThrowingContinuation { continuation in
+            diskQueue.async { continuation.resume(with: Result { try work() }) }
         }
     }
 

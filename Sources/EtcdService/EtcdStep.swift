@@ -25,7 +25,7 @@ struct EtcdSituation {
     var mayFound = false
     var hasData = false
     var isRunning = false
-    /// Its etcd has failed several times in a row.
+    /// Its etcd has failed several times in a row, and the data may be the cause.
     var isBroken = false
     /// Nil if no member with a quorum answers.
     var members: [EtcdMember]?
@@ -53,8 +53,7 @@ enum EtcdStep: Equatable {
 
     init(_ situation: EtcdSituation) {
         guard let members = situation.members else {
-            let start: Self = situation.hasData ? .start(others: []) : situation.mayFound ? .found : .wait
-            self = situation.isRunning ? .wait : start
+            self = Self.stepWithoutQuorum(situation)
             return
         }
         let own = members.first { $0.belongs(to: situation.node, situation.card) }
@@ -73,13 +72,22 @@ enum EtcdStep: Equatable {
         }
     }
 
+    private static func stepWithoutQuorum(_ situation: EtcdSituation) -> Self {
+        if situation.isRunning { return .wait }
+        if situation.hasData { return .start(others: []) }
+        if situation.mayFound { return .found }
+        // If no other node has data either, `Founding` then makes a new etcd.
+        return situation.card.role == .voter ? .become(.joining) : .wait
+    }
+
     private static func step(
         as own: EtcdMember, beside others: [EtcdMember], _ situation: EtcdSituation
     ) -> Self {
         // A member that has lost data has forgotten its votes, so it must come back as a new one.
         let hasLostData = !own.name.isEmpty && !situation.hasData
         if !situation.isRunning, hasLostData || situation.isBroken { return .remove(own.id) }
-        if own.peerURL != situation.card.peerURL { return .move(own.id) }
+        // Before 3.5.31, etcd lists a learner with a changed address as a voter, although it has no vote.
+        if own.peerURL != situation.card.peerURL { return own.isLearner ? .remove(own.id) : .move(own.id) }
         if !situation.isRunning { return .start(others: others) }
         if own.isLearner { return .promote(own.id) }
         if situation.card.role != .voter { return .become(.voter) }

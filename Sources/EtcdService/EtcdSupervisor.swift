@@ -1,27 +1,24 @@
 import AdminProtocol
+import FilterValues
 import MailValues
 import Pacing
 
 /// Runs this node's etcd, and keeps it a member. It blocks, and belongs to one thread.
 struct EtcdSupervisor {
-    /// After so many failures in a row, the node gives up its data and joins again.
-    static let failuresMost = 3
-    /// A process that has answered for this long counts as sound.
-    private static let soundAfter = Duration.seconds(20)
     /// An etcd that is silent for this long, while the others have a quorum, is killed.
     private static let silenceLongest = Duration.seconds(30)
-    /// The voters restart one after the other for a new certificate, so that the quorum stays.
-    private static let restartGap = Duration.seconds(2)
-    private static let retryLongest = 10
+    /// How often the files are compared with what the node has in memory.
+    private static let repairInterval = Duration.seconds(5)
 
     private let service: EtcdService
     private var api: (trust: String, calls: EtcdAPI)?
     private var process: EtcdProcess?
+    private var probe = EtcdProbe()
     private var strays = StrayWatch()
-    private var failureCount = 0
-    private var lastFailure: (at: Timestamp, why: String)?
+    private var failures = EtcdFailures()
+    private var repairAt = Timestamp(milliseconds: .min)
     private var silentSince: Timestamp?
-    private var outdatedSince: Timestamp?
+    private var restart: RestartTurn?
     private var generation: Int64?
 
     init(_ service: EtcdService) { self.service = service }
@@ -30,7 +27,7 @@ struct EtcdSupervisor {
 
     mutating func stop() {
         process.take()?.stop()
-        (silentSince, outdatedSince) = (nil, nil)
+        (silentSince, restart) = (nil, nil)
     }
 
     /// Returns whether there is more to do soon.
@@ -40,11 +37,15 @@ struct EtcdSupervisor {
             return false
         }
         do throws(EtcdFailure) {
+            if repairAt <= now {
+                try service.change(repairsFiles: true) { _ in }
+                repairAt = now + Self.repairInterval
+            }
             if view.book.generation != generation || view.card.role == .client {
                 try erase(except: view.card.role == .client ? nil : view.book.generation)
-                generation = view.book.generation
+                (generation, failures) = (view.book.generation, EtcdFailures())
             }
-            guard view.card.role != .client, view.book.generation != 0 else {
+            guard view.card.role != .client, !view.book.isCandidate || process != nil else {
                 return view.card.role != .client
             }
             return try advance(view)
@@ -55,28 +56,29 @@ struct EtcdSupervisor {
     }
 
     private mutating func advance(_ view: EtcdView) throws(EtcdFailure) -> Bool {
-        watchProcess(view)
         let calls = api.flatMap { $0.trust == view.trust ? $0.calls : nil } ?? EtcdAPI(service.folder)
         api = (view.trust, calls)
+        watchProcess(view, calls)
         let answer = ask(view, calls)
         let step = EtcdStep(situation(view, members: answer.members))
         let isSound = answer.url == view.card.clientURL
+        defer { runProbe(view, calls, isSound: isSound) }
         do {
             try perform(step, view, calls, at: answer.url ?? view.card.clientURL)
-            service.note(problem: isSound ? nil : problem(view, answer))
+            service.note(problem: isSound ? alarm : problem(view, answer))
         } catch {
             // etcd refuses changes until all voters have been connected for five seconds, and a learner has caught up.
             let isWell = isSound && view.card.role == .voter
-            service.note(problem: isWell ? nil : recentFailure ?? "\(error)")
+            service.note(problem: isWell ? alarm : failures.recent(now: now) ?? "\(error)")
         }
-        return step != .wait || !isSound
+        return step != .wait || !isSound || restart != nil
     }
 
     private mutating func situation(_ view: EtcdView, members: [EtcdMember]?) -> EtcdSituation {
         var situation = EtcdSituation(node: view.node, card: view.card, members: members)
-        situation.mayFound = view.book.startsAt.map { $0 <= service.seams.wallTime().milliseconds } ?? false
+        situation.mayFound = view.book.startsAt != nil && pendingStart(view.book.startsAt) == nil
         situation.hasData = service.folder.hasData(of: view.book.generation)
-        (situation.isRunning, situation.isBroken) = (process != nil, failureCount >= Self.failuresMost)
+        (situation.isRunning, situation.isBroken) = (process != nil, failures.blamesData)
         situation.stray = strays.stray(among: members ?? [], cards: view.cards, now: now)
         return situation
     }
@@ -90,7 +92,8 @@ struct EtcdSupervisor {
         case .start(let others): try start(view, others: others)
         case .erase: try erase(except: nil)
         case .become(let role): try service.become(role, after: view.card)
-        case .addLearner: try calls.addLearner(view.card.peerURL, at: url)
+        // While it waits, another node can have etcd's only place for a learner.
+        case .addLearner: if failures.mayRetry(now: now) { try calls.addLearner(view.card.peerURL, at: url) }
         case .promote(let id): try calls.promote(id, at: url)
         case .move(let id): try calls.move(id, to: view.card.peerURL, at: url)
         case .remove(let id):
@@ -124,19 +127,35 @@ struct EtcdSupervisor {
                 }
             }
         }
-        if answer.url == own, let process, now - process.startedAt >= Self.soundAfter { failureCount = 0 }
+        if answer.url == own, let process, now - process.startedAt >= EtcdFailures.soundAfter {
+            failures = EtcdFailures()
+        }
         silentSince = answer.ownFailure != nil && answer.url != nil ? silentSince ?? now : nil
         return answer
     }
 
-    private func problem(_ view: EtcdView, _ answer: Answer) -> String {
-        if let startsAt = view.book.startsAt.map(Timestamp.init(milliseconds:)),
-            service.seams.wallTime() < startsAt
-        {
-            return
-                "the new etcd starts at \(Moment(startsAt)), when the connections that the old one granted have ended"
+    private func livingVoters(_ view: EtcdView) -> [String: EtcdCard] {
+        let alive = Set(service.seams.cluster.members.filter(\.isAlive).map(\.id.hex))
+        return view.book.cards.filter { $1.mayVote && alive.contains($0) }
+    }
+
+    private mutating func runProbe(_ view: EtcdView, _ calls: EtcdAPI, isSound: Bool) {
+        probe.run(calls, ownURL: isSound ? view.card.clientURL : nil, voters: livingVoters(view), now: now) {
+            [service] in service.isStopping
         }
-        if let recentFailure { return recentFailure }
+        service.note(unreachable: probe.unreachable)
+    }
+
+    private var alarm: String? {
+        probe.alarm.map { "etcd has the alarm \($0) and refuses writes; run `chappe coordinator reset`" }
+    }
+
+    private func problem(_ view: EtcdView, _ answer: Answer) -> String {
+        if let start = view.cards.values.lazy.compactMap({ pendingStart($0.startsAt) }).first {
+            return
+                "the new etcd starts at \(Moment(start)), when the connections that the old one granted have ended"
+        }
+        if let failure = failures.recent(now: now) { return failure }
         if let failure = answer.ownFailure {
             return answer.url == nil && !view.book.voters.isEmpty
                 ? "no quorum (\(failure))" : "etcd does not answer (\(failure))"
@@ -145,41 +164,48 @@ struct EtcdSupervisor {
         return answer.otherFailure.map { "no member of etcd has a quorum (\($0))" } ?? "no member runs etcd"
     }
 
-    /// The cause stays visible while etcd is started again and again.
-    private var recentFailure: String? {
-        lastFailure.flatMap { now - $0.at < Self.soundAfter ? $0.why : nil }
+    /// Nil if the time has come, or if the clock was set back meanwhile.
+    private func pendingStart(_ milliseconds: Int64?) -> Timestamp? {
+        let (start, now) = (milliseconds.map(Timestamp.init(milliseconds:)), service.seams.wallTime())
+        return start.flatMap { now < $0 && $0 <= now + service.settings.linger * 2 ? $0 : nil }
     }
 
     // MARK: Process
 
     private mutating func start(_ view: EtcdView, others: [EtcdMember]?) throws(EtcdFailure) {
-        if let lastFailure, now - lastFailure.at < .seconds(min(failureCount, Self.retryLongest)) { return }
+        guard failures.mayRetry(now: now) else { return }
         process = try EtcdProcess(
             view.setup, others: others, program: service.settings.program, in: service.folder, now: now)
     }
 
-    private mutating func watchProcess(_ view: EtcdView) {
+    private mutating func watchProcess(_ view: EtcdView, _ calls: EtcdAPI) {
         guard let process else { return }
         if let why = process.poll() { return fail(why) }
         if let silentSince, now - silentSince >= Self.silenceLongest {
             return fail("etcd did not answer for \(Self.silenceLongest.components.seconds) seconds")
         }
-        outdatedSince = process.setup == view.setup ? nil : outdatedSince ?? now
-        let place = view.book.cards.count { $0.key < view.node && $0.value.mayVote }
-        if let outdatedSince, now - outdatedSince >= Self.restartGap * place { stop() }
+        guard process.setup != view.setup else { return restart = nil }
+        let voters = livingVoters(view)
+        let othersAnswer = voters.values.allSatisfy {
+            !service.isStopping && (try? calls.members(at: $0.clientURL)) != nil
+        }
+        var turn = restart ?? RestartTurn(now: now)
+        let isDue = turn.isDue(
+            place: voters.keys.count { $0 < view.node }, othersAnswer: othersAnswer, now: now)
+        restart = turn
+        if isDue { stop() }
     }
 
     private mutating func fail(_ why: String) {
-        if why != lastFailure?.why || failureCount == 0 {
+        if failures.add(why, now: now) {
             service.seams.log("etcd-failed", why.printable(limit: EtcdCard.problemOctetsLongest))
         }
-        (process, silentSince, outdatedSince) = (nil, nil, nil)
-        (failureCount, lastFailure) = (failureCount + 1, (now, why))
+        (process, silentSince, restart) = (nil, nil, nil)
     }
 
     private mutating func erase(except generation: Int64?) throws(EtcdFailure) {
         stop()
-        failureCount = 0
+        failures.dataErased()
         try service.folder.eraseData(except: generation)
     }
 }

@@ -74,6 +74,9 @@ extension Pacer {
         }
         guard let free = freeConnections(for: key, now: now), free <= 0 else { return nil }
         let (own, others) = (limits(for: key, now: now).connections ?? 0, holderNames(of: key))
+        if needsGrant(key), own == 0, others.isEmpty, ownLimits(key, now: now).connections == 0 {
+            return "etcd to grant a connection \(key.phrase)"
+        }
         guard let whole = settings.limits(for: key).connections, whole > own,
             own == ownLimits(key, now: now).connections
         else { return "the limit of \(own) open connections \(key.phrase)" }

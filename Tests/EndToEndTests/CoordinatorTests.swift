@@ -30,6 +30,7 @@ struct CoordinatorTests {
                 try first.chappe("status").output.contains("chappe coordinator add")
             }
             #expect(cluster.sink.connections == 0)
+            #expect(try first.chappe("dest", "ls").output.contains("etcd to grant a connection"))
             _ = try first.chappe("coordinator", "add")
             try Waiting.until("the message arrives") { cluster.sink.messages.count == 1 }
             #expect(try first.chappe("coordinator", "remove").output.contains("the only coordinator"))
@@ -39,7 +40,6 @@ struct CoordinatorTests {
             try cluster.agree(on: 2, by: [first, second])
             #expect(try first.chappe("leave").output.contains("chappe coordinator remove"))
             #expect(try first.chappe("can-stop").output.contains("etcd has no quorum"))
-            #expect(try first.chappe("coordinator", "reset").code == 2)
 
             _ = try first.chappe("coordinator", "remove")
             try Self.awaitVoters(["n2"], on: first)

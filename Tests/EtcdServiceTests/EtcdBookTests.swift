@@ -34,7 +34,11 @@ struct EtcdBookTests {
                     continue
                 }
                 let founding = Founding(node: "\(index)", own: sent, answers: nodes[index].answers)
-                if founding == .found { (founders, nodes[index].card.generation) = (founders + 1, 1) }
+                if founding == .found {
+                    (founders, nodes[index].card.generation, nodes[index].card.startsAt) = (
+                        founders + 1, 1, 0
+                    )
+                }
                 nodes[index].card.isFounding = founding == .announce
                 nodes[index] = Node(card: nodes[index].card)
             }
@@ -58,27 +62,39 @@ struct EtcdBookTests {
     func replaces(before: CoordinatorRole, after: CoordinatorRole) {
         var book = EtcdBook(membership: "m", role: before, generation: 7, startsAt: 1)
         book.cards["c"] = .of(.voter, host: 3)
-        book.take(.of(.voter, host: 2, generation: 8), from: "b", wallTime: now)
+        book.take(.of(.voter, host: 2, generation: 8), from: "b")
         #expect((book.role, book.generation, book.startsAt) == (after, 8, nil))
         #expect(book.voters.map(\.address) == ["192.0.2.2"])
     }
 
-    @Test(
-        "an older generation, and one from the future, change nothing",
-        arguments: [6, Int64.max, 1_800_086_400_000_000])
-    func ignores(generation: Int64) {
+    @Test("an older generation changes nothing, and a huge one leaves room for more")
+    func bounds() {
         var book = EtcdBook(membership: "m", role: .voter, generation: 7)
-        book.take(.of(.voter, generation: generation), from: "b", wallTime: now)
+        book.take(.of(.voter, generation: 6), from: "b")
         #expect((book.role, book.generation, book.voters) == (.voter, 7, []))
+        book.take(.of(.voter, generation: .max), from: "b")
+        #expect(book.generation == 7 + EtcdBook.leapLongest)
     }
 
-    @Test("a reset counts upwards even if the clock is behind, and waits")
+    @Test("after the last coordinator is gone, the next one founds again; not while one is left")
+    func foundsAgain() {
+        let own = EtcdCard.of(.joining, isFounding: true)
+        var founder = EtcdCard.of(.joining)
+        founder.startsAt = 1
+        let others = [.of(.client), .of(.voter), .of(.leaving), founder, .of(.client, generation: 8)]
+        #expect(
+            others.map { Founding(node: "a", own: own, answers: ["b": $0]) } == [
+                .found, .wait, .wait, .wait, .wait,
+            ])
+    }
+
+    @Test("a reset gets a higher generation, and waits")
     func resets() {
-        var book = EtcdBook(membership: "m", role: .voter, generation: 2_000_000_000_000_000)
-        book.found(after: .seconds(300), wallTime: now, salt: 0)
-        #expect((book.role, book.generation) == (.joining, 2_000_000_000_000_001))
+        var book = EtcdBook(membership: "m", role: .voter, generation: 2 << EtcdBook.saltBits - 1)
+        book.found(after: .seconds(300), wallTime: now, salt: 5)
+        #expect((book.role, book.generation) == (.joining, 2 << EtcdBook.saltBits + 5))
         #expect(book.startsAt == (now + .seconds(300)).milliseconds)
-        book.take(.of(.voter, generation: book.generation), from: "b", wallTime: now)
+        book.take(.of(.voter, generation: book.generation), from: "b")
         #expect(book.startsAt == nil, "a restored founder must join the etcd that exists")
     }
 }

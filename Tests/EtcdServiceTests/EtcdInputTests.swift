@@ -40,6 +40,8 @@ struct EtcdInputTests {
             let certificates = try ["192.0.2.1", "192.0.2.1", "192.0.2.2"].map(folder.certificate)
             #expect(certificates[0] == certificates[1] && certificates[1] != certificates[2])
             #expect(try !SmallFile(folder.ownFile).read(limitOctets: 4096, isSecret: true).isEmpty)
+            try folder.write(Array(certificates[2].utf8), to: folder.ownFile)
+            #expect(try folder.certificate(for: "192.0.2.2") != certificates[2], "its key is gone")
         }
     }
 

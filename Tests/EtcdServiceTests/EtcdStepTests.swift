@@ -47,8 +47,11 @@ struct EtcdStepTests {
             Case(.voter, "data running", [other, own], .wait),
             Case(.voter, "data running stray", [other, own], .remove(2)),
             Case(.voter, "data", [other, moved], .move(1)),
+            Case(
+                .joining, "data",
+                [other, EtcdMember(id: 1, name: "a", peerURL: moved.peerURL, isLearner: true)], .remove(1)),
             // Without a quorum, nothing is founded and nothing is deleted.
-            Case(.voter, "", nil, .wait),
+            Case(.voter, "", nil, .become(.joining)),
             Case(.voter, "data broken", nil, .start(others: [])),
             Case(.leaving, "data running", nil, .wait),
             // Lost or damaged data

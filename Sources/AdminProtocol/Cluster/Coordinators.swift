@@ -24,9 +24,13 @@ package struct CoordinatorList: Sendable, Equatable, Codable {
     package var isInUse: Bool
     /// Why this node cannot run etcd.
     package var obstacle: String?
+    /// Why the list may be incomplete.
+    package var doubt: String?
 
-    package init(coordinators: [Row], isInUse: Bool, obstacle: String?) {
-        (self.coordinators, self.isInUse, self.obstacle) = (coordinators, isInUse, obstacle)
+    package init(coordinators: [Row], isInUse: Bool, obstacle: String?, doubt: String?) {
+        (self.coordinators, self.isInUse, self.obstacle, self.doubt) = (
+            coordinators, isInUse, obstacle, doubt
+        )
     }
 
     package var own: Row? { coordinators.first(where: \.isSelf) }

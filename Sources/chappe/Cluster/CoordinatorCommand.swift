@@ -23,6 +23,9 @@ struct CoordinatorCommand: ParsableCommand {
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list: CoordinatorList = try client.get("coordinators")
+            if let doubt = list.doubt {
+                throw Complaint("the coordinators are not known: \(Table.harmless(doubt))")
+            }
             try list.tell(form, on: screen)
             return list.coordinators.allSatisfy { $0.problem == nil } ? .ok : .partial
         }
@@ -51,13 +54,25 @@ struct CoordinatorCommand: ParsableCommand {
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
         @Flag(help: "Stop at once, even if etcd then has no quorum or no member.") var force = false
+        // Other commands have this option. Without it here, the parser would suggest --force.
+        @Option(name: .customLong("node"), help: .private) var other: String?
+
+        func validate() throws {
+            if other != nil { throw ValidationError("This command has no --node. Run it on that node.") }
+        }
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let begun: CoordinatorList = try client.send(
                 CoordinatorRequest(force: force), to: "coordinators/remove")
             let list = try begun.follow(client, on: screen) { $0.own?.role != .leaving }
             try list.tell(form, on: screen)
-            return list.own == nil ? .ok : .partial
+            guard let own = list.own else { return .ok }
+            screen.warn(
+                "chappe: "
+                    + (own.role == .leaving
+                        ? "etcd has not removed this node yet; the node keeps trying"
+                        : "this node stays, because it is the last voter"))
+            return .partial
         }
     }
 
@@ -71,7 +86,7 @@ struct CoordinatorCommand: ParsableCommand {
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
-        @Flag(help: "Reset even if etcd answers.") var force = false
+        @Flag(help: "Reset even if etcd answers or a member is down.") var force = false
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list: CoordinatorList = try client.send(

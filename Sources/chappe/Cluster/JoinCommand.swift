@@ -31,8 +31,9 @@ struct JoinCommand: NodeCommand {
             throw Complaint(JoinRefusal.expired.sentence)
         }
         try etcd.check(client)
-        let list = try join(client)
+        let joined = try join(client)
         let (lines, outcome) = try etcd.perform(client, on: screen)
+        let list: MemberList = etcd.coordinator ? try client.get("cluster/members") : joined
         try screen.answer(
             form, list, rows: list.members, brief: list.cluster.map { [$0] } ?? [],
             page: [Table.harmless(Self.sentence(list))]

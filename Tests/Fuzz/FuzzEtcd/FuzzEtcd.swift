@@ -10,7 +10,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     if let card = EtcdCard(octets: octets) {
         precondition(!card.peerURL.contains { "\",= ".contains($0) })
         var book = EtcdBook(membership: "fuzz")
-        book.take(card, from: "other", wallTime: now)
+        book.take(card, from: "other")
         book.found(after: .zero, wallTime: now, salt: 0)
         precondition(book.generation > 0)
     }

@@ -1,0 +1,47 @@
+import MailValues
+import Testing
+
+@testable import EtcdService
+
+@Suite("Failures and restarts of etcd")
+struct EtcdFailuresTests {
+    private let start = Timestamp(seconds: 100)
+
+    @Test(
+        "the data is given up only if it may be the cause",
+        arguments: [
+            ("panic: tocommit(9) is out of range", true),
+            ("listen tcp 192.0.2.1:7952: bind: address already in use", false),
+            ("write wal: no space left on device", false),
+            ("etcd ended with signal 9 and logged no cause", false),
+        ])
+    func blames(why: String, isData: Bool) {
+        var failures = EtcdFailures()
+        let blamed = (1...EtcdFailures.countMost).map { _ in
+            _ = failures.add(why, now: start)
+            return failures.blamesData
+        }
+        #expect(blamed == [false, false, isData])
+    }
+
+    @Test("the wait grows to its limit, also across deleted data")
+    func waits() {
+        var failures = EtcdFailures()
+        for _ in 0..<100 { _ = failures.add("panic", now: start) }
+        failures.dataErased()
+        let end = start + EtcdFailures.retryLongest
+        #expect(
+            !failures.blamesData && !failures.mayRetry(now: end - .milliseconds(1))
+                && failures.mayRetry(now: end))
+    }
+
+    @Test(
+        "a voter restarts after its gap from when the others last failed, and at the latest after the limit")
+    func takesTurn() {
+        var turn = RestartTurn(now: start)
+        let due = [(1, true), (2, false), (3, true), (4, true), (16, false), (17, false)].map {
+            turn.isDue(place: 1, othersAnswer: $1, now: start + .seconds($0))
+        }
+        #expect(due == [false, false, false, true, false, true])
+    }
+}
