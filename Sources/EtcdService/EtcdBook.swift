@@ -11,7 +11,7 @@ struct EtcdBook: Sendable, Equatable, Codable {
     /// The cluster and this node's id. The book of another membership is discarded.
     var membership: String
     var role = CoordinatorRole.client
-    /// Tells one etcd from the next; 0 before the first. The highest replaces all others.
+    /// Each new etcd has a higher one, and replaces all earlier ones. It is 0 before the first.
     var generation: Int64 = 0
     /// On the founder, until etcd has answered: when its first member may start, in milliseconds of the wall clock.
     var startsAt: Int64?
@@ -23,7 +23,7 @@ struct EtcdBook: Sendable, Equatable, Codable {
         cards.sorted { $0.key < $1.key }.map(\.value).filter { $0.mayVote && $0.generation == generation }
     }
 
-    /// Without what changes often and is soon told again.
+    /// The part that is stored. The members send the rest again within seconds.
     var durable: Self {
         var book = self
         for node in cards.keys {

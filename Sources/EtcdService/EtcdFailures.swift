@@ -8,7 +8,7 @@ struct EtcdFailures {
     /// A process that answers after this time counts as sound.
     static let soundAfter = Duration.seconds(20)
     static let retryLongest = Duration.seconds(30)
-    /// New data would not help against these.
+    /// Deleting the data does not help if the error contains one of these.
     private static let outerCauses = [
         "bind:", "no space left", "disk quota", "permission denied", "read-only file system",
         "too many open files",

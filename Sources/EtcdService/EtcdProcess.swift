@@ -51,10 +51,9 @@ final class EtcdProcess {
 
     /// Why it has ended; nil while it runs.
     func poll() -> String? {
-        guard let ending = child.poll() else {
-            shortenLog()
-            return nil
-        }
+        // Also after its end: an etcd that always fails at once is never seen running.
+        defer { shortenLog() }
+        guard let ending = child.poll() else { return nil }
         return "etcd ended with \(ending)"
             + (Self.cause(in: tail).map { ": \($0)" }
                 ?? " and logged no cause; check the free disk space and memory")
@@ -86,6 +85,7 @@ final class EtcdProcess {
     private static let environment = [
         // A peer connects from any of its addresses. Its certificate is trusted as a whole.
         "ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION": "true",
+        // etcd 3.4 starts on ARM only with this.
         "ETCD_UNSUPPORTED_ARCH": "arm64",
     ]
 

@@ -45,7 +45,7 @@ package final class EtcdService: Sendable {
     private static let ticksIdle = 4
 
     struct State {
-        /// Nil until this node has had to do with etcd.
+        /// Nil until this node knows of a coordinator.
         var view: EtcdView?
         var problem: (text: String, since: Timestamp)?
         var unreachable: [String: UInt16] = [:]
@@ -104,7 +104,7 @@ package final class EtcdService: Sendable {
 
     var isStopping: Bool { stopping.load(ordering: .acquiring) }
 
-    /// Nil outside a cluster, and until this node has had to do with etcd.
+    /// Nil outside a cluster, and until this node knows of a coordinator.
     var current: EtcdView? {
         guard let membership = seams.membership() else { return nil }
         return state.withLock { state in

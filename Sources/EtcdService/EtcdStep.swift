@@ -95,7 +95,7 @@ enum EtcdStep: Equatable {
     }
 }
 
-/// Finds members of etcd that no node stands behind.
+/// Finds members of etcd that belong to no coordinator, and learners that make no progress.
 struct StrayWatch {
     /// The card of a new member arrives within this time.
     static let unknownLongest = Duration.seconds(10)
