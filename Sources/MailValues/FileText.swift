@@ -100,10 +100,7 @@ extension FileText {
     private static func byteOrderWithoutMark(of file: [UInt8]) -> Bool? {
         guard file.count >= 2, file.count.isMultiple(of: 2) else { return nil }
         let sample = file.prefix(4096)
-        // Unlike `contains`, this becomes vector instructions.
-        guard sample.withUnsafeBufferPointer({ $0.reduce(UInt8.max) { min($0, $1) } }) == 0 else {
-            return nil
-        }
+        guard sample.contains(0) else { return nil }
         let first = stride(from: 0, to: sample.count, by: 2).count { sample[$0] == 0 }
         let second = stride(from: 1, to: sample.count, by: 2).count { sample[$0] == 0 }
         let pairs = sample.count / 2

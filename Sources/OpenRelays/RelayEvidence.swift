@@ -73,7 +73,7 @@ package struct RelayEvidence: Sendable, Equatable {
         case .unknown: break
         case .missing: add(.reverseName, Self.weak, "it has no confirmed reverse DNS name")
         case .confirmed(let name):
-            let numbers = name.utf8.split { !(0x30...0x39).contains($0) }.compactMap { UInt8(Substring($0)) }
+            let numbers = name.split { !$0.isNumber }.compactMap { UInt8($0) }
             guard host.isV4, host.octets.allSatisfy(numbers.contains) else { return }
             add(.reverseName, 1, "its reverse DNS name \(name) is generic")
         }

@@ -28,14 +28,13 @@ package struct SmallFile: Sendable {
     /// Reads to the end without asking for the size, which pipes and files in /proc do not have.
     package static func read(_ descriptor: Int32, limitOctets: Int) throws(SmallFileError) -> [UInt8] {
         var octets: [UInt8] = []
-        let piece = UnsafeMutableRawBufferPointer.allocate(byteCount: 65_536, alignment: 1)
-        defer { piece.deallocate() }
+        var piece = [UInt8](repeating: 0, count: 65_536)
         while octets.count <= limitOctets {
-            let count = Glibc.read(descriptor, piece.baseAddress, piece.count)
+            let count = Glibc.read(descriptor, &piece, piece.count)
             if count < 0 && errno == EINTR { continue }
             guard count >= 0 else { throw .last }
             guard count > 0 else { return octets }
-            octets += UnsafeRawBufferPointer(rebasing: piece[..<count])
+            octets += piece[..<count]
         }
         throw .tooLong(limitOctets: limitOctets)
     }

@@ -56,14 +56,9 @@ private struct JSONText {
         func isPlain(_ unit: UInt16) -> Bool { unit >= 0x20 && unit < 0x7F && unit != 0x22 && unit != 0x5C }
         octets += start.utf8
         octets.append(0x22)
-        let begin = octets.count
-        octets += text.utf8
-        // Without an early exit, the loop becomes vector instructions.
-        let special = octets.withUnsafeBufferPointer {
-            $0[begin...].reduce(UInt8(0)) { $0 | (isPlain(UInt16($1)) ? 0 : 1) }
-        }
-        if special != 0 {
-            octets.removeLast(octets.count - begin)
+        if text.utf8.allSatisfy({ isPlain(UInt16($0)) }) {
+            octets += text.utf8
+        } else {
             for unit in text.utf16 {
                 switch unit {
                 case _ where isPlain(unit): octets.append(UInt8(unit))

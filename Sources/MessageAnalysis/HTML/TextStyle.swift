@@ -140,18 +140,12 @@ extension ArraySlice<UInt8> {
     var withoutCSSComments: Self {
         guard find("*", from: startIndex) < endIndex else { return self }
         var (kept, rest) = (Self(), self)
-        while let open = rest.position(of: "/", before: "*") {
+        while let open = rest.position(of: "/*") {
             kept += rest[..<open]
             kept.append(0x20)
-            rest = rest[(rest[(open + 2)...].position(of: "*", before: "/") ?? endIndex)...].dropFirst(2)
+            rest = rest[(rest[(open + 2)...].position(of: "*/") ?? endIndex)...].dropFirst(2)
         }
         return kept + rest
-    }
-
-    private func position(of first: Unicode.Scalar, before second: Unicode.Scalar) -> Int? {
-        var index = find(first, from: startIndex)
-        while index < endIndex, at(index + 1) != second { index = find(first, from: index + 1) }
-        return index < endIndex ? index : nil
     }
 
     /// The next semicolon outside quotes and parentheses, or the end.
