@@ -1,7 +1,7 @@
 /// Bounds for the input of an import.
 package enum ImportLimits {
     package static let fileOctets = 16 << 20
-    /// Of Postfix's parameters, list files and restriction classes, of TOML values, and of groups in a pattern.
+    /// Of Postfix's parameters, list files and restriction classes, of TOML and UCL values, and of groups in a pattern.
     static let nesting = 32
     /// Octets that the expansion of all `$name` may read and produce.
     static let expansionOctets = 16 << 20
@@ -16,4 +16,12 @@ package enum ImportLimits {
     static let patternOctets = 1024
     /// Patterns in all reply rules, and providers or domains with limits.
     static let paceEntries = 5000
+    /// Settings and list entries of a spam filter, in all its files.
+    static let filterSettings = 100_000
+    /// Files of a spam filter, with its maps.
+    package static let filterFiles = 1000
+    /// Octets of a key in UCL.
+    static let keyOctets = 256
+    /// Senders or networks in one command.
+    static let commandEntries = 50
 }

@@ -5,8 +5,12 @@ package struct ImportResult: Sendable, Equatable {
     package var items: [ImportItem]
     /// What the operator must do before the node gets mail.
     package var steps: [String]
+    /// Shell commands that add the entries of allow and block lists. Each is one line of printable ASCII.
+    package var commands: [String]
 
-    init(title: String, settings: [YAMLEntry], items: [ImportItem], steps: [String]) {
+    init(title: String, settings: [YAMLEntry], items: [ImportItem], steps: [String], commands: [String] = [])
+    {
+        self.commands = commands
         let files = items.map(\.place.file).withoutRepeats
         let order = Dictionary(uniqueKeysWithValues: zip(files, 0...))
         self.items = items.withoutRepeats.sorted {
@@ -18,6 +22,9 @@ package struct ImportResult: Sendable, Equatable {
         let head = [title] + self.steps.map { "To do: \($0)" }
         yaml = (head.flatMap(YAMLEntry.comment) + settings.flatMap { $0.isEmpty ? [] : [""] + $0.lines })
             .map { $0 + "\n" }.joined()
+        guard !commands.isEmpty else { return }
+        yaml += "\n# To do: run these commands when the node is running. --commands prints only them.\n"
+        yaml += commands.map { "#   \($0)\n" }.joined()
     }
 }
 

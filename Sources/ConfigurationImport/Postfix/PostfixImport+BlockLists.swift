@@ -76,7 +76,7 @@ extension PostfixImport {
         ]
     }
 
-    private static func obstacle(toZone zone: String, allows: Bool, hasCodes: Bool) -> String? {
+    static func obstacle(toZone zone: String, allows: Bool, hasCodes: Bool) -> String? {
         let (label, rest) = zone.cut(at: ".") ?? (zone, "")
         let looksLikeKey =
             label.count >= 26
