@@ -5,13 +5,16 @@ import ConfigurationImport
 struct ImportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
-        abstract: "Turn the settings of Postfix, KumoMTA or PowerMTA into a configuration.",
+        abstract: "Turn the settings of another mail server or spam filter into a configuration.",
         discussion: """
             The configuration goes to standard output. Standard error gets a list of the settings that were taken \
             over and of those that were not, each with the reason; --quiet omits it. With -o json, one document \
             contains both. Exits 0 if there is a configuration, and 2 otherwise. See runbooks/import.md.
             """,
-        subcommands: [ImportPostfixCommand.self, ImportKumoCommand.self, ImportPowerMTACommand.self])
+        subcommands: [
+            ImportPostfixCommand.self, ImportKumoCommand.self, ImportPowerMTACommand.self,
+            ImportRspamdCommand.self, ImportSpamAssassinCommand.self, ImportPMGCommand.self,
+        ])
 }
 
 struct ImportKumoCommand: ScreenCommand {

@@ -17,11 +17,13 @@ struct ImportPage: Encodable {
     var writtenTo: String?
     var settings: [Row]
     var steps: [String]
+    var commands: [String]
 
     init(_ result: ImportResult, writtenTo: String? = nil) {
         configuration = result.yaml
         self.writtenTo = writtenTo.map(Table.harmless)
         steps = result.steps.map(Table.harmless)
+        commands = result.commands
         settings = result.items.map { item in
             Row(
                 file: Table.harmless(item.place.file), line: item.place.line,
@@ -35,12 +37,16 @@ struct ImportPage: Encodable {
         do { return try body() } catch { throw Complaint(Table.harmless("\(error)")) }
     }
 
-    func tell(_ form: OutputOptions, on screen: Screen) throws -> Outcome {
+    func tell(_ form: OutputOptions, onlyCommands: Bool = false, on screen: Screen) throws -> Outcome {
         guard form.isTable else {
             try screen.answer(form, self, rows: settings, page: [])
             return .ok
         }
-        if writtenTo == nil { screen.put(Array(configuration.utf8)) }
+        if onlyCommands {
+            for command in commands { screen.say(command) }
+        } else if writtenTo == nil {
+            screen.put(Array(configuration.utf8))
+        }
         for line in form.quiet ? [] : lines(form) {
             if writtenTo == nil { screen.warn(line) } else { screen.say(line) }
         }
@@ -67,6 +73,9 @@ struct ImportPage: Encodable {
             }
         }
         if !steps.isEmpty { lines += ["", "To do:"] + steps.map { "  - " + $0 } }
+        if !commands.isEmpty {
+            lines.append("  - Run the commands for the allow and block lists. --commands prints only them.")
+        }
         if let writtenTo {
             lines += ["", "The configuration is in \(writtenTo). Run: chappe config check \(writtenTo)"]
         }

@@ -50,13 +50,7 @@ final class PostfixFiles {
     }
 
     private func read(_ path: String) throws(Obstacle) -> SourceFile {
-        let found = locate(path)
-        // A device or a pipe would never end.
-        var status = stat()
-        guard stat(found, &status) != 0 || status.st_mode & S_IFMT == S_IFREG || found == "/dev/null" else {
-            throw Obstacle("\(found) is not a regular file")
-        }
-        return try SourceFile.reading(found)
+        try SourceFile.regular(locate(path))
     }
 
     /// A copied directory has its tables beside main.cf, while main.cf still names /etc/postfix.
@@ -120,6 +114,15 @@ final class PostfixFiles {
 extension SourceFile {
     /// A file from the command line.
     static func named(_ path: String) throws -> SourceFile { try reading(path) }
+
+    /// A file that another file names. A device or a pipe would never end.
+    static func regular(_ path: String) throws(Obstacle) -> SourceFile {
+        var status = stat()
+        guard stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG || path == "/dev/null" else {
+            throw Obstacle("\(path) is not a regular file")
+        }
+        return try reading(path)
+    }
 
     fileprivate static func reading(_ path: String) throws(Obstacle) -> SourceFile {
         do {
