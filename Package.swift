@@ -5,6 +5,7 @@ import PackageDescription
 // Every target, lowest floor first. A target imports only targets of lower floors; `TidyTests` checks that.
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -30,6 +31,8 @@ let ground: [Target] = [
     .systemLibrary(name: "CSeccomp"),
     .systemLibrary(name: "CZlib"),
     .systemLibrary(name: "CCurl"),
+    .systemLibrary(name: "CMaxMind"),
+    .systemLibrary(name: "CZstd"),
     // Addresses, ids, replies, times
     library(0, "MailValues"),
 ]
@@ -56,6 +59,8 @@ let formats: [Target] = [
     library(1, "Charsets", on: ["CIconv"]),
     // Registrable domains
     library(1, "PublicSuffixes", on: ["CPSL"]),
+    // HTTP requests and responses
+    library(1, "HTTPMessages"),
     // Events and metrics
     library(1, "Telemetry", on: ["MailValues"]),
     // Requests and responses of the admin API
@@ -89,7 +94,12 @@ let engines: [Target] = [
     // Classes of bounces, reports from other hosts, entries of the suppression list
     library(2, "Bounces", on: ["MailValues", "MessageFormat", "Cryptography", "AdminProtocol"]),
     // Requests of the HTTP injection API, and the messages that they describe
-    library(2, "Injection", on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography"]),
+    library(
+        2, "Injection", on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "HTTPMessages"]),
+    // What hosts and accounts of our own usually send, and signs of abuse
+    library(2, "HostProfiles", on: ["MailValues", "AdminProtocol"]),
+    // The milter and spamd protocols
+    library(2, "NeighbourProtocols", on: ["MailValues", "MessageFormat", "FilterValues"]),
     // Options and input of `sendmail`
     library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
     // Admission, failure detection, gossip
@@ -108,8 +118,12 @@ let engines: [Target] = [
 let checks: [Target] = [
     // Rules for headers, text and links
     library(3, "ContentRules", on: ["MailValues", "FilterValues", "PatternMatching", "MessageAnalysis"]),
-    // The shipped classifier
-    library(3, "SpamModel", on: ["FilterValues", "MessageAnalysis"]),
+    // The shipped classifier, and the one that learns
+    library(
+        3, "SpamModel",
+        on: ["MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "MessageAnalysis"]),
+    // Messages that look alike
+    library(3, "CampaignDetection", on: ["MailValues", "Convergence", "Cryptography", "MessageAnalysis"]),
     // Evidence that a host relays for strangers
     library(
         3, "OpenRelays",
@@ -129,6 +143,7 @@ let flows: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "Telemetry", "MailAuthentication", "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
+            "NeighbourProtocols", "Charsets",
         ]),
     // From the queue to the next hop
     library(
@@ -224,7 +239,7 @@ let services: [Target] = [
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
-            "Injection",
+            "Injection", "HostProfiles", "NeighbourProtocols",
             yams,
         ]),
     // Moving a queue between running nodes
@@ -250,7 +265,8 @@ let services: [Target] = [
             "QueueEngine", "Intake", "Delivery", "HostSystem",
         ]),
     // From an HTTP request to intake
-    library(6, "InjectService", on: ["MailValues", "SMTPProtocol", "Injection", "SMTPTransport"]),
+    library(
+        6, "InjectService", on: ["MailValues", "SMTPProtocol", "HTTPMessages", "Injection", "SMTPTransport"]),
     // The etcd that the cluster runs itself
     library(
         6, "EtcdService",
@@ -267,7 +283,9 @@ let services: [Target] = [
             "AdminProtocol", "MailAuthentication", "MessageAnalysis", "BlockLists", "SenderPolicy",
             "VirusProtocols", "Reputation", "RoutingPolicy", "QueueEngine", "ContentRules", "SpamModel",
             "OpenRelays", "FilterPolicy", "Intake", "SmallFiles", "FileInspection", "VirusScanning",
-            "HostSystem", "NodeConfiguration",
+            "HostSystem", "NodeConfiguration", "ClusterSharing", "CampaignDetection", "Filtering",
+            "Convergence",
+            "Cryptography",
         ]),
     // Quarantined mail and its digests
     library(
@@ -296,11 +314,35 @@ let services: [Target] = [
         ]),
 ]
 
+/// Services that use the running filter.
+let filterUsers: [Target] = [
+    // Stops infected machines and stolen accounts
+    library(
+        8, "HostWatch",
+        on: [
+            "CMaxMind", "MailValues", "MessageFormat", "Cryptography", "FilterValues", "Telemetry",
+            "AdminProtocol",
+            "HostProfiles", "MessageAnalysis", "Bounces", "QueueEngine", "FilterPolicy", "Intake", "Delivery",
+            "HostSystem", "NodeConfiguration",
+            "ClusterSharing", "FilterService",
+        ]),
+    // Milters and rspamd as clients, and the filter as their server
+    library(
+        8, "Neighbours",
+        on: [
+            "CZlib", "CZstd", "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues",
+            "HTTPMessages",
+            "Telemetry", "AdminProtocol", "MessageAnalysis", "NeighbourProtocols", "SpamModel",
+            "FilterPolicy", "Intake", "SMTPTransport",
+            "AdminClient", "NodeConfiguration", "FilterService", nioCore, nioPosix,
+        ]),
+]
+
 /// The only place where everything meets.
 let node: [Target] = [
     // Composition, start, drain and stop
     library(
-        8, "RelayNode",
+        9, "RelayNode",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
@@ -309,7 +351,7 @@ let node: [Target] = [
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
-            "BounceService", "InjectService", nioCore,
+            "BounceService", "InjectService", "HostWatch", "Neighbours", nioCore,
         ])
 ]
 
@@ -325,7 +367,8 @@ let programs: [Target] = [
             "OpenRelays", "FilterPolicy",
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
-            "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", arguments,
+            "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
+            "MessageAnalysis", arguments,
         ]),
     program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles"]),
     program("simulate", on: ["ClusterSimulation", "LimitSimulation", arguments]),
@@ -456,7 +499,8 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
     ],
     targets: [
-        ground, formats, engines, checks, flows, system, inputOutput, services, node, programs, support,
+        ground, formats, engines, checks, flows, system, inputOutput, services, filterUsers, node, programs,
+        support,
         suites,
     ].flatMap { $0 })
 
@@ -482,7 +526,7 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
 func optimisation(of name: String) -> [SwiftSetting] {
     let small = [
         "NodeConfiguration", "ConfigurationImport", "Coordination", "RelayNode", "AdminProtocol",
-        "AdminServer", "chappe", "EtcdService",
+        "AdminServer", "chappe", "EtcdService", "Neighbours",
     ]
     if small.contains(name) {
         return [.unsafeFlags(["-Osize"], .when(configuration: .release))]

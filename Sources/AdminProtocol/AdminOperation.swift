@@ -28,9 +28,15 @@ package protocol AdminRequest: Sendable {
     var caller: Caller { get }
     /// A parameter of the path, or else of the query.
     func parameter(_ name: String) -> String?
-    func body<Value: Decodable>(_ type: Value.Type) async throws -> Value
+    func body<Value: Decodable>(_ type: Value.Type, octetsMost: Int) async throws -> Value
     /// The operator's reason on one line. Throws if it is empty or too long.
     func checkedReason(_ reason: String) throws(AdminProblem) -> String
     /// Throws unless the caller may read the content of messages.
     func requireRightToRead() throws(AdminProblem)
+}
+
+extension AdminRequest {
+    package func body<Value: Decodable>(_ type: Value.Type) async throws -> Value {
+        try await body(type, octetsMost: AdminAPI.requestOctets)
+    }
 }

@@ -31,13 +31,15 @@ extension Response {
 
 extension Request {
     /// The body as a value; says what is wrong with it in words of JSON.
-    func body<Value: Decodable>(_ type: Value.Type) async throws -> Value {
+    func body<Value: Decodable>(
+        _ type: Value.Type, octetsMost: Int = AdminAPI.requestOctets
+    ) async throws -> Value {
         var request = self
         let octets: ByteBuffer
         do {
-            octets = try await request.collectBody(upTo: AdminAPI.requestOctets)
+            octets = try await request.collectBody(upTo: octetsMost)
         } catch is NIOTooManyBytesError {
-            throw AdminProblem(.badRequest, "the request is longer than \(AdminAPI.requestOctets) bytes")
+            throw AdminProblem(.badRequest, "the request is longer than \(octetsMost) bytes")
         }
         do {
             return try JSONDecoder().decode(type, from: Data(octets.readableBytesView))

@@ -92,9 +92,15 @@ package struct DecisionPolicy: Sendable, Equatable {
         let form = sheet.lines.filter { Self.formCauses.contains($0.finding.cause) }.reduce(0) {
             $0 + $1.points
         }
+        // Any member can add lessons, and one member alone must not cause a refusal.
+        let learned = sheet.lines.filter { $0.finding.name.hasPrefix("learned.") }.reduce(0) {
+            $0 + max(0, $1.points)
+        }
         if let why = whyNotRejecting(goodMessages: goodMessages) {
             recipient.set(.quarantine, why)
-        } else if Points.rounded(score - form) < threshold {
+        } else if Points.rounded(score - learned) < threshold {
+            recipient.set(.quarantine, "without the learned points, the score is too low to refuse")
+        } else if Points.rounded(score - learned - form) < threshold {
             recipient.set(
                 .quarantine,
                 "without the points for the sending host and the form, the score is too low to refuse")

@@ -1,6 +1,9 @@
+package import ClusterSharing
 package import DNSRecords
 package import FilterValues
+package import Filtering
 package import MailValues
+package import QueueEngine
 package import Reputation
 package import Telemetry
 
@@ -12,9 +15,19 @@ package struct FilterEnvironment: Sendable {
     package var cluster: (any ClusterAccess)?
     /// Nil in `chappe score`.
     package var relayBlocks: (any RelayBlocks)?
+    /// Nil in `chappe score`.
+    package var campaigns: (any CampaignRegister)?
+    /// For what the filter learns. Nil in `chappe score`.
+    package var store: (any QueueStore)?
     package var events: (any EventSink)?
     package var metrics = MetricRegistry()
     package var clock: @Sendable () -> Timestamp
 
     package init(clock: @escaping @Sendable () -> Timestamp) { self.clock = clock }
+
+    /// Nil without a node.
+    package func table(_ name: String, capacity: Int) -> ReplicatedTable? {
+        guard let cluster, let store else { return nil }
+        return ReplicatedTable(name, capacity: capacity, cluster: cluster, store: store, clock: clock)
+    }
 }

@@ -3,12 +3,26 @@ package import FilterValues
 package import MailValues
 package import MessageAnalysis
 package import NodeConfiguration
+import SpamModel
 
 /// A message on its way through the filter.
 package struct ExaminedMessage: Sendable {
     package var context: MailContext
     package let octets: MessageOctets
     package let view: MessageView
+    /// Several parts use them, so the filter computes them once, before `examine`.
+    var sharedFeatures: MessageFeatures?
+
+    var features: MessageFeatures { sharedFeatures ?? MessageFeatures(view, context: context) }
+
+    /// Whether a program sent the message, or it says that it goes to many.
+    package var isAutomatic: Bool { context.reversePath == .null || isBulk || DigestReply.isAutomatic(view) }
+
+    package var isBulk: Bool {
+        view.fields.contains {
+            $0.name == "list-unsubscribe" || $0.name == "list-id" || $0.name == "precedence"
+        }
+    }
 
     package init(context: MailContext, octets: MessageOctets, view: MessageView) {
         self.context = context

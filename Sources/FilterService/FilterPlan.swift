@@ -1,7 +1,7 @@
 import FilterPolicy
 import FilterValues
 package import MailValues
-import NodeConfiguration
+package import NodeConfiguration
 import RoutingPolicy
 
 /// What the filter derives from one configuration. A message keeps the plan that it started with.
@@ -17,6 +17,7 @@ final class FilterPlan: Sendable {
     let addsAuthenticationResults: Bool
     /// A good message with this score is a false positive for `GoodMailCount`.
     let lowestRejecting: Double
+    let usesFeatures: Bool
 
     init(_ configuration: Configuration, _ environment: FilterEnvironment) {
         filter = configuration.filter
@@ -32,6 +33,16 @@ final class FilterPlan: Sendable {
         addsAuthenticationResults =
             filter.mode == .on || configuration.isGiven("filter.authentication.enabled")
         lowestRejecting = policy.thresholds.lowestRejecting ?? .infinity
+        usesFeatures =
+            filter.model.mode != .off || filter.learning.mode != .off || filter.campaigns.mode != .off
+    }
+}
+
+extension FilterConfiguration {
+    /// The score from which a message counts as spam, whatever its direction is.
+    package var spamPoints: Double {
+        let incoming = thresholdsInPoints.incoming
+        return [.tag, .hold, .quarantine, .reject, .discard].compactMap(incoming.points).min() ?? 5
     }
 }
 

@@ -1,23 +1,42 @@
+import ClusterSharing
 import FilterPolicy
 import FilterValues
+import Foundation
+import QueueEngine
 import Synchronization
 import Telemetry
 
-/// What the filter of a node has done since the start.
+/// What the filter of a node has done.
 final class FilterStatistics: Sendable {
     private struct Counts {
         /// Names come from the configuration, not from messages, so the table is bounded.
         var hits: [String: Int] = [:]
         var messages = 0
         var dnsFailuresInARow = 0
+        /// Since the first start. Its hits do not include those since the last start.
+        var outcomes: RuleOutcomes
     }
 
-    private let counts = Mutex(Counts())
+    private static let key = Array("rule-outcomes".utf8)
+    private static let storeInterval = Duration.seconds(60)
+
+    private let environment: FilterEnvironment
+    private let counts: Mutex<Counts>
     private let actions: CounterTable<FilterAction>
     private let incomplete: Counter
     private let duration: Counter
 
-    init(_ metrics: MetricRegistry, _ goodMail: GoodMail) {
+    init(_ environment: FilterEnvironment, _ goodMail: GoodMail) {
+        let metrics = environment.metrics
+        self.environment = environment
+        var outcomes = RuleOutcomes(since: environment.clock())
+        try? environment.store?.notes(under: Self.key) { _, octets in
+            if let stored = try? JSONDecoder().decode(RuleOutcomes.self, from: Data(octets)) {
+                outcomes.add(stored)
+            }
+            return false
+        }
+        counts = Mutex(Counts(outcomes: outcomes))
         actions = metrics.counters(
             "chappe_filter_messages_total",
             "Filtered messages by their most severe action, also in watch mode.", label: "action")
@@ -30,12 +49,53 @@ final class FilterStatistics: Sendable {
         ) {
             Double(goodMail.total)
         }
+        environment.cluster?.answer("filter/outcomes", to: Bool.self) { [weak self] _ in self?.outcomes }
     }
 
     var hits: (byName: [String: Int], messages: Int) { counts.withLock { ($0.hits, $0.messages) } }
     var dnsFailuresInARow: Int { counts.withLock { $0.dnsFailuresInARow } }
 
+    private var outcomes: RuleOutcomes {
+        counts.withLock { counts in
+            var all = counts.outcomes
+            all.messages += counts.messages
+            for (name, hits) in counts.hits { all.rules[name, default: .init()].hits += hits }
+            return all
+        }
+    }
+
+    func outcomesOfCluster() async -> RuleOutcomes {
+        guard let all = await environment.cluster?.askAll("filter/outcomes", true, for: RuleOutcomes.self)
+        else { return outcomes }
+        var sum = RuleOutcomes(since: environment.clock())
+        for (_, each) in all.answers { sum.add(each) }
+        sum.unanswered = all.unanswered
+        return sum
+    }
+
+    /// A message with these findings has turned out to be good.
+    func count(_ outcome: WritableKeyPath<RuleOutcomes.Counts, Int>, findings: [String]) {
+        counts.withLock {
+            for name in Set(findings) { $0.outcomes.rules[name, default: .init()][keyPath: outcome] += 1 }
+        }
+    }
+
+    func run() async {
+        var stored = outcomes
+        while !Task.isCancelled {
+            try? await Task.sleep(for: Self.storeInterval)
+            let current = outcomes
+            guard current != stored, let octets = try? JSONEncoder().encode(current) else { continue }
+            if (try? await environment.store?.commit([.note(key: Self.key, value: Array(octets))])) != nil {
+                stored = current
+            }
+        }
+    }
+
     func add(_ assessment: Assessment, took time: Duration) {
+        if assessment.result.entries.contains(where: \.isAllowed) {
+            count(\.allowed, findings: assessment.verdict.sheet.lines.map(\.finding.name))
+        }
         actions[assessment.verdict.action].increment()
         if !assessment.result.skipped.isEmpty { incomplete.increment() }
         duration.increment(by: Int(time / .microseconds(1)))

@@ -12,6 +12,7 @@ import Telemetry
 
 extension MailFilter: MessageJudge {
     package var name: String { "the filter" }
+    package var recognisesSenders: Bool { true }
 
     /// The policy with this filter as its judge, unless the filter is off.
     package func installed(in policy: IntakePolicy) -> IntakePolicy {
@@ -38,6 +39,14 @@ extension MailFilter: MessageJudge {
     }
 
     func judge(_ octets: MessageOctets, _ context: MailContext) async -> Judgement {
+        let assessment = await assessAndCount(octets, context)
+        var judgement = assessment.judgement
+        judgement.isFromKnownSender = assessment.isFromKnownSender
+        if !Task.isCancelled { (judgement.fingerprints, judgement.delay) = campaigns.count(assessment) }
+        return judgement
+    }
+
+    func assessAndCount(_ octets: MessageOctets, _ context: MailContext) async -> Assessment {
         let start = ContinuousClock.now
         let assessment = await assess(
             ExaminedMessage(context: context, octets: octets, view: MessageView(octets)))
@@ -45,7 +54,7 @@ extension MailFilter: MessageJudge {
             statistics.add(assessment, took: .now - start)
             report(assessment)
         }
-        return assessment.judgement
+        return assessment
     }
 
     /// Passes the decision to the parts, and counts good mail.
@@ -98,7 +107,12 @@ extension Assessment {
             ? steps : steps + ["accept: filter.mode is \(plan.filter.mode.rawValue)"]
     }
 
-    fileprivate var judgement: Judgement {
+    var isFromKnownSender: Bool {
+        result.circumstances.contains(.knownSender) || result.entries.contains(where: \.isAllowed)
+            || result.findings.contains { $0.name == "auth.well-known-pass" }
+    }
+
+    var judgement: Judgement {
         var judgement = Judgement()
         judgement.fields = [
             EventField("score", .text(Points.text(verdict.sheet.score))),
@@ -151,7 +165,7 @@ extension Assessment {
     }
 
     /// Mail from our own clients to other sites gets no X-Spam fields, unless the action is `tag`.
-    private func showsScore(to recipient: Verdict.Recipient) -> Bool {
+    func showsScore(to recipient: Verdict.Recipient) -> Bool {
         message.context.direction == .incoming || recipient.action == .tag
             || message.context.recipients.allSatisfy { plan.senderRules.isOwn($0.domain) }
     }

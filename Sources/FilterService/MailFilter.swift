@@ -4,6 +4,7 @@ package import FilterValues
 import MailValues
 import MessageAnalysis
 package import NodeConfiguration
+import SpamModel
 import Synchronization
 import Telemetry
 
@@ -25,26 +26,31 @@ package final class MailFilter: Sendable {
     let parts: [any FilterPart]
     let goodMail: GoodMail
     let statistics: FilterStatistics
+    package let learning: LearningPart
+    let campaigns: CampaignPart
+    let environment: FilterEnvironment
     private let senders: SenderPart
-    private let environment: FilterEnvironment
     private let adopted = Mutex<FilterPlan?>(nil)
 
-    package convenience init(_ environment: FilterEnvironment) {
+    /// - Parameter more: parts that only a node has.
+    package convenience init(_ environment: FilterEnvironment, more: [any FilterPart] = []) {
         let (lists, senders) = (ListPart(environment), SenderPart(environment))
         let parts: [any FilterPart] = [
             FilePart(environment), lists, VirusPart(environment), RulePart(environment),
             ModelPart(environment),
-            senders, OpenRelayPart(environment, lists: lists),
+            senders, OpenRelayPart(environment, lists: lists), CorrespondentPart(environment),
         ]
-        self.init(environment, parts: parts, senders: senders)
+        self.init(environment, parts: parts + more, senders: senders)
     }
 
     init(_ environment: FilterEnvironment, parts: [any FilterPart], senders: SenderPart) {
         self.environment = environment
-        self.parts = parts
+        (learning, campaigns) = (LearningPart(environment), CampaignPart(environment))
+        self.parts = parts + [learning, campaigns]
         self.senders = senders
         goodMail = GoodMail(environment)
-        statistics = FilterStatistics(environment.metrics, goodMail)
+        statistics = FilterStatistics(environment, goodMail)
+        learning.watchAnswers { [statistics] in statistics.count(\.answered, findings: $0) }
     }
 
     /// Must be called before the first message, and at each reload.
@@ -67,6 +73,7 @@ package final class MailFilter: Sendable {
     package func run() async {
         await withDiscardingTaskGroup { group in
             for part in parts { group.addTask { await part.run() } }
+            group.addTask { await self.statistics.run() }
             await goodMail.run()
         }
     }
@@ -83,7 +90,12 @@ package final class MailFilter: Sendable {
     }
 
     package var operations: [AdminOperation] {
-        [AdminOperation(.get, RuleListing.resource) { _ in .json(self.listing) }]
+        [
+            AdminOperation(.get, RuleListing.resource) { _ in .json(self.listing) },
+            AdminOperation(.get, RuleOutcomes.resource) { _ in
+                .json(await self.statistics.outcomesOfCluster())
+            },
+        ]
             + parts.flatMap(\.operations)
     }
 
@@ -106,6 +118,9 @@ package final class MailFilter: Sendable {
             result.skipped += ["spf", "dkim", "dmarc"].map { SkippedCheck($0, reason: reason) }
         }
         if message.context.reverseName == .unknown { message.context.reverseName = result.reverseName }
+        if plan.usesFeatures {
+            message.sharedFeatures = MessageFeatures(message.view, context: message.context)
+        }
         for part in parts { part.examine(message, result: &result) }
         let verdict = plan.policy.decide(result, message.context, goodMessages: goodMail.total) {
             // Without a node, and in watch mode, no attempt is recorded and each counts as the first.
@@ -144,7 +159,7 @@ package final class MailFilter: Sendable {
 
 extension ExaminedMessage {
     /// The circumstances that need no DNS.
-    fileprivate var circumstances: Circumstances {
+    var circumstances: Circumstances {
         var circumstances: Circumstances = context.direction == .incoming ? [] : .ownClient
         if context.forwarder != nil { circumstances.insert(.forwarded) }
         guard context.reversePath == .null else { return circumstances }

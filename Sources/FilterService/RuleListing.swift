@@ -30,6 +30,8 @@ package struct RuleListing: Codable, Sendable {
     package let whyNotRejecting: String?
     /// Messages that this node has filtered since its start.
     package let messages: Int?
+    /// The mode of the campaign detection. Nil from an older node.
+    package let campaigns: String?
 
     /// The lines below the table.
     package var summary: [String] {
@@ -77,7 +79,8 @@ extension MailFilter {
             mode: plan.filter.mode.rawValue, rules: rules.sorted { $0.name < $1.name },
             thresholds: thresholds,
             whyNotRejecting: plan.policy.whyNotRejecting(goodMessages: goodMail.total),
-            messages: hits?.messages)
+            messages: hits?.messages,
+            campaigns: (plan.filter.mode == .off ? .off : plan.filter.campaigns.mode).rawValue)
     }
 }
 
@@ -92,6 +95,8 @@ extension FilterConfiguration {
         add(model.findingKinds, model.mode)
         add(files.findingKinds, files.checks.mode)
         add(relays.findingKinds, relays.mode)
+        add(learning.findingKinds, learning.mode)
+        add(rspamd.findingKinds, rspamd.mode)
         add(viruses.findingKinds, viruses.scanning.mode)
         for list in lists.dns { add(list.findingKinds, lists.mode, list.mode) }
         for list in lists.local { add([list.findingKind], lists.mode, list.mode) }

@@ -55,6 +55,8 @@ package struct CheckResult: Sendable, Equatable {
     package var isAuthenticationUnknown = false
     /// The recipients whose allow entry could not be applied because of that failure.
     package var possiblyAllowed: [Int] = []
+    /// In mail from our own clients: the recipients that the author has not written to recently.
+    package var newRecipients: [Int] = []
 
     package init(findings: [Finding] = [], skipped: [SkippedCheck] = []) {
         self.findings = findings

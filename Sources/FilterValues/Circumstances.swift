@@ -13,6 +13,8 @@ package struct Circumstances: OptionSet, Sendable, Hashable {
     package static let bounce = Circumstances(rawValue: 1 << 3)
     /// SPF or DKIM passes for the domain in From.
     package static let authenticated = Circumstances(rawValue: 1 << 4)
+    /// The message is authenticated, and this site has written to its domain or has had good mail from it before today.
+    package static let knownSender = Circumstances(rawValue: 1 << 5)
 
     /// The names in rule files and in explanations.
     package static let names: [(name: String, value: Circumstances)] = [

@@ -36,6 +36,8 @@ package struct MailContext: Sendable, Equatable {
     package var recipients: [Mailbox] = []
     /// For each recipient that an alias led to, by its index: the address that the client gave.
     package var aliases: [Int: Mailbox] = [:]
+    /// Another mail server asks for the verdict. The message does not pass through this node.
+    package var isForNeighbour = false
 
     package init(receivedAt: Timestamp) { self.receivedAt = receivedAt }
 }

@@ -1,3 +1,4 @@
+import HTTPMessages
 import MailValues
 
 /// The member `content` of a request: a whole message, or the parts to build one from.

@@ -1,3 +1,4 @@
+package import HTTPMessages
 import MailValues
 package import SMTPProtocol
 
@@ -22,15 +23,6 @@ extension HTTPHead {
             throw RequestError(415, "compressed requests are not supported")
         }
         return step
-    }
-
-    /// RFC 9112 §3.2.2: the target may be a whole URL.
-    private var path: Substring {
-        let url = target.prefix { $0 != "?" }
-        guard let scheme = ["http://", "https://"].first(where: url.lowercased().hasPrefix) else {
-            return url
-        }
-        return url.dropFirst(scheme.count).drop { $0 != "/" }
     }
 
     private var step: AuthenticationStep? {

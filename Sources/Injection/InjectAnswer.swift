@@ -1,17 +1,12 @@
+package import HTTPMessages
 package import MailValues
 
 /// The HTTP response to a request.
 package struct InjectAnswer: Sendable, Equatable {
     package static let path = "/api/inject/v1"
-    private static let reasons = [
-        200: "OK", 400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 404: "Not Found",
-        405: "Method Not Allowed", 413: "Content Too Large", 415: "Unsupported Media Type",
-        422: "Unprocessable Content", 431: "Request Header Fields Too Large", 503: "Service Unavailable",
-    ]
     private static let fields = [
-        401: "WWW-Authenticate: Basic realm=\"chappe\"\r\nWWW-Authenticate: Bearer\r\n",
-        405: "Allow: POST\r\n",
-        503: "Retry-After: 30\r\n",
+        401: ["WWW-Authenticate: Basic realm=\"chappe\"", "WWW-Authenticate: Bearer"], 405: ["Allow: POST"],
+        503: ["Retry-After: 30"],
     ]
 
     package let status: Int
@@ -41,10 +36,9 @@ package struct InjectAnswer: Sendable, Equatable {
     }
 
     package func octets(isLast: Bool) -> [UInt8] {
-        let head =
-            "HTTP/1.1 \(status) \(Self.reasons[status] ?? "")\r\nContent-Type: application/json\r\n"
-            + "Content-Length: \(body.utf8.count)\r\n\(Self.fields[status] ?? "")"
-        return Array((head + (isLast ? "Connection: close\r\n\r\n" : "\r\n") + body).utf8)
+        var reply = HTTPReply(status, body: Array(body.utf8))
+        reply.fields += Self.fields[status] ?? []
+        return reply.octets(isLast: isLast)
     }
 
     private static func json(

@@ -1,3 +1,4 @@
+package import HTTPMessages
 package import MailValues
 package import SMTPProtocol
 

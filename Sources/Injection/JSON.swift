@@ -1,3 +1,5 @@
+import HTTPMessages
+
 /// A JSON value (RFC 8259).
 enum JSON: Sendable, Equatable {
     case null

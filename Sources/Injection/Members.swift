@@ -1,3 +1,4 @@
+import HTTPMessages
 import MailValues
 
 /// The members of one JSON object of a request. A member that is null counts as absent.

@@ -1,3 +1,4 @@
+import HTTPMessages
 import MailValues
 
 /// A text with placeholders such as `{{ name }}` and `{{ order.id }}`. That is the supported part of Jinja.

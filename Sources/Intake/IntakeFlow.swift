@@ -21,6 +21,10 @@ package final class IntakeFlow: MailReceiverFactory {
     package let gate: (any IntakeGate)?
     let responder: (any MailResponder)?
     let bounces: (any BounceHandler)?
+    /// Receives the spam and the good mail that users report.
+    let reports: (any MailResponder)?
+    let senders: (any SenderWatch)?
+    let milters: (any MilterSource)?
     package let slowing: Slowing
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
@@ -32,6 +36,8 @@ package final class IntakeFlow: MailReceiverFactory {
         metrics: NodeMetrics, authenticator: Authenticator, resolver: (any DNSResolver)?, budget: OctetBudget,
         census: SessionCensus, ids: QueueIDSource, gate: (any IntakeGate)? = nil,
         responder: (any MailResponder)? = nil, bounces: (any BounceHandler)? = nil,
+        reports: (any MailResponder)? = nil, senders: (any SenderWatch)? = nil,
+        milters: (any MilterSource)? = nil,
         slowing: Slowing = Slowing(),
         clock: @escaping @Sendable () -> Timestamp
     ) {
@@ -49,6 +55,9 @@ package final class IntakeFlow: MailReceiverFactory {
         self.gate = gate
         self.responder = responder
         self.bounces = bounces
+        self.reports = reports
+        self.senders = senders
+        self.milters = milters
         self.slowing = slowing
         self.clock = clock
     }

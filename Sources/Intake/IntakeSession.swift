@@ -32,6 +32,10 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     /// The current message, from its first octet to the reply.
     var incoming: IncomingMessage?
     var gateMemory = GateMemory()
+    /// Nil if the listener has no milters.
+    private(set) var milters: (any MilterSession)?
+    /// The question that waits for the milters.
+    var openTicket: Ticket?
     var syncPatience: SyncPatience
     /// The last right, as events call it.
     var rightMemory: (right: Right, text: String)?
@@ -71,10 +75,14 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         case .hello(let name, let isExtended):
             helloName = name
             self.isExtended = isExtended
-            return .accept
+            return accepted(.hello, ticket, asker)
         case .authenticate(let step): return authenticate(step, ticket, asker)
         case .mail(let command): return mail(command, ticket, asker)
-        case .recipient(let command): return recipient(command)
+        case .recipient(let command):
+            guard milters != nil else { return recipient(command) }
+            let before = transaction
+            let answer = recipient(command)
+            return answer == .accept ? accepted(.recipient(command), before: before, ticket, asker) : answer
         case .endOfMessage(let facts): return endOfMessage(facts, ticket, asker)
         }
     }
@@ -115,6 +123,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     func disconnected() {
         abortTransaction()
+        openTicket = nil
+        milters.take()?.close()
         tellGood()
         guard isAdmitted else { return }
         isAdmitted = false
@@ -142,7 +152,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             if kind == .mx, !isTrusted, account == nil, facts.isClientKnown {
                 policy.judge?.clientConnected(facts.client)
             }
-            return paced(.accept, ticket, asker)
+            if !facts.isHealthCheck { milters = flow.milters?.session(at: listener) }
+            return accepted(.connect, ticket, asker)
         case .tooManyFromNetwork:
             return tooManySessions(.networkLimit)
         case .tooMany:
@@ -202,7 +213,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .mail)
         }
         transaction = Transaction(command, clientIdentity: clientIdentity)
-        return paced(.accept, ticket, asker)
+        return accepted(.mail(command), ticket, asker)
     }
 
     private func adoptChanges() {
@@ -210,6 +221,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         guard latest !== policy else { return }
         policy = latest
         kind = terms?.kind ?? kind
+        // The new milters are told about the session before they get the MAIL command.
+        milters.take()?.close()
+        milters = flow.milters?.session(at: listener)
     }
 
     private func recipient(_ command: RecipientCommand) -> Answer {
@@ -218,7 +232,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return .refuse(Reply(503, EnhancedStatus(5, 5, 1), "MAIL first"))
         }
         let command = kind == .mx ? command : command.completed(with: policy.hostname)
-        if let reply = refusalOfOpenRelay(to: command.mailbox) {
+        if let reply = refusalOfOpenRelay(to: command.mailbox) ?? refusalOfIsolatedSender(to: command.mailbox)
+        {
             record(refusal: reply, sender: sender, recipient: command)
             return refuse(reply, stage: .recipient)
         }
@@ -261,6 +276,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     private func responder(for recipient: Mailbox) -> (any MailResponder)? {
         if flow.responder?.owns(recipient) == true { return flow.responder }
+        if flow.reports?.owns(recipient) == true { return flow.reports }
         return flow.bounces?.owns(recipient) == true ? flow.bounces : nil
     }
 

@@ -4,8 +4,8 @@ import RoutingPolicy
 import SMTPProtocol
 
 /// The sender and recipients of one transaction, and the client's right to send to them.
-struct Transaction {
-    let mail: MailCommand
+struct Transaction: Sendable {
+    var mail: MailCommand
     /// Who spoke at MAIL; AUTH and STARTTLS cannot come within a transaction.
     let clientIdentity: ClientIdentity
     var recipients: [Recipient] = []

@@ -6,11 +6,27 @@ package struct Fingerprint: Hashable, Sendable {
         case body = 1
         /// SHA-256 of the octets of one attachment, decoded.
         case attachment = 2
+        /// A `TextSketch`. It also matches other sketches that are near it.
+        case similar
+        /// The order of the header fields, the MIME parts and the counts of the HTML elements.
+        case structure
+        /// The hosts that the links lead to.
+        case links
+        /// One attachment that is not a picture. Unlike `attachment`, it cannot match a logo.
+        case file
+
+        /// Good mail can have such a fingerprint by chance, so it can only cause a hold.
+        package var isApproximate: Bool { self != .body && self != .attachment }
+        package var isOfText: Bool { self == .body || self == .similar }
 
         package var name: String {
             switch self {
             case .body: "body"
             case .attachment: "attachment"
+            case .similar: "similar"
+            case .structure: "structure"
+            case .links: "links"
+            case .file: "file"
             }
         }
     }
@@ -49,7 +65,7 @@ package struct Fingerprint: Hashable, Sendable {
 }
 
 extension Fingerprint: CustomStringConvertible, LosslessStringConvertible {
-    /// `body:` or `attachment:` and 64 hexadecimal digits.
+    /// The name of the kind, a colon and 64 hexadecimal digits.
     package var description: String {
         let name = kind.name.utf8
         // Written into the record of each message that comes.

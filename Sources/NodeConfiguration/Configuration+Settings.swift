@@ -1,5 +1,6 @@
 import Bounces
 import MailValues
+import NeighbourProtocols
 import Pacing
 import RoutingPolicy
 
@@ -52,6 +53,7 @@ extension Configuration {
             Setting("shutdown", group: shutdownSettings, "Stopping the node.")
             // Here, because the defaults and checks of a listener depend on the sections above.
             ListenerConfiguration.section
+            MilterSettings.section
             Setting(
                 "outbound", group: OutboundConfiguration.settings,
                 """

@@ -1,5 +1,6 @@
 import Bounces
 package import MailValues
+package import NeighbourProtocols
 package import Pacing
 package import RoutingPolicy
 
@@ -20,6 +21,7 @@ package struct Configuration: Sendable {
     package var intake = IntakeConfiguration()
     package var gate = GateConfiguration()
     package var filter = FilterConfiguration()
+    package var milters: [MilterSettings] = []
     /// `accounts` is empty here; `NodePlan` reads the account file.
     package var relay: RelaySettings
     /// Users and passwords for next hops, by the name that routes give.

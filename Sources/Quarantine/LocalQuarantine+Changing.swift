@@ -26,18 +26,31 @@ extension LocalQuarantine {
     func perform(_ order: Order) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
         let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
         var results: [QuarantineChangeAnswer.Item] = []
-        var released: [QuarantineRecord] = []
+        var released: [(record: QuarantineRecord, content: [UInt8]?)] = []
         let reserved = try await changing(ids) { envelope, changes throws(StoreError) in
             guard let result = try plan(order, envelope, &changes) else { return }
             results.append(result)
-            if result.queuedAs != nil, let record = envelope.quarantine { released.append(record) }
+            guard result.queuedAs != nil, let record = envelope.quarantine, !record.isAdministratorOnly else {
+                return
+            }
+            released.append((record, content(of: envelope)))
         }
-        for record in released where !record.isAdministratorOnly { falsePositive(record.score) }
+        for (record, content) in released {
+            falsePositive(record.score)
+            teach(record, content, order.by)
+        }
         let present = dispatcher.quarantined
         return results
             + Set(ids).subtracting(reserved).filter { present[$0] != nil }.map {
                 .init(id: $0.description, problem: "another command is changing it; try again")
             }
+    }
+
+    private func content(of envelope: Envelope) -> [UInt8]? {
+        guard envelope.chunkCount <= Self.piecesTaughtMost else { return nil }
+        return try? (0..<max(1, envelope.chunkCount)).flatMap {
+            try store.requiredPiece(envelope.id, number: $0)
+        }
     }
 
     /// Stores which digests list the messages.

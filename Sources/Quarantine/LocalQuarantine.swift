@@ -16,6 +16,11 @@ package final class LocalQuarantine: Sendable {
     /// Envelopes read for one page, so that a search for something rare does not time out.
     static let readsPerPage = 10_000
 
+    /// Pieces of a released message that are read for `teach`.
+    static let piecesTaughtMost: UInt32 = 40
+
+    package typealias Teacher = @Sendable (QuarantineRecord, _ content: [UInt8]?, _ by: String) -> Void
+
     let store: any QueueStore
     let dispatcher: Dispatcher
     let events: any EventSink
@@ -24,6 +29,8 @@ package final class LocalQuarantine: Sendable {
     let nextID: @Sendable (Timestamp) -> QueueID
     /// Is called after the release of a message that the filter took for spam.
     let falsePositive: @Sendable (_ score: Double) -> Void
+    /// Is called for the same messages. The content is nil for a very large one.
+    let teach: Teacher
     /// The digest tokens of the messages read so far. With them, a reply with a made-up token reads nothing.
     let tokens = Mutex<[QueueID: [String]]>([:])
     private let current = Mutex(QuarantineConfiguration())
@@ -31,7 +38,8 @@ package final class LocalQuarantine: Sendable {
     package init(
         store: any QueueStore, dispatcher: Dispatcher, events: any EventSink,
         clock: any DeliveryClock, nextID: @escaping @Sendable (Timestamp) -> QueueID,
-        falsePositive: @escaping @Sendable (_ score: Double) -> Void = { _ in }
+        falsePositive: @escaping @Sendable (_ score: Double) -> Void = { _ in },
+        teach: @escaping Teacher = { _, _, _ in }
     ) {
         self.store = store
         self.dispatcher = dispatcher
@@ -40,6 +48,7 @@ package final class LocalQuarantine: Sendable {
         retentionClock = Mutex(RetentionClock(clock))
         self.nextID = nextID
         self.falsePositive = falsePositive
+        self.teach = teach
     }
 
     var settings: QuarantineConfiguration {

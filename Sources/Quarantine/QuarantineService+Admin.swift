@@ -61,6 +61,19 @@ extension QuarantineService {
             advice: "`chappe explain \(id)` shows what happened to it")
     }
 
+    /// The start of a message on any member. Reading it is recorded.
+    package func content(
+        of id: String, by reader: String, octetsMost: Int = 16 << 20
+    ) async throws(AdminProblem) -> [UInt8] {
+        let message = try await raw(id, by: reader)
+        var (octets, number) = ([UInt8](), 0)
+        while octets.count < octetsMost, let piece = try await message.piece(number) {
+            octets += piece
+            number += 1
+        }
+        return octets
+    }
+
     func raw(_ id: String, by reader: String) async throws(AdminProblem) -> RawMessage {
         let entry = try await entry(id)
         guard let member = cluster.members.first(where: { $0.name == entry.node }) else {

@@ -5,6 +5,8 @@ extension Envelope {
     package struct Hold: Sendable, Equatable {
         /// A campaign's name as an owner is this prefix and its fingerprint.
         package static let campaignPrefix = "verdict:"
+        /// A restricted host or account has this prefix and its name.
+        package static let senderPrefix = "host:"
 
         /// The owner: `operator:0`, `listener:inside`, `restore`, `verdict:…`.
         package var by: String
@@ -19,6 +21,8 @@ extension Envelope {
 
         /// The node releases a campaign's hold when the campaign ends. All other holds wait for an operator.
         package var isByCampaign: Bool { by.hasPrefix(Self.campaignPrefix) }
+
+        package var isBySender: Bool { by.hasPrefix(Self.senderPrefix) }
 
         package var campaign: Fingerprint? {
             isByCampaign ? Fingerprint(String(by.dropFirst(Self.campaignPrefix.count))) : nil

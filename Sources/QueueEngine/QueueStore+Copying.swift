@@ -6,14 +6,23 @@ extension QueueStore {
         try await waiting { commit(changes, lane: $0, completion: $1) }
     }
 
+    /// For changes whose loss does no harm.
+    package func commitWithoutWaiting(_ changes: [QueueChange]) {
+        commit(changes, lane: StoreThreadLane()) { _ in }
+    }
+
     /// Writes the chunks of a message again under another id, one at a time. Chunk 0 is only reserved.
     ///
     /// Reads on the caller's thread. Unless the caller commits the copy, it must call `dropChunks`, also after an error.
     package func copyChunks(of id: QueueID, count: UInt32, to copy: QueueID) async throws(StoreError) {
         for number in 0..<count {
             let octets = number == 0 ? [] : [try requiredPiece(id, number: number)]
-            try await waiting { writeChunk(copy, number: number, octets: octets, lane: $0, completion: $1) }
+            try await writeChunk(copy, number: number, octets: octets)
         }
+    }
+
+    package func writeChunk(_ id: QueueID, number: UInt32, octets: [[UInt8]]) async throws(StoreError) {
+        try await waiting { writeChunk(id, number: number, octets: octets, lane: $0, completion: $1) }
     }
 
     package func requiredPiece(_ id: QueueID, number: UInt32) throws(StoreError) -> [UInt8] {

@@ -4,7 +4,7 @@ package import MessageAnalysis
 /// What the model uses of a message. Training and scoring both get it from here.
 ///
 /// A change to any feature needs a new `Model.version` and a newly trained model.
-package struct MessageFeatures {
+package struct MessageFeatures: Sendable {
     /// The reader sees the beginning of a text. Spam often ends with harmless text that is meant for filters.
     static let bodyWordsMost = 300
     static let pairsMost = 120
@@ -46,6 +46,9 @@ package struct MessageFeatures {
             FeatureGroup.header.keys(header.hashes.count) { header.hashes[$0] },
         ]
     }
+
+    /// One for each of the first words of the text, in order.
+    package var wordHashes: [UInt32] { body.all.map(\.hash.value) }
 
     /// The text is not in English. In other languages the training mail is mostly spam, so that even their greetings
     /// have weight.

@@ -25,7 +25,8 @@ struct Chappe: ParsableCommand {
         version: NodeVersion.text,
         subcommands: [
             StatusCommand.self, QueueCommand.self, ExplainCommand.self, ConfigCommand.self,
-            ReloadCommand.self, ScoreCommand.self, RulesCommand.self, ModelCommand.self, ListsCommand.self,
+            ReloadCommand.self, ScoreCommand.self, RulesCommand.self, LearnCommand.self, ModelCommand.self,
+            ListsCommand.self,
             RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
             QuarantineCommand.self, SourceCommand.self, DestinationCommand.self, DKIMCommand.self,
             TLSCommand.self, SuppressCommand.self,

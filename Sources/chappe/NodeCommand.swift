@@ -70,9 +70,9 @@ struct NodeOptions: ParsableArguments {
         help: "Exit with 4 if something is not found and with 5 for an error of the node, instead of 1.")
     var detailedExitCodes = false
 
-    var client: AdminClient { .standard(path: path) }
+    var client: AdminClient { .standard(path: Self.path(socket)) }
 
-    private var path: String {
+    static func path(_ socket: String?) -> String {
         if let socket { return socket }
         if let named = getenv("CHAPPE_SOCKET"), named.pointee != 0 { return String(cString: named) }
         return AdminAPI.socketPath

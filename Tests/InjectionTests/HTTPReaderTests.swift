@@ -1,4 +1,5 @@
 import Cryptography
+@testable import HTTPMessages
 import MailValues
 import SMTPProtocol
 import Testing

@@ -1,3 +1,4 @@
+import HTTPMessages
 import MailValues
 import MessageFormat
 import SMTPProtocol

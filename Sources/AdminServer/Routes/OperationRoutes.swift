@@ -14,7 +14,9 @@ struct OperationRoutes {
             context.parameters.get(name) ?? request.queryPairs.first { $0.name == name }?.value
         }
 
-        func body<Value: Decodable>(_ type: Value.Type) async throws -> Value { try await request.body(type) }
+        func body<Value: Decodable>(_ type: Value.Type, octetsMost: Int) async throws -> Value {
+            try await request.body(type, octetsMost: octetsMost)
+        }
 
         func checkedReason(_ reason: String) throws(AdminProblem) -> String { try Reason.checked(reason) }
 

@@ -109,7 +109,7 @@ package final class CampaignWatch: Sendable {
         let order = OperationOrder(
             .hold, by: "\(Dispatcher.verdictHold)\(fingerprint)", reason: opinion.reason)
         let report = try await carryOut(order, ids) { [rule] item in
-            item.envelope.fingerprints.contains(fingerprint)
+            item.envelope.fingerprints.contains(where: fingerprint.matches)
                 && [.hold, .reject].contains(rule(item.envelope.origin.listener).action(about: opinion))
         }
         metrics.verdictsHeld.increment(by: report.changed)
@@ -127,7 +127,7 @@ package final class CampaignWatch: Sendable {
         let order = OperationOrder(.release, by: "\(Dispatcher.verdictHold)\(fingerprint)", reason: reason)
         let report = try await carryOut(order, ids) { [knowledge] item in
             let envelope = item.envelope
-            return envelope.fingerprints.contains(fingerprint)
+            return envelope.fingerprints.contains(where: fingerprint.matches)
                 && envelope.campaignHold != nil
                 // Another of its fingerprints may still belong to a campaign.
                 && knowledge.opinion(of: envelope.fingerprints).decision == .none

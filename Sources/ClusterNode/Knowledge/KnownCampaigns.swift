@@ -20,6 +20,9 @@ struct KnownCampaigns: Sendable {
     private(set) var orders: [Fingerprint: Order] = [:]
     private(set) var revocations: [Fingerprint: Order] = [:]
 
+    /// The fingerprints of the kind `similar` among them. `prune` removes those that are no longer needed.
+    private var sketches: [(sketch: TextSketch, fingerprint: Fingerprint)] = []
+
     var isEmpty: Bool { reports.isEmpty && orders.isEmpty }
     var fingerprints: Set<Fingerprint> { Set(reports.keys).union(orders.keys).union(revocations.keys) }
 
@@ -30,6 +33,7 @@ struct KnownCampaigns: Sendable {
 
     mutating func set(_ report: Report, about fingerprint: Fingerprint, by origin: NodeID) {
         if let last = covered[fingerprint]?[origin], report.until == nil, report.counter <= last { return }
+        index(fingerprint)
         reports[fingerprint, default: [:]][origin] = report
     }
 
@@ -51,12 +55,14 @@ struct KnownCampaigns: Sendable {
 
     /// False: an order with a higher number is known.
     mutating func set(_ order: Order, about fingerprint: Fingerprint) -> Bool {
-        Self.set(order, fingerprint, in: &orders)
+        index(fingerprint)
+        return Self.set(order, fingerprint, in: &orders)
     }
 
     mutating func set(
         revocation order: Order, of fingerprint: Fingerprint, covering versions: [NodeID: Version]
     ) -> Bool {
+        index(fingerprint)
         guard Self.set(order, fingerprint, in: &revocations) else { return false }
         covered[fingerprint] = order.isLifted ? nil : versions.mapValues(\.counter)
         for (origin, report) in reports[fingerprint] ?? [:]
@@ -64,6 +70,13 @@ struct KnownCampaigns: Sendable {
             _ = remove(fingerprint, by: origin)
         }
         return true
+    }
+
+    private mutating func index(_ fingerprint: Fingerprint) {
+        guard let sketch = TextSketch(fingerprint), !sketches.contains(where: { $0.sketch == sketch }) else {
+            return
+        }
+        sketches.append((sketch, fingerprint))
     }
 
     private static func set(
@@ -76,6 +89,10 @@ struct KnownCampaigns: Sendable {
 
     /// Removes expired entries, and returns their fingerprints.
     mutating func prune(node: NodeID, now: ClockReading) -> [Fingerprint] {
+        sketches = sketches.filter {
+            reports[$0.fingerprint] != nil || orders[$0.fingerprint] != nil
+                || revocations[$0.fingerprint] != nil
+        }
         let ended = Set(
             (Array(orders) + Array(revocations)).filter { $0.value.expires.map { $0 <= now.wall } ?? false }
                 .map(\.key))
@@ -99,6 +116,34 @@ struct KnownCampaigns: Sendable {
     }
 
     // MARK: Queries
+
+    /// The fingerprint itself or, for a sketch, the known ones that are similar to it.
+    func matching(_ fingerprint: Fingerprint) -> [Fingerprint] {
+        guard let sketch = TextSketch(fingerprint) else { return [fingerprint] }
+        return sketches.compactMap { $0.sketch.isSimilar(to: sketch) ? $0.fingerprint : nil }
+    }
+
+    /// The number of the newest revocation in force that covers one of these fingerprints.
+    func revocation(ofAny fingerprints: [Fingerprint], now: Timestamp) -> UInt64? {
+        guard !revocations.isEmpty else { return nil }
+        return fingerprints.flatMap(matching).map { order($0, now: now) }.compactMap {
+            $0.ordered == .revoked ? $0.order?.number : nil
+        }.max()
+    }
+
+    /// Members report one campaign under different approximate fingerprints, so a revocation ends all that overlap.
+    func decision(
+        _ fingerprint: Fingerprint, at node: NodeID, without revoked: Set<NodeID>,
+        overlapping others: [Fingerprint],
+        now: Timestamp
+    ) -> CampaignDecision {
+        let (ordered, order) = order(fingerprint, now: now)
+        let decision = CampaignDecision.decide(
+            view(fingerprint, without: revoked), at: node, ordered: ordered)
+        guard fingerprint.kind.isApproximate, decision != .none else { return decision }
+        let isRevoked = revocation(ofAny: others + [fingerprint], now: now).map { $0 > order?.number ?? 0 }
+        return isRevoked == true ? .none : .hold
+    }
 
     private static func isOver(_ order: Order?, _ now: Timestamp) -> Bool {
         order?.expires.map { $0 <= now } ?? false

@@ -93,23 +93,23 @@ extension SharedKnowledge.State {
     // MARK: Messages
 
     func opinion(of fingerprints: [Fingerprint], now: Timestamp) -> CampaignOpinion {
+        guard !campaigns.isEmpty else { return .nothing }
         var worst = CampaignOpinion.nothing
         let revoked = revoked(now: now)
-        for fingerprint in fingerprints {
-            let opinion = opinion(of: fingerprint, revoked, now: now)
+        for fingerprint in fingerprints.flatMap(campaigns.matching) {
+            let opinion = opinion(of: fingerprint, among: fingerprints, revoked, now: now)
             if opinion.decision > worst.decision { worst = opinion }
         }
         return worst
     }
 
     private func opinion(
-        of fingerprint: Fingerprint, _ revoked: Set<NodeID>, now: Timestamp
+        of fingerprint: Fingerprint, among all: [Fingerprint], _ revoked: Set<NodeID>, now: Timestamp
     ) -> CampaignOpinion {
-        guard !campaigns.isEmpty else { return .nothing }
         let (ordered, order) = campaigns.order(fingerprint, now: now)
         if ordered == .nothing && campaigns.reports[fingerprint] == nil { return .nothing }
         let view = campaigns.view(fingerprint, without: revoked)
-        let decision = CampaignDecision.decide(view, at: node, ordered: ordered)
+        let decision = campaigns.decision(fingerprint, at: node, without: revoked, overlapping: all, now: now)
         guard decision != .none else { return .nothing }
         let reason: String
         if ordered == .against, let order {

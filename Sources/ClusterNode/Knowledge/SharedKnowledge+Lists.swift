@@ -177,7 +177,6 @@ extension SharedKnowledge.State {
             fingerprint: fingerprint, reports: reports,
             order: ordered == .against ? order.map(KnownOrder.init) : nil,
             revoked: ordered == .revoked ? order.map(KnownOrder.init) : nil,
-            decision: CampaignDecision.decide(
-                campaigns.view(fingerprint, without: revoked), at: node, ordered: ordered))
+            decision: campaigns.decision(fingerprint, at: node, without: revoked, overlapping: [], now: now))
     }
 }

@@ -113,7 +113,7 @@ extension SharedKnowledge.State {
             switch revocation.subject {
             case .fingerprint(let fingerprint):
                 return campaigns.set(revocation: order, of: fingerprint, covering: revocation.covered)
-                    ? [fingerprint] : []
+                    ? campaigns.matching(fingerprint) : []
             case .origin(let origin): return apply(order, against: origin, now: now)
             }
         default: return []

@@ -251,8 +251,11 @@ extension Dispatcher {
 extension OperationOrder {
     private var isByCampaign: Bool { by.hasPrefix(Envelope.Hold.campaignPrefix) }
 
+    private var isBySender: Bool { by.hasPrefix(Envelope.Hold.senderPrefix) }
+
     fileprivate func releasedHold(of envelope: Envelope) -> Envelope.Hold? {
-        isByCampaign ? envelope.campaignHold : envelope.hold
+        if isBySender { return envelope.holds.first { $0.by == by } }
+        return isByCampaign ? envelope.campaignHold : envelope.hold
     }
 
     fileprivate func remainingHolds(of envelope: Envelope) -> [Envelope.Hold] {
@@ -263,7 +266,8 @@ extension OperationOrder {
     /// Whether there is anything to do.
     fileprivate func applies(to envelope: Envelope) -> Bool {
         switch operation {
-        case .hold: isByCampaign ? envelope.campaignHold == nil : !envelope.waitsForOperator
+        case .hold:
+            isByCampaign || isBySender ? releasedHold(of: envelope) == nil : !envelope.waitsForOperator
         case .release: releasedHold(of: envelope) != nil
         case .retry: envelope.holds.isEmpty
         case .bounce, .delete: true
@@ -276,7 +280,8 @@ extension OperationOrder {
         guard operation == .release, let overruled,
             let hold = releasedHold(of: envelope), hold.isByCampaign
         else { return [] }
-        return overruled.union(hold.campaign.map { [$0] } ?? []).intersection(envelope.fingerprints)
+        let campaigns = overruled.union(hold.campaign.map { [$0] } ?? [])
+        return Set(envelope.fingerprints.filter { campaigns.contains($0) || $0.kind.isApproximate })
     }
 
     fileprivate func event(_ kind: EventKind, _ envelope: Envelope, now: Timestamp) -> Event {

@@ -5,7 +5,7 @@ package import QueueEngine
 package enum QueueOperation: String, Sendable, CaseIterable {
     /// No attempt until released.
     case hold
-    /// Removes one hold: a campaign removes its own, an operator the first.
+    /// Removes one hold: a campaign or a restricted host removes its own, an operator the first.
     case release
     /// Due now, and its site is looked at again.
     case retry

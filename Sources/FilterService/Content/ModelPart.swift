@@ -19,7 +19,8 @@ package final class ModelPart: FilterPart {
         var context = message.context
         if context.reverseName == .unknown { context.reverseName = result.reverseName }
         var finding = model.finding(
-            for: MessageFeatures(message.view, context: context), circumstances: result.circumstances)
+            for: message.sharedFeatures ?? MessageFeatures(message.view, context: context),
+            circumstances: result.circumstances)
         finding.isWatched = settings.mode == .watch
         result.findings.append(finding)
     }

@@ -1,4 +1,4 @@
-import FilterValues
+package import FilterValues
 import FoundationEssentials
 import Glibc
 package import MailValues
@@ -66,21 +66,26 @@ package struct ScoreRow: Sendable {
                 description:
                     "\(file): this mbox has several messages; split it, for example with `git mailsplit`")
         }
-        let octets = MessageOctets(Self.withCRLF(FileText.unwrapped(saved)))
+        let octets = MessageOctets(saved: saved)
         let view = MessageView(octets)
         if date == nil { context.receivedAt = min(view.newestHop?.date ?? view.date ?? now, now) }
         return ExaminedMessage(context: context, octets: octets, view: view)
     }
 
+    static func hasSeveralMessages(_ octets: [UInt8]) -> Bool { messages(inMbox: octets).count > 1 }
+
     /// In an mbox, each message begins with a line such as `From anna@example.org Mon Jan  5 10:00:00 2026`.
-    static func hasSeveralMessages(_ octets: [UInt8]) -> Bool {
+    ///
+    /// Any other file is one message.
+    package static func messages(inMbox octets: [UInt8]) -> [ArraySlice<UInt8>] {
         func isTime(_ word: ArraySlice<UInt8>) -> Bool {
             word.count == 8 && word.split(separator: 0x3A).count == 3
         }
-        guard octets.starts(with: "From ".utf8) else { return false }
-        return octets.split(separator: 0x0A).dropFirst().contains { line in
+        guard octets.starts(with: "From ".utf8) else { return [octets[...]] }
+        let starts = octets.split(separator: 0x0A).dropFirst().filter { line in
             line.starts(with: "From ".utf8) && line.split(separator: 0x20).contains(where: isTime)
-        }
+        }.map(\.startIndex)
+        return zip([0] + starts, starts + [octets.count]).map { octets[$0..<$1] }
     }
 
     private func context(now: Timestamp) throws(Problem) -> MailContext {
@@ -112,7 +117,7 @@ package struct ScoreRow: Sendable {
     }
 
     /// Mail stores keep messages with LF, but signatures cover CRLF.
-    private static func withCRLF(_ octets: [UInt8]) -> [UInt8] {
+    fileprivate static func withCRLF(_ octets: [UInt8]) -> [UInt8] {
         var converted: [UInt8] = []
         converted.reserveCapacity(octets.count + octets.count / 16)
         octets.withUnsafeBufferPointer { all in
@@ -130,6 +135,11 @@ package struct ScoreRow: Sendable {
         }
         return converted
     }
+}
+
+extension MessageOctets {
+    /// A message from a file, in any Unicode encoding and with any line ends.
+    package init(saved: [UInt8]) { self.init(ScoreRow.withCRLF(FileText.unwrapped(saved))) }
 }
 
 extension ScoreRow: Decodable {

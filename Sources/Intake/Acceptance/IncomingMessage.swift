@@ -27,13 +27,15 @@ final class IncomingMessage: @unchecked Sendable {
 
     /// The client's open question at the end of data.
     struct EndOfData {
-        let facts: MessageFacts
+        var facts: MessageFacts
         let ticket: Ticket
         let asker: any AnswerTaker
     }
 
     /// The part of a large message that is written ahead of its envelope.
-    final class Chunks {
+    final class Chunks: @unchecked Sendable {
+        // @unchecked: used by one task until it hands it to the lane.
+
         /// Includes the reserved chunk 0.
         var count: UInt32 = 1
         var inFlight = 0
@@ -41,7 +43,8 @@ final class IncomingMessage: @unchecked Sendable {
         var digest = SHA256()
     }
 
-    let id: QueueID
+    /// It changes only with an `EditedContent`.
+    var id: QueueID
     let startedAt: Timestamp
     var phase = Phase.buffering
     /// Received, and not yet moved to `firstPiece` or to the store.
@@ -61,6 +64,8 @@ final class IncomingMessage: @unchecked Sendable {
     var budgeted = 0
     /// The sender's Message-ID, or the one that the node added.
     var messageID: String?
+    /// Only if the policy records subjects.
+    var subject: String?
     /// Nil if the listener ignores campaigns.
     var fingerprints: FingerprintReader?
 

@@ -10,7 +10,7 @@ extension IntakeSession {
     func commit(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData) {
         guard let transaction = transaction.take() else { return }
         let envelope = envelope(of: transaction, message, end.facts, judgement)
-        let line = reception(envelope, transaction, judgement, messageID: message.messageID).encoded()
+        let line = reception(envelope, transaction, judgement, message).encoded()
         let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         message.phase = .committing
         flow.store.commit(
@@ -58,13 +58,15 @@ extension IntakeSession {
                     by: "listener:\(listener)", reason: "the listener holds what it takes",
                     since: message.startedAt))
         }
+        if let hold = senderHold(for: transaction, since: message.startedAt) { envelope.add(hold) }
         for hold in judgement.holds { envelope.add(hold) }
+        envelope.notBefore = judgement.delay.map { flow.clock() + $0 }
         return envelope
     }
 
     /// The event of acceptance, for the ledger and for the event file.
     func reception(
-        _ envelope: Envelope, _ transaction: Transaction, _ judgement: Judgement, messageID: String?
+        _ envelope: Envelope, _ transaction: Transaction, _ judgement: Judgement, _ message: IncomingMessage
     ) -> Event {
         var event = Event(.reception, at: envelope.acceptedAt, message: envelope.id)
         event.add("session", .number(Int64(facts.session)))
@@ -80,7 +82,8 @@ extension IntakeSession {
         event.add("rcpt_to", .list(recipients))
         event.add("recipients", .number(Int64(envelope.recipients.count)))
         event.add("size", .number(Int64(envelope.sizeOctets)))
-        event.add("message_id", messageID)
+        event.add("message_id", message.messageID)
+        event.add("subject", message.subject)
         event.add(
             "right", transaction.right.map(text(of:)) ?? transaction.provisional.map { _ in "shared network" }
         )
@@ -89,6 +92,7 @@ extension IntakeSession {
         event.add("verp", envelope.verp?.description)
         if envelope.repairedLineEnds { event.add("repaired_line_ends", .flag(true)) }
         judgement.describe(in: &event)
+        event.add("not_before", envelope.notBefore?.rfc3339)
         if let hold = envelope.hold {
             event.add("held_by", hold.by)
             event.add("reason", hold.quarantine?.reason ?? hold.reason)

@@ -27,7 +27,7 @@ extension IntakeSession {
             }
             new.content[0] = tags + new.content[0]
             if copy.isStored { changes.append(.accept(new)) }
-            let event = reception(new.envelope, transaction, judgement, messageID: message.messageID)
+            let event = reception(new.envelope, transaction, judgement, message)
             changes += history(of: copy, among: copies, reception: event).map {
                 .ledger(LedgerLine(id: copy.id, at: $0.at, line: $0.encoded()))
             }
@@ -38,7 +38,7 @@ extension IntakeSession {
             flow.budget.remove(message.budgeted)
             if incoming === message { incoming = nil }
             if case .failure(let error) = result {
-                dropChunks(of: copies, message)
+                dropChunks(of: copies, count: message.chunks?.count)
                 return end.asker.answer(end.ticket, notStored(whole, error))
             }
             if !copies[0].isStored { dropChunks(of: message) }
@@ -54,8 +54,8 @@ extension IntakeSession {
     }
 
     /// Deletes the chunks that were written for the additional copies.
-    func dropChunks(of copies: [MessageCopy], _ message: IncomingMessage) {
-        guard let count = message.chunks?.count else { return }
+    func dropChunks(of copies: [MessageCopy], count: UInt32?) {
+        guard let count else { return }
         for copy in copies.dropFirst() where copy.isStored { flow.store.dropChunks(copy.id, count: count) }
     }
 

@@ -1,3 +1,4 @@
+import Charsets
 import MailValues
 import MessageFormat
 import QueueEngine
@@ -18,6 +19,9 @@ extension IntakeSession {
             edit = HeaderEdit(completed, rules: policy.headerRules)
         }
         message.messageID = edit.messageID
+        if policy.headerRules.recordsSubjects {
+            message.subject = edit.values(of: "Subject").first.map(Self.subject)
+        }
         message.waivesTLS = edit.waivesTLS
         if let reply = headerRefusal(edit, transaction, isWhole: isWhole) {
             return discard(message, .policy(reply))
@@ -36,6 +40,16 @@ extension IntakeSession {
         message.buffer = isWhole ? [] : edit.body
         message.bufferOctets = message.buffer.reduce(0) { $0 + $1.count }
         message.phase = .streaming
+    }
+
+    private static let subjectOctetsLongest = 200
+
+    private static func subject(_ value: [UInt8]) -> String {
+        var text = Array(value.prefix(4 * subjectOctetsLongest))
+        if text.contains(where: { $0 == 0x3D || $0 >= 0x80 }) {
+            text = Charset.guess(EncodedWords.decoded(text) { Charset.decode($0, label: $1).utf8 })
+        }
+        return String(decoding: text.prefix(subjectOctetsLongest), as: UTF8.self)
     }
 
     /// The lines of the head that do not depend on the body.

@@ -10,9 +10,13 @@ extension IntakeSession {
     /// Returns the answer, or nil if it follows later. Without a judge or a key, nothing leaves the lane.
     func judge(_ message: IncomingMessage, _ end: IncomingMessage.EndOfData) -> Answer? {
         if let refusal = message.refusal { return refuse(message, refusal) }
-        let judgement = judgeByCampaigns(message)
+        var judgement = Judgement()
+        judgement.fingerprints = message.fingerprints.take()?.finish() ?? []
+        // Only the judge can tell whether the text comes from a known sender. An attachment may refuse at once.
+        let waitsForJudge = message.judge?.recognisesSenders == true
+        if !waitsForJudge || refusesAttachment(in: judgement) { judgeByCampaigns(message, &judgement) }
         if let reply = judgement.refusal { return refuse(message, .policy(reply), judgement) }
-        guard message.judge != nil || !message.signingKeys.isEmpty, let transaction else {
+        guard message.judge != nil || !message.signingKeys.isEmpty || milters != nil, let transaction else {
             commit(message, judgement, end)
             return nil
         }
@@ -25,15 +29,20 @@ extension IntakeSession {
                 id: message.id, inMemory: message.original, chunkCount: message.chunks?.count ?? 1,
                 store: flow.store),
             resolver: flow.resolver)
-        let (judge, signing) = (message.judge, signing(of: message))
-        let task = Task.detached { [self, lane = end.asker.lane] in
-            let checked = judgement.merging(await judge?.judge(received) ?? Judgement())
-            let result = await signing?.added(to: checked) ?? checked
-            let copies = copies(of: received, result)
-            let failure = await copyChunks(of: received.original, to: copies.dropFirst())
-            lane.run { self.judged(message, result, copies, failure, end) }
+        let examination = Examination(
+            flow: flow, policy: policy, transaction: transaction, received: received,
+            stored: OriginalOctets(
+                id: message.id, inMemory: message.firstPiece, chunkCount: message.chunks?.count ?? 1,
+                store: flow.store),
+            milters: transaction.responder == nil ? milters.map { ($0, milterClient) } : nil,
+            judge: message.judge,
+            signingKeys: message.signingKeys)
+        let task = Task.detached { [self, judgement, lane = end.asker.lane] in
+            let outcome = await examination.run(after: judgement)
+            lane.run { self.judged(message, outcome, end) }
         }
-        message.phase = .judging(task, judge: judge?.name ?? "the DKIM signature")
+        let name = message.judge?.name ?? "the DKIM signature"
+        message.phase = .judging(task, judge: milters == nil ? name : "a milter or \(name)")
         return nil
     }
 
@@ -45,38 +54,39 @@ extension IntakeSession {
     }
 
     func direction(of transaction: Transaction) -> MailDirection {
-        if transaction.clientIdentity.account != nil { return .submission }
         // A message that does not prove its provisional right is refused before it is judged.
-        let mayRelay =
-            transaction.provisional != nil || policy.relay.right(of: transaction.clientIdentity) != nil
-        return mayRelay ? .outgoing : .incoming
+        let direction = direction(of: transaction.clientIdentity)
+        return direction == .incoming && transaction.provisional != nil ? .outgoing : direction
     }
 
-    private func copies(of message: ReceivedMessage, _ judgement: Judgement) -> [MessageCopy] {
-        guard judgement.refusal == nil, !Task.isCancelled else { return [] }
-        let groups = RecipientGroup.partition(judgement.groups, recipientCount: message.recipients.count)
-        return groups.enumerated().map {
-            MessageCopy(id: $0 == 0 ? message.id : flow.ids.next(at: message.receivedAt), group: $1)
-        }
+    func direction(of client: ClientIdentity) -> MailDirection {
+        client.account != nil ? .submission : policy.relay.right(of: client) != nil ? .outgoing : .incoming
     }
 
-    private func copyChunks(
-        of original: OriginalOctets, to copies: ArraySlice<MessageCopy>
-    ) async -> StoreError? {
-        for copy in copies where copy.isStored && original.chunkCount > 1 {
-            do {
-                try await flow.store.copyChunks(of: original.id, count: original.chunkCount, to: copy.id)
-            } catch { return error }
+    /// - Returns: whether the edited content has octets outside ASCII.
+    private func adopt(_ content: EditedContent, for message: IncomingMessage) -> Bool {
+        guard case .judging = message.phase else {
+            if content.id != message.id, let chunks = content.chunks {
+                flow.store.dropChunks(content.id, count: chunks.count)
+            }
+            return false
         }
-        return nil
+        if content.id != message.id { dropChunks(of: message) }
+        (message.id, message.firstPiece, message.chunks) = (content.id, content.firstPiece, content.chunks)
+        return content.hasEightBit
     }
 
     private func judged(
-        _ message: IncomingMessage, _ judgement: Judgement, _ copies: [MessageCopy], _ failure: StoreError?,
-        _ end: IncomingMessage.EndOfData
+        _ message: IncomingMessage, _ outcome: Examination.Outcome, _ end: IncomingMessage.EndOfData
     ) {
+        var (judgement, end) = (outcome.judgement, end)
+        let (copies, failure) = (outcome.copies, outcome.failure)
+        let chunkCount = outcome.content.map { $0.chunks?.count } ?? message.chunks?.count
+        if let content = outcome.content, adopt(content, for: message) { end.facts.hasEightBit = true }
         var refusal: Answer?
         if case .judging = message.phase {
+            transaction = outcome.transaction
+            if message.judge?.recognisesSenders == true { judgeByCampaigns(message, &judgement) }
             if let reply = judgement.refusal {
                 // A client that is deferred must send the message again, so that is not held against it.
                 if let offence = judgement.offence, !reply.isTransient { count(offence) }
@@ -88,7 +98,7 @@ extension IntakeSession {
                 if refusal == nil { return }
             }
         }
-        dropChunks(of: copies, message)
+        dropChunks(of: copies, count: chunkCount)
         flow.budget.remove(message.releaseOctets())
         if let refusal { end.asker.answer(end.ticket, refusal) }
     }

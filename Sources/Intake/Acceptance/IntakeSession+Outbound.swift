@@ -60,15 +60,6 @@ extension IntakeSession {
                 && words.contains("header.from=\((domain.aLabel ?? domain).name)")
         }
     }
-
-    /// Nil if the message is not signed.
-    func signing(of message: IncomingMessage) -> Signing? {
-        guard !message.signingKeys.isEmpty else { return nil }
-        let stored = OriginalOctets(
-            id: message.id, inMemory: message.firstPiece, chunkCount: message.chunks?.count ?? 1,
-            store: flow.store)
-        return Signing(keys: message.signingKeys, stored: stored, at: message.startedAt)
-    }
 }
 
 /// Signs one message outside the event loop, because an RSA signature takes as long as accepting several messages.

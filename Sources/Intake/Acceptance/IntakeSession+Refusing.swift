@@ -28,6 +28,7 @@ extension IntakeSession {
         var event = rejection(
             reply, id: message.id, sender: transaction?.mail.reversePath, to: transaction?.recipients ?? [])
         event.add("message_id", message.messageID)
+        event.add("subject", message.subject)
         event.add("reason", refusal.reason)
         judgement.describe(in: &event)
         let line = event.encoded()
@@ -38,6 +39,7 @@ extension IntakeSession {
     }
 
     func withdraw(_ ticket: Ticket, asker: any AnswerTaker) {
+        openTicket = nil
         guard let message = incoming else { return }
         switch message.phase {
         case .flushing: asker.answer(ticket, refuse(message, .chunksTimedOut, stage: .store))

@@ -32,7 +32,11 @@ struct MessageCopy: Sendable {
         case .deliver: break
         case .hold(let reason):
             envelope.add(Envelope.Hold(by: Self.holdOwner, reason: reason, since: whole.acceptedAt))
-        case .quarantine(let record): envelope.add(record.hold(since: whole.acceptedAt))
+        case .quarantine(let record):
+            // A person reviews it, and the end of a campaign or of a restriction would not find it there.
+            envelope.holds.removeAll { $0.isBySender || $0.campaign?.kind.isApproximate == true }
+            envelope.fingerprints.removeAll(where: \.kind.isApproximate)
+            envelope.add(record.hold(since: whole.acceptedAt))
         case .discard: envelope.holds = []
         }
         return envelope

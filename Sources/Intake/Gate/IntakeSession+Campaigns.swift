@@ -11,29 +11,33 @@ extension IntakeSession {
     /// has said a verdict yet too: the first one must find what waits in the queue.
     var checksCampaigns: Bool { rule != .off && flow.gate != nil }
 
-    /// The message is whole, and not refused already.
-    func judgeByCampaigns(_ message: IncomingMessage) -> Judgement {
-        guard let reader = message.fingerprints, let gate = flow.gate else {
-            return Judgement()
-        }
-        message.fingerprints = nil
-        var judgement = Judgement()
-        judgement.fingerprints = reader.finish()
+    func refusesAttachment(in judgement: Judgement) -> Bool {
+        let attachments = judgement.fingerprints.filter { $0.kind == .attachment }
+        return flow.gate.map { rule.action(about: $0.opinion(of: attachments)) } == .reject
+    }
+
+    /// The message is whole.
+    func judgeByCampaigns(_ message: IncomingMessage, _ judgement: inout Judgement) {
+        guard checksCampaigns, let gate = flow.gate else { return judgement.fingerprints = [] }
+        if judgement.isFromKnownSender { judgement.fingerprints.removeAll(where: \.kind.isOfText) }
+        guard judgement.refusal == nil else { return }
         let opinion = gate.opinion(of: judgement.fingerprints)
         switch rule.action(about: opinion) {
-        case .take: return judgement
+        case .take: return
         case .note: note(.noted, opinion, message)
         case .hold:
             note(.held, opinion, message)
             let owner = Envelope.Hold.campaignPrefix + (opinion.fingerprint?.description ?? "")
-            judgement.holds = [Envelope.Hold(by: owner, reason: opinion.reason, since: message.startedAt)]
+            judgement.holds += [Envelope.Hold(by: owner, reason: opinion.reason, since: message.startedAt)]
         case .reject:
             note(.rejected, opinion, message)
             judgement.refusal = GateReplies.content(policy)
         }
         // The listener's rule decides about a campaign, so it adds nothing to the score.
-        judgement.findings = [Judgement.Finding(rule: "campaign", weight: 0, evidence: opinion.reason)]
-        return judgement
+        judgement.findings += [Judgement.Finding(rule: "campaign", weight: 0, evidence: opinion.reason)]
+        guard judgement.refusal != nil, message.judge?.recognisesSenders == true else { return }
+        // The filter's own decision would be misleading in the history.
+        (judgement.fields, judgement.groups) = ([], [])
     }
 
     private func note(

@@ -61,9 +61,13 @@ extension IntakeSession {
     }
 
     /// The answer, after a while if this session is a slow one.
-    func paced(_ answer: Answer, _ ticket: Ticket, _ asker: any AnswerTaker) -> Answer? {
-        guard gateMemory.isSlow else { return answer }
-        let isWaiting = flow.slowing.later(on: asker.lane, policy.slowing) { [weak asker] in
+    func paced(
+        _ answer: Answer, _ ticket: Ticket, _ asker: any AnswerTaker, by delay: Duration? = nil
+    ) -> Answer? {
+        guard gateMemory.isSlow || delay != nil else { return answer }
+        var limits = policy.slowing
+        limits.delay = delay ?? limits.delay
+        let isWaiting = flow.slowing.later(on: asker.lane, limits) { [weak asker] in
             asker?.answer(ticket, answer)
         }
         return isWaiting ? nil : .refuse(GateReplies.later)
@@ -96,6 +100,7 @@ extension IntakeSession {
         if reply == RelayPolicy.Replies.relayDenied { count(.refusedRelay) }
         if reply == RelayPolicy.Replies.noSuchRecipient || reply == Self.srsForged {
             count(.unknownRecipient)
+            countUnknownRecipientOfOwnClient()
         }
     }
 

@@ -40,7 +40,12 @@ package struct Judgement: Sendable, Equatable {
     package var fields: [EventField] = []
     /// What counts against the client's reputation: `spam` or `virus`. Nothing counts with a 4yz reply.
     package var offence: Counters.Kind?
-    var fingerprints: [Fingerprint] = []
+    /// A judge adds the approximate ones to those of intake.
+    package var fingerprints: [Fingerprint] = []
+    /// The sender is authenticated and known here, so its text alone does not make the message part of a campaign.
+    package var isFromKnownSender = false
+    /// The first delivery attempt waits this long.
+    package var delay: Duration?
     /// The DNS names of the keys that signed the message.
     var signatures: [String] = []
 
@@ -56,6 +61,9 @@ package struct Judgement: Sendable, Equatable {
         merged.holds += later.holds
         merged.groups += later.groups
         merged.fields += later.fields
+        merged.fingerprints += later.fingerprints
+        merged.isFromKnownSender = isFromKnownSender || later.isFromKnownSender
+        merged.delay = delay ?? later.delay
         merged.offence = offence ?? later.offence
         merged.refusal = refusal ?? later.refusal
         merged.authentication = authentication ?? later.authentication
@@ -68,7 +76,9 @@ package struct Judgement: Sendable, Equatable {
         if !signatures.isEmpty { event.add("signed_with", .list(signatures)) }
         if let authentication { event.add("authentication", .list(authentication.lines)) }
         for field in fields { event.add(field.name, field.value) }
-        guard !findings.isEmpty, fields.isEmpty, groups.allSatisfy({ $0.fields.isEmpty }) else { return }
+        guard !findings.isEmpty, fields.allSatisfy({ "\($0.name)" == "milters" }),
+            groups.allSatisfy({ $0.fields.isEmpty })
+        else { return }
         let sorted = findings.sorted { abs($0.weight) > abs($1.weight) }
         var entries = sorted.prefix(Self.findingsRecordedMost).map {
             let text = "\($0.rule) \(Self.text($0.weight)): \($0.evidence)"

@@ -14,6 +14,9 @@ package protocol MessageJudge: AnyObject, Sendable {
     /// If false, intake skips the judge for clients that may relay: by login, network or certificate.
     var examinesRelayClients: Bool { get }
 
+    /// If true, intake checks for campaigns after the judge, which sets `Judgement.isFromKnownSender`.
+    var recognisesSenders: Bool { get }
+
     /// A client that may not relay has connected to an MX listener. Called on the event loop: it must not wait.
     func clientConnected(_ address: IPAddress)
 
@@ -22,6 +25,7 @@ package protocol MessageJudge: AnyObject, Sendable {
 
 extension MessageJudge {
     package var examinesRelayClients: Bool { true }
+    package var recognisesSenders: Bool { false }
     package func clientConnected(_ address: IPAddress) {}
 }
 

@@ -15,11 +15,11 @@ package struct ReceivedMessage: Sendable {
     /// The confirmed reverse DNS name, if the lookup has finished.
     package let clientName: String?
     package let helloName: String?
-    package let reversePath: ReversePath
+    package internal(set) var reversePath: ReversePath
     /// After the expansion of aliases.
-    package let recipients: [Recipient]
+    package internal(set) var recipients: [Recipient]
     /// For each recipient that an alias led to, by its index: the address that the client gave.
-    package let aliases: [Int: Mailbox]
+    package internal(set) var aliases: [Int: Mailbox]
     package let facts: MessageFacts
     package let original: OriginalOctets
     /// The node's resolver.

@@ -10,8 +10,10 @@ package struct HeaderRules: Sendable, Equatable {
     package var removesSpamFields = false
     /// The name of a field that is an instruction for this node, and is not passed on.
     package var controlField: String?
+    /// The history of a message includes the start of its subject.
+    package var recordsSubjects = false
 
-    fileprivate static let spamFields = [
+    package static let spamFields = [
         "x-spam-flag", "x-spam-status", "x-spam-level", "x-spam-score", "x-spam", "x-spamd-result",
     ]
 

@@ -20,6 +20,8 @@ extension Configuration {
         if root["postmaster"] == nil { root["postmaster"] = "postmaster@chappe.invalid" }
         if root["filter"]?.isMissing != false { root["filter"] = [:] }
         root["filter"]?["mode"] = "on"
+        // It names a secret, and a command does not serve.
+        root["filter"]?["serve"] = [:]
         let paths = PathReader(directory: directory(of: name), files: .system, problems: ProblemList())
         let configuration = ConfigurationReader(paths: paths).read(root)
         let others = settings.entries(defaults: placeholder).map(\.name).filter {

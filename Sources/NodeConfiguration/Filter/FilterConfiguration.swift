@@ -16,13 +16,18 @@ package struct FilterConfiguration: Sendable, Equatable {
     package var senders = SenderConfiguration()
     package var quarantine = QuarantineConfiguration()
     package var authentication = MailAuthenticationSettings()
+    package var hosts = HostConfiguration()
+    package var campaigns = CampaignConfiguration()
+    package var learning = LearningConfiguration()
+    package var rspamd = RspamdConfiguration()
+    package var serve = ServeConfiguration()
     package init() {}
 
     var findingKinds: [FindingKind] {
         let parts: [[FindingKind]] = [
             decision.findingKinds, rules.findingKinds, model.findingKinds, files.findingKinds,
             lists.findingKinds,
-            relays.findingKinds, viruses.findingKinds,
+            relays.findingKinds, viruses.findingKinds, learning.findingKinds, rspamd.findingKinds,
         ]
         return Array(parts.joined())
     }
@@ -56,6 +61,11 @@ package struct FilterConfiguration: Sendable, Equatable {
             VirusConfiguration.settings
             SenderConfiguration.settings
             QuarantineConfiguration.settings
+            HostConfiguration.settings
+            CampaignConfiguration.settings
+            LearningConfiguration.settings
+            RspamdConfiguration.settings
+            ServeConfiguration.settings
             DecisionConfiguration.settings
         }
     }

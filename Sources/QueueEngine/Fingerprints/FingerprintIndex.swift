@@ -11,6 +11,8 @@ package struct FingerprintIndex: Sendable {
     }
 
     private var bearers: [UInt64: Bearers] = [:]
+    /// A search compares all of them, which takes some milliseconds for a million.
+    private var sketches: [QueueID: TextSketch] = [:]
 
     package init() {}
 
@@ -19,6 +21,10 @@ package struct FingerprintIndex: Sendable {
 
     package mutating func insert(_ fingerprints: [Fingerprint], of id: QueueID) {
         for fingerprint in fingerprints {
+            if let sketch = TextSketch(fingerprint) {
+                sketches[id] = sketch
+                continue
+            }
             switch bearers[fingerprint.word] {
             case nil: bearers[fingerprint.word] = .one(id)
             case .one(id): break
@@ -33,6 +39,7 @@ package struct FingerprintIndex: Sendable {
 
     package mutating func remove(_ fingerprints: [Fingerprint], of id: QueueID) {
         for fingerprint in fingerprints {
+            if fingerprint.kind == .similar { sketches[id] = nil }
             switch bearers[fingerprint.word] {
             case .one(id): bearers[fingerprint.word] = nil
             case nil, .one: break
@@ -46,7 +53,10 @@ package struct FingerprintIndex: Sendable {
 
     /// In order of their acceptance.
     package func bearers(of fingerprint: Fingerprint) -> [QueueID] {
-        switch bearers[fingerprint.word] {
+        if let sketch = TextSketch(fingerprint) {
+            return sketches.compactMap { $0.value.isSimilar(to: sketch) ? $0.key : nil }.sorted()
+        }
+        return switch bearers[fingerprint.word] {
         case nil: []
         case .one(let id): [id]
         case .many(let all): all.sorted()

@@ -6,6 +6,8 @@ import SMTPTransport
 /// All listening sockets, bound.
 package struct NodeSockets: Sendable {
     let all: [(ListenerConfiguration, BoundSocket)]
+    /// Where the filter answers other mail servers.
+    let serving: [(dialect: ServeConfiguration.Dialect, socket: BoundSocket)]
 
     init(_ configuration: Configuration) throws(NodeError) {
         var all: [(ListenerConfiguration, BoundSocket)] = []
@@ -19,6 +21,17 @@ package struct NodeSockets: Sendable {
             }
         }
         self.all = all
+        serving = try configuration.filter.serve.endpoints.map { dialect, endpoint throws(NodeError) in
+            (dialect, try Self.bind(endpoint, for: "filter.serve.\(dialect.rawValue)"))
+        }
+    }
+
+    private static func bind(_ endpoint: SocketEndpoint, for setting: String) throws(NodeError) -> BoundSocket
+    {
+        do { return try BoundSocket(address: endpoint.address, port: endpoint.port) } catch {
+            throw NodeError(
+                "\(setting): \(error.cause); stop the program that uses the port, or change the setting")
+        }
     }
 
     /// Clients are refused until `resume`. One that waits for a greeting loses minutes before it tries another host.

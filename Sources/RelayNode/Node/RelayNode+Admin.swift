@@ -12,6 +12,7 @@ import Glibc
 import HostSystem
 import Intake
 import MailValues
+import Neighbours
 import NodeConfiguration
 import Quarantine
 import QueueEngine
@@ -35,7 +36,7 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         let server = AdminServer(
             settings, backend: self, cluster: self,
-            operations: bounces.operations + filter.operations + quarantine.operations
+            operations: bounces.operations + filterOperations + quarantine.operations
                 + sourceWatch.operations + tlsOperations
                 + paceOperations + coordinator.ownEtcd.operations,
             onRunning: opened)
@@ -225,7 +226,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        problems += bounces.problems
+        problems += bounces.problems + milters.problems
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 

@@ -32,7 +32,8 @@ extension RelayNode {
         let ids = QueueIDSource(using: &random)
         let local = LocalQuarantine(
             store: seams.store, dispatcher: dispatcher, events: seams.events, clock: seams.clock,
-            nextID: { ids.next(at: $0) }, falsePositive: { filter.released(score: $0) })
+            nextID: { ids.next(at: $0) }, falsePositive: { filter.released(score: $0) },
+            teach: { filter.released($0, content: $1, by: $2) })
         return QuarantineService(local, cluster: cluster, metrics: metrics)
     }
 }

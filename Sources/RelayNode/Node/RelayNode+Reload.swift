@@ -7,6 +7,7 @@ import Glibc
 import HostSystem
 import Intake
 import MailValues
+import Neighbours
 import NodeConfiguration
 import Quarantine
 import SMTPTransport
@@ -71,6 +72,8 @@ extension RelayNode {
     /// its TLS among it, stays as it is.
     private func adopt(_ plan: NodePlan) {
         filter.adopt(plan.configuration)
+        filterServer.adopt(plan)
+        milters.adopt(plan.configuration.milters, hostname: plan.configuration.hostname.name)
         quarantine.adopt(plan.configuration.filter.quarantine)
         bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
         intake.adopt(filter.installed(in: plan.intake))

@@ -11,10 +11,12 @@ import EventRecording
 import FilterService
 import Glibc
 package import HostSystem
+import HostWatch
 import InjectService
 import Intake
 import MailValues
 import NIOCore
+import Neighbours
 import NodeConfiguration
 import Quarantine
 import QueueEngine
@@ -59,6 +61,9 @@ package final class RelayNode: Sendable {
     let tlsPolicies: PolicyService
     let knowledge: SharedKnowledge
     let filter: MailFilter
+    let hosts: HostWatch
+    let milters: Milters
+    let filterServer: FilterServer
     let quarantine: QuarantineService
     let bounces: BounceService
     let sourceWatch: SourceWatch
@@ -178,6 +183,10 @@ package final class RelayNode: Sendable {
             clock: { WallClock.now() })
         bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
         seams.bounces = bounces
+        hosts = HostWatch(
+            .init(cluster: cluster.sharing, store: store, events: events, clock: { WallClock.now() }),
+            metrics: metrics.registry)
+        seams.recipientRefused = { [weak hosts] in hosts?.recipientRefused(of: $0, with: $1) }
         dispatcher = Dispatcher(
             settings: plan.delivery, seams: seams,
             executors: lanes.all, seed: .random(in: 0...UInt64.max))
@@ -206,8 +215,15 @@ package final class RelayNode: Sendable {
         environment.relayBlocks = knowledge
         environment.events = events
         environment.metrics = metrics.registry
-        filter = MailFilter(environment)
+        environment.campaigns = knowledge
+        environment.store = store
+        hosts.attach(dispatcher)
+        filter = MailFilter(environment, more: [RspamdPart(), hosts])
         filter.adopt(configuration)
+        filterServer = FilterServer(filter) { WallClock.now() }
+        filterServer.adopt(plan)
+        milters = Milters(version: NodeVersion.text, metrics: metrics.registry)
+        milters.adopt(configuration.milters, hostname: configuration.hostname.name)
         quarantine = Self.quarantine(
             seams, dispatcher, filter, cluster: cluster.sharing, metrics: metrics.registry)
         quarantine.adopt(configuration.filter.quarantine)
@@ -226,6 +242,7 @@ package final class RelayNode: Sendable {
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine, bounces: bounces,
+            reports: ReportReader(filter), senders: hosts, milters: milters,
             clock: { WallClock.now() })
         injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
@@ -263,6 +280,8 @@ package final class RelayNode: Sendable {
         // Before the cluster's: of two about one subject the newer holds.
         try obeyLocalOrders()
         await resumeDrain()
+        await hosts.load()
+        answerCampaignCalls()
         try await cluster.start(clusterContent)
         // After the stored orders, which include suspensions, and before the first delivery.
         let configuration = inForce.withLock { $0.plan.configuration }
@@ -274,6 +293,7 @@ package final class RelayNode: Sendable {
         let loading = Task { await load() }
         let judging = Task { await campaignWatch.run() }
         let filtering = Task { await filter.run() }
+        let serving = Task { await serveFilter(sockets) }
         let quarantining = Task { await quarantine.run(bar: intake.bar) }
         let suppressing = Task { await bounces.run() }
         let watching = Task { await sourceWatch.run() }
@@ -302,6 +322,8 @@ package final class RelayNode: Sendable {
         dispatcher.stop(grace: grace)
         web.close()
         await server.drain(grace: grace)
+        serving.cancel()
+        await serving.value
         filtering.cancel()
         quarantining.cancel()
         await filtering.value

@@ -86,7 +86,7 @@ package final class BoundSocket: Sendable {
     }
 
     /// The descriptor, which the caller now owns.
-    func release() -> Int32 {
+    package func release() -> Int32 {
         precondition(!isReleased, "a bound socket is handed over once")
         isReleased = true
         return handle

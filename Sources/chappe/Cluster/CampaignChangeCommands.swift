@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import Convergence
+import FilterService
 import Filtering
 import MailValues
 import Membership
@@ -21,7 +22,7 @@ struct CampaignAddCommand: NodeCommand {
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
-    @Argument(help: "One or more fingerprints: `body:` or `attachment:`, followed by 64 hexadecimal digits.")
+    @Argument(help: "One or more fingerprints, as `chappe explain -o wide` shows them.")
     var fingerprint: [String] = []
     @Option(name: .long, help: "Message file to compute fingerprints from, or - for standard input.")
     var file: String?
@@ -36,6 +37,15 @@ struct CampaignAddCommand: NodeCommand {
     var lifetime: Span?
     @Flag(name: .customLong("dry-run"), help: "With --file: only print the fingerprints; change nothing.")
     var isDry = false
+
+    @Flag(
+        help:
+            "With --file: also hold messages with a similar text. Default if the node's filter.campaigns.mode is on."
+    )
+    var similar = false
+    @Flag(help: "With --file: also hold messages whose links lead to the same hosts.") var links = false
+    @Flag(help: "With --file: also hold messages with the same header fields and HTML structure.")
+    var structure = false
 
     private struct Answer: Encodable {
         var schema = AdminAPI.schema
@@ -76,7 +86,8 @@ struct CampaignAddCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         if let file {
-            return try addCampaign(try MessageFile.campaign(file, isOuter: outer), client, on: screen)
+            return try addCampaign(
+                try MessageFile.campaign(file, isOuter: outer, adding: try kinds(client)), client, on: screen)
         }
         let orders = try OrderSender(key, client, now: screen.now)
         return try Several.order(fingerprint, form, on: screen) { text in
@@ -87,6 +98,19 @@ struct CampaignAddCommand: NodeCommand {
             }
             return try block(fingerprint, orders)
         }
+    }
+
+    private func kinds(_ client: AdminClient) throws -> Set<Fingerprint.Kind> {
+        let mode = (try? client.quick.get(RuleListing.resource) as RuleListing)?.campaigns
+        guard mode != "off" || !(similar || links || structure) else {
+            throw Complaint(
+                "the node does not compute these fingerprints; set `filter.mode` and `filter.campaigns.mode` to on"
+            )
+        }
+        let wanted: [(Fingerprint.Kind, Bool)] = [
+            (.similar, similar || mode == "on"), (.links, links), (.structure, structure),
+        ]
+        return Set(wanted.filter(\.1).map(\.0))
     }
 
     private func addCampaign(
@@ -188,5 +212,31 @@ struct CampaignRevokeCommand: NodeCommand {
             throw Complaint("the node sent an invalid member id: \(Table.harmless(hex))")
         }
         return id
+    }
+}
+
+/// `chappe campaign drop FINGERPRINT`
+struct CampaignDropCommand: NodeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "drop", abstract: "Delete the messages that are held for a campaign, on all nodes.",
+        discussion:
+            "Their senders are not notified. Without this command, they are delivered when the campaign ends."
+    )
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
+    @Option(help: "Reason, recorded in the event log.") var reason: String
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        guard let row = try CampaignSearch.row(fingerprint, client) else {
+            throw Complaint("unknown fingerprint: see `chappe campaign ls`", .notFound)
+        }
+        let answer: CampaignDrop.Answer = try client.send(
+            CampaignDrop(fingerprint: row.fingerprint, reason: reason), to: CampaignDrop.resource)
+        let count = answer.deleted.values.reduce(0, &+)
+        try screen.answer(
+            form, answer, brief: ["\(count)"], page: ["\(Wording.count(count, "message")) deleted"])
+        return screen.outcome(unanswered: answer.unanswered, then: "; run the command again later")
     }
 }

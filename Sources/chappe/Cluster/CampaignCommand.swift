@@ -11,11 +11,12 @@ struct CampaignCommand: ParsableCommand {
         abstract: "List, block and unblock spam campaigns on all nodes.",
         discussion: """
             A campaign is a group of messages that share a fingerprint: a hash of the text or of an attachment. \
-            The `verdicts` setting of each listener decides whether such messages are held or refused.
+            The `verdicts` setting of each listener decides whether such messages are held or refused. Fingerprints of \
+            similar text, links, structure and files only cause a hold. See runbooks/campaigns.md.
             """,
         subcommands: [
             CampaignListCommand.self, CampaignShowCommand.self, CampaignAddCommand.self,
-            CampaignRevokeCommand.self,
+            CampaignRevokeCommand.self, CampaignDropCommand.self,
         ])
 }
 

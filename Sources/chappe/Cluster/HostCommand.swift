@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import Cryptography
+import HostProfiles
 import MailValues
 import Membership
 import Reputation
@@ -9,8 +10,12 @@ import Reputation
 /// `chappe host …`
 struct HostCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "host", abstract: "Block and release hosts, networks and accounts on all nodes.",
-        subcommands: [HostListCommand.self, HostBlockCommand.self, HostReleaseCommand.self])
+        commandName: "host", abstract: "Watch, block and release hosts, networks and accounts on all nodes.",
+        subcommands: [
+            HostListCommand.self, HostTopCommand.self, HostShowCommand.self, HostIsolateCommand.self,
+            HostLiftCommand.self,
+            HostBlockCommand.self, HostReleaseCommand.self,
+        ])
 }
 
 /// The subjects of a block on the command line: `198.51.100.7`, `198.51.100.0/24` or `account anna`.
@@ -65,9 +70,12 @@ struct HostListCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list: BlockList = try client.get("blocks")
+        // An older node has no such list.
+        let own = (try? client.get("hosts") as HostList)?.hosts.filter { $0.restriction >= .slow } ?? []
+        let more = own.isEmpty || form.noHeaders ? [] : [""] + form.lines(HostTopCommand.table(own))
         try screen.answer(
             form, list, rows: list.blocks, brief: list.blocks.map(\.subject),
-            page: form.lines(Self.table(list.blocks, now: screen.now)))
+            page: form.lines(Self.table(list.blocks, now: screen.now)) + more)
         return .ok
     }
 
@@ -154,9 +162,11 @@ struct HostBlockCommand: NodeCommand {
 struct HostReleaseCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
-        abstract: "Accept mail from blocked hosts, networks or accounts again, on all nodes.",
+        abstract: "Accept mail from blocked or restricted hosts, networks or accounts again, on all nodes.",
         discussion: """
-            This also ends automatic blocks and prevents new ones. Hosts and networks inside a released \
+            For one of our own hosts or accounts that is slowed down, held or isolated, it ends that and delivers \
+            the held mail; --for also lifts its limits. This needs no key.
+            Otherwise it ends blocks. This also ends automatic blocks and prevents new ones. Hosts and networks inside a released \
             network stay blocked if an operator blocked them separately; the command lists them and exits 1. \
             In a cluster this needs the operator's key.
             """
@@ -173,10 +183,54 @@ struct HostReleaseCommand: NodeCommand {
         help: "How long automatic blocking stays off: 2h, 7d. Default: forever.")
     var lifetime: Span?
 
+    @Flag(help: "Delete the queued mail of a held or isolated sender instead of delivering it.") var drop =
+        false
+
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        var (blocked, outcome) = ([String](), Outcome.ok)
+        for text in who.subjects {
+            guard let sender = try restricted(text, client) else {
+                blocked.append(text)
+                continue
+            }
+            if try release(sender, client, on: screen) != .ok { outcome = .partial }
+            let list: BlockList = try client.get("blocks")
+            if list.blocks.contains(where: { InsideSender($0.subject) == sender && $0.consequence != .none })
+            {
+                blocked.append(text)
+            }
+        }
+        guard !blocked.isEmpty else { return outcome }
+        let ordered = try unblock(blocked, client, on: screen)
+        return ordered == .ok ? outcome : ordered
+    }
+
+    private func restricted(_ text: String, _ client: AdminClient) throws -> InsideSender? {
+        let sender = (try? BlockSubjectOptions.subject(text)).flatMap { InsideSender($0.description) }
+        guard !drop else {
+            if let sender { return sender }
+            throw Complaint("--drop needs an IP address or `account NAME`", .usage)
+        }
+        let row = sender.flatMap {
+            try? client.get("hosts/profile", query: [("sender", $0.description)]) as HostRow
+        }
+        return row?.restriction ?? .none >= .slow ? sender : nil
+    }
+
+    private func release(_ sender: InsideSender, _ client: AdminClient, on screen: Screen) throws -> Outcome {
+        if let lifetime {
+            let _: HostChangeAnswer = try client.send(
+                HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
+        }
+        let answer: HostChangeAnswer = try client.send(
+            HostChange(sender, reason: reason), to: drop ? "hosts/drop" : "hosts/release")
+        return try answer.tell("\(sender) is released", drop ? "deleted" : "released", form, on: screen)
+    }
+
+    private func unblock(_ subjects: [String], _ client: AdminClient, on screen: Screen) throws -> Outcome {
         let orders = try OrderSender(key, client, now: screen.now)
-        let named = who.subjects.compactMap { try? BlockSubjectOptions.subject($0) }
-        return try Several.order(who.subjects, form, on: screen) { text in
+        let named = subjects.compactMap { try? BlockSubjectOptions.subject($0) }
+        return try Several.order(subjects, form, on: screen) { text in
             let subject = try BlockSubjectOptions.subject(text)
             let blocked = try Self.blocks(inside: subject, besides: named, client)
             let answer = try orders.block(subject, isLifted: true, reason: reason, lifetime: lifetime)

@@ -1,6 +1,9 @@
+import FilterService
+import FilterValues
 import Glibc
 import Intake
 import MailValues
+import MessageAnalysis
 import SmallFiles
 
 /// Reads a message from a file or from standard input.
@@ -16,16 +19,18 @@ enum MessageFile {
     /// - Parameters:
     ///   - path: a file, or `-`.
     ///   - isOuter: use the message itself, even if it has messages attached.
-    static func campaign(_ path: String, isOuter: Bool) throws -> Campaign {
+    static func campaign(
+        _ path: String, isOuter: Bool, adding kinds: Set<Fingerprint.Kind> = []
+    ) throws -> Campaign {
         let message = FileText.unwrapped(try read(path))
         let enclosed = MessageFingerprints.enclosed(in: message)
         guard !enclosed.isEmpty, !isOuter else {
             let taken = enclosed.isEmpty ? nil : "the outer message itself\(subject(of: message))"
-            return Campaign(fingerprints: try known(MessageFingerprints.of(message), path), taken: taken)
+            return Campaign(fingerprints: try known(fingerprints(of: message, kinds), path), taken: taken)
         }
         var found: [Fingerprint] = []
         for each in enclosed {
-            for fingerprint in MessageFingerprints.of(each) where !found.contains(fingerprint) {
+            for fingerprint in fingerprints(of: each, kinds) where !found.contains(fingerprint) {
                 found.append(fingerprint)
             }
         }
@@ -33,6 +38,13 @@ enum MessageFile {
             enclosed.count == 1
             ? "the enclosed message\(subject(of: enclosed[0]))" : "the \(enclosed.count) enclosed messages"
         return Campaign(fingerprints: try known(found, path), taken: "\(what); --outer uses the outer one")
+    }
+
+    private static func fingerprints(of message: [UInt8], _ kinds: Set<Fingerprint.Kind>) -> [Fingerprint] {
+        let octets = MessageOctets(saved: message)
+        let examined = ExaminedMessage(
+            context: MailContext(receivedAt: Clock.now), octets: octets, view: MessageView(octets))
+        return MessageFingerprints.of(message) + examined.shapeFingerprints.filter { kinds.contains($0.kind) }
     }
 
     /// The subject without decoding, formatted as ` ("Your parcel")`.

@@ -1,3 +1,4 @@
+import AdminClient
 import ArgumentParser
 import DNSResolution
 import Dispatch
@@ -7,6 +8,7 @@ import FilterValues
 import Glibc
 import MailValues
 import NodeConfiguration
+import SpamModel
 import Synchronization
 
 /// `chappe score FILE…`: needs no running node.
@@ -15,7 +17,7 @@ struct ScoreCommand: ScreenCommand {
         commandName: "score", abstract: "Show what the filter finds in message files, and what it would do.",
         discussion: """
             No node need be running, and the filter runs whatever filter.mode says. Allow and block entries \
-            and what the cluster has learned do not apply. Exits 1 if a file cannot be read; the score does \
+            and correspondents do not apply, and lessons only with --learned. Exits 1 if a file cannot be read; the score does \
             not change the exit code.
             """)
 
@@ -36,6 +38,8 @@ struct ScoreCommand: ScreenCommand {
     )
     var direction: MailDirection?
     @Flag(help: "Use neither DNS nor virus scanners.") var offline = false
+    @Flag(help: "Apply the lessons of `chappe learn`, which the running node provides.") var learned = false
+    @Option(help: "The admin socket of that node. It implies --learned.") var socket: String?
     @OptionGroup var source: FilterSource
     @OptionGroup var form: OutputOptions
 
@@ -61,6 +65,9 @@ struct ScoreCommand: ScreenCommand {
     func perform(on screen: Screen) throws -> Outcome {
         let rows = try list.map(ScoreRow.list) ?? (files.isEmpty ? ["-"] : files).map { .success(row($0)) }
         let filter = try source.filter(offline: offline, on: screen)
+        if learned || socket != nil {
+            filter.learning.use(try LearnedModel(of: .standard(path: NodeOptions.path(socket))))
+        }
         let style: Style = list != nil || !form.isTable ? .json : form.quiet ? .number : .page
         let isArray = form.output == .json
         let progress = ProgressLine(on: screen)

@@ -38,6 +38,9 @@ enum MessageHistory {
     private static func endByFilter(_ explanation: Explanation) -> String? {
         guard let last = explanation.events.last else { return nil }
         if last.kind == "rejection" { return "It was refused and never queued." }
+        if last.fields["asked_by"] != nil {
+            return "Another mail server asked for the verdict, and has the message."
+        }
         if last.fields["operation"] == .text("discard") { return "It was accepted and discarded." }
         guard explanation.events.contains(where: { $0.fields["held_by"] == .text("quarantine") }) else {
             return nil

@@ -44,6 +44,14 @@ extension Screen {
         }
     }
 
+    /// Warns about each member that did not answer.
+    func outcome(unanswered: [String: String], then consequence: String = "") -> Outcome {
+        for (name, reason) in unanswered.sorted(by: { $0.key < $1.key }) {
+            warn(Table.harmless("chappe: \(name) did not answer (\(reason))\(consequence)"))
+        }
+        return unanswered.isEmpty ? .ok : .partial
+    }
+
     /// Prints one JSON document on one line.
     func sayJSONLine(_ value: some Encodable) throws { say(try Self.json(value, pretty: false)) }
 

@@ -6,6 +6,15 @@ package struct HTTPHead: Sendable, Equatable {
     package var fields: [String: String] = [:]
     /// The client sends no further request on this connection.
     package var isLast = false
+
+    /// RFC 9112 §3.2.2: the target may be a whole URL.
+    package var path: Substring {
+        let url = target.prefix { $0 != "?" }
+        guard let scheme = ["http://", "https://"].first(where: url.lowercased().hasPrefix) else {
+            return url
+        }
+        return url.dropFirst(scheme.count).drop { $0 != "/" }
+    }
 }
 
 /// Reads HTTP/1.1 requests from the octets of one connection (RFC 9112). After an error it must not be used again.
@@ -141,7 +150,7 @@ package struct HTTPReader: Sendable {
 
 extension ArraySlice<UInt8> {
     /// Without white space at both ends.
-    var trimmed: Self {
+    package var trimmed: Self {
         var rest = drop { $0 <= 0x20 }
         while let last = rest.last, last <= 0x20 { rest.removeLast() }
         return rest

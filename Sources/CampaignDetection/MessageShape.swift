@@ -1,0 +1,71 @@
+import Cryptography
+package import MailValues
+package import MessageAnalysis
+
+/// The approximate fingerprints of a message. They are stored and sent, so their computation must never change.
+package enum MessageShape {
+    /// With fewer HTML elements, unrelated messages of one mail program have the same structure.
+    static let tagsLeast = 40
+    static let linkHostsMost = 8
+    static let filesMost = 2
+    static let fileOctetsLeast = 1024
+
+    /// Anybody can publish at these domains, so the path of a link says more than its host.
+    private static let sharedDomains: Set = [
+        "google.com", "youtube.com", "youtu.be", "goo.gl", "forms.gle", "microsoft.com", "office.com",
+        "live.com",
+        "1drv.ms", "aka.ms", "dropbox.com", "github.com", "facebook.com", "instagram.com", "linkedin.com",
+        "twitter.com",
+        "x.com", "t.co", "t.me", "wa.me", "bit.ly", "tinyurl.com", "is.gd", "ow.ly", "cutt.ly", "zoom.us",
+        "amazon.com",
+    ]
+
+    /// The most specific first.
+    ///
+    /// - Parameters:
+    ///   - wordHashes: the first words of the visible text.
+    ///   - provenDomain: the registrable domain in From, if it is authenticated. Links to it say nothing.
+    package static func fingerprints(
+        of view: MessageView, wordHashes: [UInt32], provenDomain: String?
+    ) -> [Fingerprint] {
+        let text = TextSketch(wordHashes: wordHashes)?.fingerprint
+        return ([text] + files(view) + [links(view, besides: provenDomain), structure(view)]).compactMap {
+            $0
+        }
+    }
+
+    private static func files(_ view: MessageView) -> [Fingerprint?] {
+        let chosen = view.parts.indices.filter { index in
+            let part = view.parts[index]
+            return part.isFile && part.sizeOctets >= fileOctetsLeast && !part.type.hasPrefix("image/")
+        }
+        guard !chosen.isEmpty else { return [] }
+        let digests = view.fileDigests()
+        return chosen.prefix(filesMost).map { digests[$0].flatMap { Fingerprint(.file, digest: $0) } }
+    }
+
+    private static func links(_ view: MessageView, besides provenDomain: String?) -> Fingerprint? {
+        var targets: Set<[UInt8]> = []
+        for link in view.links where link.isWeb && targets.count < linkHostsMost {
+            guard let host = link.host, host.registrableDomain != provenDomain else { continue }
+            let isShared = sharedDomains.contains(host.registrableDomain)
+            targets.insert(isShared ? link.url : Array(host.registrableDomain.utf8))
+        }
+        guard !targets.isEmpty else { return nil }
+        let text = targets.sorted { $0.lexicographicallyPrecedes($1) }.joined(separator: [0x0A])
+        return Fingerprint(.links, digest: SHA256.digest(of: Array(text)))
+    }
+
+    private static func structure(_ view: MessageView) -> Fingerprint? {
+        guard let html = view.texts.lazy.compactMap(\.html).first, html.tagCount >= tagsLeast else {
+            return nil
+        }
+        // Servers add their fields on top, so those from From on are the sender's.
+        let names = view.fields.drop { $0.name != "from" }.map(\.name).filter { !$0.hasPrefix("x-") }
+        let counts = [
+            html.tagCount, html.commentCount, html.imageCount, html.linkedImageCount, html.formCount,
+        ]
+        let text = (names + view.parts.map(\.type) + counts.map { String($0) }).joined(separator: " ")
+        return Fingerprint(.structure, digest: SHA256.digest(of: Array(text.utf8)))
+    }
+}

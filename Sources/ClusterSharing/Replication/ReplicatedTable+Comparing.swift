@@ -1,0 +1,68 @@
+package import FilterValues
+package import MailValues
+import Synchronization
+
+/// A member fetches what it lacks in three steps: checksums of the buckets, versions in a bucket, records.
+extension ReplicatedTable {
+    private static let timeout = Duration.seconds(5)
+    /// With 24 octets each, they fit into one call.
+    private static let versionsMost = 20_000
+    private static let keysPerCall = 4096
+
+    func answerComparisons() {
+        cluster.answer(name + "checksums") { [weak self] _, _ in
+            self?.trim()
+            return [UInt8](words: self?.content.withLock { $0.checksums } ?? [])
+        }
+        cluster.answer(name + "versions") { [weak self] request, _ in
+            guard let self, let number = request.first else { return [] }
+            return content.withLock { content in
+                [UInt8](
+                    words: content.buckets[Int(number)].values.prefix(Self.versionsMost).flatMap {
+                        [$0.key, $0.version.milliseconds, $0.version.checksum]
+                    })
+            }
+        }
+        cluster.answer(name + "records") { [weak self] request, _ in
+            let records = request.words.prefix(Self.keysPerCall).compactMap { self?[$0]?.octets }
+            return Broadcast.batches(of: records)[0]
+        }
+    }
+
+    /// A member that has become reachable is asked at once.
+    func compareRegularly(every interval: Duration) async {
+        var due: [NodeID: ContinuousClock.Instant] = [:]
+        repeat {
+            let own = cluster.ownMember.id
+            let others = cluster.members.filter { $0.isAlive && $0.id != own }.map(\.id)
+            due = due.filter { others.contains($0.key) }
+            for member in others where due[member] ?? .now <= .now {
+                let isDone = (try? await fetch(from: member)) != nil
+                due[member] = .now + (isDone ? interval : min(interval, Self.timeout))
+            }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    package func fetch(from member: NodeID) async throws(CallFailure) {
+        trim()
+        let theirs = try await cluster.call(name + "checksums", on: member, [], timeout: Self.timeout).words
+        let ours = content.withLock { $0.checksums }
+        for (number, checksum) in zip(ours.indices, theirs) where checksum != ours[number] && checksum != 0 {
+            let words = try await cluster.call(
+                name + "versions", on: member, [UInt8(number)], timeout: Self.timeout
+            ).words
+            var wanted = content.withLock { content in
+                stride(from: 0, to: words.count - 2, by: 3).filter {
+                    content.lacks(.init(milliseconds: words[$0 + 1], checksum: words[$0 + 2]), of: words[$0])
+                }.map { words[$0] }
+            }[...]
+            while !wanted.isEmpty {
+                let request = [UInt8](words: Array(wanted.prefix(Self.keysPerCall)))
+                let records = Broadcast.records(
+                    in: try await cluster.call(name + "records", on: member, request, timeout: Self.timeout))
+                merge(records)
+                wanted = records.isEmpty ? [] : wanted.dropFirst(records.count)
+            }
+        }
+    }
+}

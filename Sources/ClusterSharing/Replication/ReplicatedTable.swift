@@ -1,0 +1,150 @@
+import Dispatch
+package import FilterValues
+package import MailValues
+package import QueueEngine
+import Synchronization
+
+/// A bounded table that every member stores in full. Any member may write any key, and the last write wins.
+///
+/// A write goes to the living members at once. A member that has missed writes fetches them when it compares its
+/// table with another's. Unlike a `SharedTable`, the values outlive the member that wrote them.
+package final class ReplicatedTable: Sendable {
+    /// Gets the records that have changed, also those that are read from the store. It must not wait.
+    package typealias Watcher = @Sendable ([TableRecord]) -> Void
+
+    package static let valueOctetsLongest = 16 * 1024
+
+    private struct Changes {
+        var unstored: Set<UInt64> = []
+        var unsent: Set<UInt64> = []
+        var watcher: Watcher?
+    }
+
+    let name: String
+    let cluster: any ClusterAccess
+    let content = Mutex(TableContent())
+    private let capacity: Int
+    private let store: any QueueStore
+    private let clock: @Sendable () -> Timestamp
+    private let changes = Mutex(Changes())
+    private let broadcast: Broadcast
+    private let wakeup = Wakeup()
+    private let flushing = Mutex<Task<StoreError?, Never>?>(nil)
+
+    /// - Parameter name: is on the wire and on disk.
+    package init(
+        _ name: String, capacity: Int, cluster: any ClusterAccess, store: any QueueStore,
+        clock: @escaping @Sendable () -> Timestamp
+    ) {
+        self.name = "table/\(name)/"
+        self.capacity = capacity
+        self.cluster = cluster
+        self.store = store
+        self.clock = clock
+        broadcast = Broadcast(self.name + "push", cluster: cluster)
+        broadcast.receive { [weak self] in self?.merge($0) }
+        answerComparisons()
+    }
+
+    package subscript(key: UInt64) -> TableRecord? { content.withLock { $0[key] } }
+    package var records: [TableRecord] { content.withLock { $0.records } }
+    package var count: Int { content.withLock { $0.count } }
+
+    package func watch(_ watcher: @escaping Watcher) { changes.withLock { $0.watcher = watcher } }
+
+    /// The value can be read here at once. It is stored and sent a moment later.
+    package func set(_ value: [UInt8], for key: UInt64) {
+        guard value.count <= Self.valueOctetsLongest else { return }
+        let now = UInt64(clamping: clock().milliseconds)
+        let record = content.withLock { content in
+            let time = max(now, content[key].map { $0.version.milliseconds + 1 } ?? 0)
+            let record = TableRecord(key: key, value: value, milliseconds: time)
+            _ = content.merge(record)
+            return record
+        }
+        changed([record], isOwn: true)
+    }
+
+    /// Reads the stored records, then stores, sends and compares until the task is cancelled.
+    package func run(comparingEvery interval: Duration) async {
+        await load()
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.compareRegularly(every: interval) }
+            await wakeup.run(pause: .milliseconds(50)) { await flush() }
+        }
+        await flush()
+    }
+
+    /// Returns when all earlier writes are on this node's disk, or with the reason why they are not.
+    @discardableResult
+    package func flush() async -> StoreError? {
+        // One after the other, so that an older value cannot be stored after a newer one.
+        await flushing.withLock { last in
+            let task = Task { [last] in
+                _ = await last?.value
+                return await write()
+            }
+            last = task
+            return task
+        }.value
+    }
+
+    /// A damaged table is no reason to stop: the store reports it, and the other members have the records.
+    package func load() async {
+        let records = await withCheckedContinuation { continuation in
+            DispatchQueue.global().async { [self] in
+                var records: [TableRecord] = []
+                try? store.notes(under: Array(name.utf8)) { _, octets in
+                    if let record = TableRecord(octets: octets) { records.append(record) }
+                    return true
+                }
+                continuation.resume(returning: records)
+            }
+        }
+        let new = records.filter { record in content.withLock { $0.merge(record) } }
+        changes.withLock { $0.watcher }?(new)
+    }
+
+    func merge(_ octets: [[UInt8]]) {
+        let records = octets.compactMap(TableRecord.init(octets:)).filter { record in
+            record.value.count <= Self.valueOctetsLongest && content.withLock { $0.merge(record) }
+        }
+        if !records.isEmpty { changed(records, isOwn: false) }
+    }
+
+    func trim() {
+        let dropped = content.withLock { $0.trim(to: capacity) }
+        guard !dropped.isEmpty else { return }
+        changes.withLock { $0.unstored.formUnion(dropped) }
+        wakeup.request()
+    }
+
+    private func changed(_ records: [TableRecord], isOwn: Bool) {
+        let watcher = changes.withLock { changes in
+            for record in records {
+                changes.unstored.insert(record.key)
+                if isOwn { changes.unsent.insert(record.key) }
+            }
+            return changes.watcher
+        }
+        watcher?(records)
+        wakeup.request()
+    }
+
+    private func write() async -> StoreError? {
+        if count > capacity + capacity / 16 { trim() }
+        let (unstored, unsent) = changes.withLock {
+            (exchange(&$0.unstored, with: []), exchange(&$0.unsent, with: []))
+        }
+        broadcast.send(unsent.compactMap { self[$0]?.octets })
+        guard !unstored.isEmpty else { return nil }
+        do {
+            try await store.commit(
+                unstored.map { .note(key: Array(name.utf8) + [UInt8](words: [$0]), value: self[$0]?.octets) })
+            return nil
+        } catch {
+            changes.withLock { $0.unstored.formUnion(unstored.filter { self[$0] != nil }) }
+            return error
+        }
+    }
+}

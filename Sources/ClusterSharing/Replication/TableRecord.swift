@@ -1,0 +1,59 @@
+import Cryptography
+package import MailValues
+
+/// One value of a `ReplicatedTable`.
+package struct TableRecord: Sendable, Equatable {
+    /// Decides between two values of one key: the later one wins, and then the one with the higher checksum.
+    struct Version: Comparable {
+        var milliseconds: UInt64
+        var checksum: UInt64
+
+        static func < (left: Self, right: Self) -> Bool {
+            (left.milliseconds, left.checksum) < (right.milliseconds, right.checksum)
+        }
+    }
+
+    /// Far from the end of the range, so that no later write can overflow.
+    private static let millisecondsLatest: UInt64 = 1 << 60
+
+    package let key: UInt64
+    package let value: [UInt8]
+    let version: Version
+
+    package var writtenAt: Timestamp { Timestamp(milliseconds: Int64(version.milliseconds)) }
+
+    init(key: UInt64, value: [UInt8], milliseconds: UInt64) {
+        self.key = key
+        self.value = value
+        version = Version(
+            milliseconds: min(milliseconds, Self.millisecondsLatest),
+            checksum: value.reduce(0) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 &+ 1 })
+    }
+
+    /// The form on the wire and on disk: key, time, value.
+    var octets: [UInt8] { [UInt8](words: [key, version.milliseconds]) + value }
+
+    package init?(octets: [UInt8]) {
+        let words = Array(octets.prefix(16)).words
+        guard words.count == 2 else { return nil }
+        self.init(key: words[0], value: Array(octets.dropFirst(16)), milliseconds: words[1])
+    }
+
+    /// The key for a text, from its SHA-256. Keys are spread evenly, and do not show the text.
+    package static func key(for text: String) -> UInt64 {
+        SHA256.digest(of: Array(text.utf8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+}
+
+/// Numbers of 64 bits, most significant octet first.
+extension [UInt8] {
+    init(words: [UInt64]) { self = words.map(\.bigEndian).withUnsafeBytes { Array($0) } }
+
+    var words: [UInt64] {
+        withUnsafeBytes { raw in
+            (0..<raw.count / 8).map {
+                UInt64(bigEndian: raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self))
+            }
+        }
+    }
+}

@@ -1,0 +1,154 @@
+import CampaignDetection
+import ClusterSharing
+import FilterPolicy
+import FilterValues
+import Filtering
+package import MailValues
+import MessageAnalysis
+import NodeConfiguration
+import SpamModel
+import Synchronization
+import Telemetry
+
+/// Counts messages that look alike across the cluster, and reports campaigns. Intake and the queue hold their mail.
+final class CampaignPart: FilterPart {
+    /// A kind of message is new for this long, and its doubtful messages wait.
+    private static let newFor = Duration.seconds(60)
+    private static let unsentMost = 20_000
+
+    private struct State {
+        var settings = CampaignConfiguration()
+        var spamPoints = 5.0
+        var counts = CampaignCounts()
+        var unsent: [[UInt8]] = []
+    }
+
+    private let environment: FilterEnvironment
+    private let state = Mutex(State())
+    private let broadcast: Broadcast?
+    private let wakeup = Wakeup()
+    private let recognised: Counter
+
+    init(_ environment: FilterEnvironment) {
+        self.environment = environment
+        broadcast = environment.cluster.map { Broadcast("campaigns/sightings", cluster: $0) }
+        recognised = environment.metrics.counter(
+            "chappe_campaigns_recognised_total",
+            "Campaigns that this node has recognised, also in watch mode.")
+        broadcast?.receive { [weak self] records in
+            for sighting in records.compactMap(Sighting.init(octets:)) {
+                let now = environment.clock()
+                self?.state.withLock { _ = $0.counts.add(sighting, isOwn: false, now: now) }
+            }
+        }
+    }
+
+    func adopt(_ configuration: Configuration) {
+        var settings = configuration.filter.campaigns
+        if settings.mode == .on { settings.mode = configuration.filter.mode }
+        let points = configuration.filter.spamPoints
+        state.withLock {
+            ($0.settings, $0.spamPoints, $0.counts.spamLeast) = (settings, points, settings.spamLeast)
+        }
+    }
+
+    func run() async {
+        await wakeup.run(pause: .milliseconds(100)) {
+            broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) })
+        }
+    }
+
+    /// Returns the approximate fingerprints of the message, and how long it should wait for the cluster to see more.
+    func count(_ assessment: Assessment) -> (fingerprints: [Fingerprint], delay: Duration?) {
+        let (settings, spamPoints) = state.withLock { ($0.settings, $0.spamPoints) }
+        // The delivery reports of all servers of one make have the same text.
+        guard settings.mode != .off, !assessment.result.circumstances.contains(.bounce) else {
+            return ([], nil)
+        }
+        let fingerprints = assessment.fingerprints
+        guard !fingerprints.isEmpty, environment.campaigns?.covers(fingerprints) != true else {
+            return (fingerprints, nil)
+        }
+        let sighting = Sighting(
+            fingerprints, assessment.rating(spamPoints: spamPoints), source: assessment.source)
+        let now = environment.clock()
+        let outcome = state.withLock { state in
+            let outcome = state.counts.add(sighting, isOwn: true, now: now)
+            if outcome != .ignored, state.unsent.count < Self.unsentMost {
+                state.unsent.append(sighting.octets)
+            }
+            return outcome
+        }
+        switch outcome {
+        case .ignored: return (fingerprints, nil)
+        case .campaign(let tally): report(tally, assessment, settings, now: now)
+        case .counted: break
+        }
+        wakeup.request()
+        guard case .counted(let since) = outcome, settings.mode == .on, settings.wait > .zero,
+            now - since < Self.newFor,
+            sighting.rating == .doubtful, assessment.message.context.direction == .incoming,
+            !assessment.isFromKnownSender
+        else { return (fingerprints, nil) }
+        return (fingerprints, settings.wait)
+    }
+
+    private func report(
+        _ tally: CampaignCounts.Tally, _ assessment: Assessment, _ settings: CampaignConfiguration,
+        now: Timestamp
+    ) {
+        recognised.increment()
+        var event = Event(.campaign, at: now, message: assessment.message.context.id)
+        event.add("fingerprint", tally.fingerprint.description)
+        event.add("messages", .number(Int64(tally.messages)))
+        event.add("spam", .number(Int64(tally.spam)))
+        event.add("traps", .number(Int64(tally.traps)))
+        event.add("mode", settings.mode.rawValue)
+        environment.events?.write(event.encoded())
+        guard settings.mode == .on else { return }
+        let fact = CampaignFact(
+            seen: UInt64(tally.messages), senders: UInt64(tally.sources.count), networks: 0,
+            band: UInt8(clamping: Int(assessment.verdict.sheet.score / 10)), first: tally.first, last: now,
+            isCertain: false)
+        environment.campaigns?.observe(fact, about: tally.fingerprint, lifetime: settings.holdTime)
+    }
+}
+
+extension ExaminedMessage {
+    /// The approximate fingerprints, as for a sender that is not authenticated.
+    package var shapeFingerprints: [Fingerprint] {
+        MessageShape.fingerprints(of: view, wordHashes: features.wordHashes, provenDomain: nil)
+    }
+}
+
+extension Assessment {
+    private var authorDomain: String? { message.view.from.first?.host?.registrableDomain }
+
+    fileprivate var fingerprints: [Fingerprint] {
+        let proven = result.circumstances.contains(.authenticated) ? authorDomain : nil
+        let all = MessageShape.fingerprints(
+            of: message.view, wordHashes: message.features.wordHashes, provenDomain: proven)
+        // A forger copies the text and the structure of a known sender's mail.
+        return isFromKnownSender ? all.filter { $0.kind == .file || $0.kind == .links } : all
+    }
+
+    fileprivate func rating(spamPoints: Double) -> Sighting.Rating {
+        let sheet = verdict.sheet
+        if result.entries.contains(where: \.isAllowed) || sheet.score < spamPoints / 2 { return .good }
+        if sheet.lines.contains(where: {
+            $0.finding.name == OpenRelayConfiguration.trap.name && $0.points > 0
+        }) {
+            return .trap
+        }
+        return sheet.score < spamPoints ? .doubtful : .spam
+    }
+
+    /// The author's domain. If that is known to be unproven, each network that uses it is another sender.
+    fileprivate var source: String {
+        let domain = authorDomain ?? ""
+        guard sender != nil, !result.circumstances.contains(.authenticated), !result.isAuthenticationUnknown,
+            let client = message.context.client
+        else { return domain }
+        return "\(domain) \(client.masked(to: client.isV4 ? 24 : 48))"
+    }
+}

@@ -1,0 +1,145 @@
+import ClusterSharing
+import FilterValues
+import MailValues
+import MessageAnalysis
+import NodeConfiguration
+import Synchronization
+
+/// Remembers to whom our people write, and which domains send good mail. It stores only hashes.
+final class CorrespondentPart: FilterPart {
+    static let capacity = 200_000
+    static let domainCapacity = 50_000
+    static let lifetime = Duration.seconds(400 * 86_400)
+    /// An entry is written again after this time.
+    static let renewal = Duration.seconds(30 * 86_400)
+    /// A domain is known once its first good message is this old.
+    static let probation = Duration.seconds(86_400)
+    /// A message to more people is a mailing.
+    static let recipientsMost = 20
+    /// For each author and hour, so that one sender cannot push the others out of the table.
+    static let additionsMost = 100
+    private static let authorsMost = 50_000
+    /// Further recipients of one message count as new.
+    private static let lookupsMost = 100
+
+    private struct State {
+        var mode = CheckMode.off
+        var spamPoints = 5.0
+        var additions: [String: Int] = [:]
+        var additionsSince = Timestamp(seconds: 0)
+    }
+
+    private let clock: @Sendable () -> Timestamp
+    private let pairs: ReplicatedTable?
+    private let domains: ReplicatedTable?
+    private let state = Mutex(State())
+
+    init(_ environment: FilterEnvironment) {
+        clock = environment.clock
+        pairs = environment.table("correspondents", capacity: Self.capacity)
+        domains = environment.table("sender-domains", capacity: Self.domainCapacity)
+    }
+
+    var count: Int { pairs?.count ?? 0 }
+
+    func adopt(_ configuration: Configuration) {
+        let points = configuration.filter.spamPoints
+        state.withLock { ($0.mode, $0.spamPoints) = (configuration.filter.learning.mode, points) }
+    }
+
+    func run() async {
+        async let others: Void? = domains?.run(comparingEvery: .seconds(300))
+        await pairs?.run(comparingEvery: .seconds(120))
+        await others
+    }
+
+    func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        let (mode, context) = (state.withLock { $0.mode }, message.context)
+        guard mode != .off, pairs != nil, let author = message.view.from.first, let host = author.host else {
+            return
+        }
+        guard context.direction == .incoming else {
+            let own = author.address
+            result.newRecipients = context.recipients.indices.filter {
+                $0 >= Self.lookupsMost
+                    || !has(Self.pair(own, Self.text(context.recipients[$0])), within: Self.renewal)
+            }
+            return
+        }
+        // Anybody can put the address of a correspondent into From.
+        guard result.circumstances.contains(.authenticated), message.view.from.count == 1 else { return }
+        let firstGood = domains?[TableRecord.key(for: host.registrableDomain)]?.writtenAt
+        if has(host.registrableDomain) || firstGood.map({ clock() - $0 >= Self.probation }) == true {
+            result.circumstances.insert(.knownSender)
+        }
+        guard has(author.address) else { return }
+        let haveAllWritten =
+            (1...Self.recipientsMost).contains(context.recipients.count)
+            && context.recipients.indices.allSatisfy { index in
+                [context.recipients[index], context.aliases[index]].contains {
+                    $0.map { has(Self.pair(Self.text($0), author.address)) } == true
+                }
+            }
+        let kind = haveAllWritten ? LearningConfiguration.correspondent : LearningConfiguration.address
+        result.findings.append(
+            Finding(
+                kind.name, weight: kind.weight,
+                evidence:
+                    "\(haveAllWritten ? "the recipient" : "somebody here") has written to \(author.address)",
+                cause: kind.cause, isWatched: mode == .watch))
+    }
+
+    func decided(_ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]) {
+        let (mode, spamPoints) = state.withLock { ($0.mode, $0.spamPoints) }
+        guard mode != .off, score < spamPoints, actions.allSatisfy({ $0 == .accept }),
+            let author = message.view.from.first,
+            let host = author.host
+        else { return }
+        guard message.context.direction == .incoming else {
+            return remember(result.newRecipients, of: message, author.address)
+        }
+        guard result.circumstances.contains(.authenticated), score < spamPoints / 2 else { return }
+        let key = TableRecord.key(for: host.registrableDomain)
+        if domains?[key] == nil { domains?.set([], for: key) }
+    }
+
+    /// An out-of-office notice must not make a spammer a correspondent.
+    private func remember(_ indices: [Int], of message: ExaminedMessage, _ own: String) {
+        let recipients = message.context.recipients
+        guard !indices.isEmpty, recipients.count <= Self.recipientsMost, !message.isAutomatic,
+            mayAdd(indices.count, for: own)
+        else { return }
+        for recipient in indices.map({ recipients[$0] }) {
+            let address = Self.text(recipient)
+            let domain = HostName((recipient.domain.aLabel ?? recipient.domain).name).registrableDomain
+            for text in [Self.pair(own, address), address, domain] where !has(text, within: Self.renewal) {
+                pairs?.set([], for: TableRecord.key(for: text))
+            }
+        }
+    }
+
+    private func mayAdd(_ count: Int, for author: String) -> Bool {
+        let now = clock()
+        return state.withLock { state in
+            if !(.zero ..< .seconds(3600)).contains(now - state.additionsSince) {
+                (state.additions, state.additionsSince) = ([:], now)
+            }
+            guard state.additions[author] ?? 0 < Self.additionsMost, state.additions.count < Self.authorsMost
+            else { return false }
+            state.additions[author, default: 0] += count
+            return true
+        }
+    }
+
+    private func has(_ text: String, within age: Duration = lifetime) -> Bool {
+        pairs?[TableRecord.key(for: text)].map { clock() - $0.writtenAt < age } == true
+    }
+
+    private static func pair(_ own: String, _ other: String) -> String { own + " " + other }
+
+    /// As `NamedAddress` writes it.
+    static func text(_ mailbox: Mailbox) -> String {
+        mailbox.localPart.lowercased() + "@"
+            + (mailbox.domain.isASCII ? mailbox.domain : mailbox.domain.aLabel ?? mailbox.domain).name
+    }
+}

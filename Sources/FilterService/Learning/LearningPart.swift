@@ -1,0 +1,184 @@
+import ClusterSharing
+import Dispatch
+package import FilterValues
+import MailValues
+import MessageAnalysis
+import MessageFormat
+package import NodeConfiguration
+package import SpamModel
+import Synchronization
+
+/// Keeps the lessons of the cluster and the classifier that follows from them, and learns from answers.
+package final class LearningPart: FilterPart {
+    /// Answers have their own table, so that they cannot push out what people have taught.
+    static let taughtMost = 10_000
+    static let answeredMost = 3000
+
+    struct State {
+        var settings = LearningConfiguration()
+        var model = LearnedModel.empty
+        var recent = RecentMessages()
+        var onAnswer: (@Sendable (_ findings: [String]) -> Void)?
+    }
+
+    let taught: ReplicatedTable?
+    let answered: ReplicatedTable?
+    let state = Mutex(State())
+    /// Read for each recipient, on the event loop.
+    let hasReportAddress = Atomic(false)
+    private let answers: Broadcast?
+    private let isOutdated = Atomic(false)
+    private let training = Mutex<Task<Void, Never>?>(nil)
+    private let wakeup = Wakeup()
+
+    init(_ environment: FilterEnvironment) {
+        taught = environment.table("lessons", capacity: Self.taughtMost)
+        answered = environment.table("answered", capacity: Self.answeredMost)
+        answers = environment.cluster.map { Broadcast("learning/answers", cluster: $0) }
+        for table in [taught, answered] {
+            table?.watch { [weak self] records in
+                guard let self, !records.isEmpty else { return }
+                isOutdated.store(true, ordering: .releasing)
+                wakeup.request()
+            }
+        }
+        answers?.receive { [weak self] in
+            self?.learn(fromAnswers: $0.compactMap { UInt64(String(decoding: $0, as: UTF8.self)) })
+        }
+        environment.cluster?.answer(Self.recentCall, to: RecentRequest.self) { [weak self] in
+            self?.lessons(for: $0)
+        }
+    }
+
+    var settings: LearningConfiguration { state.withLock { $0.settings } }
+    var model: LearnedModel { state.withLock { $0.model } }
+
+    /// For `chappe score`, which gets the lessons from a node.
+    package func use(_ model: LearnedModel) { state.withLock { $0.model = model } }
+
+    func watchAnswers(_ watcher: @escaping @Sendable ([String]) -> Void) {
+        state.withLock { $0.onAnswer = watcher }
+    }
+
+    package func adopt(_ configuration: Configuration) {
+        var settings = configuration.filter.learning
+        if configuration.filter.mode == .off { settings.mode = .off }
+        state.withLock { ($0.settings, $0.recent.capacity) = (settings, settings.recentMessages) }
+        hasReportAddress.store(settings.spamAddress ?? settings.goodAddress != nil, ordering: .releasing)
+    }
+
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            for table in [taught, answered] {
+                group.addTask { await table?.run(comparingEvery: .seconds(30)) }
+            }
+            await wakeup.run(pause: .milliseconds(200)) {
+                // Training takes at most a tenth of one processor.
+                let time = await ContinuousClock().measure { await train() }
+                try? await Task.sleep(for: time * 9)
+            }
+        }
+    }
+
+    /// Returns when the classifier includes all earlier changes.
+    func train() async {
+        await training.withLock { last in
+            let task = Task { [last] in
+                await last?.value
+                guard isOutdated.exchange(false, ordering: .acquiringAndReleasing) else { return }
+                let model = await withCheckedContinuation { continuation in
+                    DispatchQueue.global().async { [self] in
+                        continuation.resume(
+                            returning: LearnedModel(
+                                taught: Self.lessons(in: taught), answered: Self.lessons(in: answered)))
+                    }
+                }
+                use(model)
+            }
+            last = task
+            return task
+        }.value
+    }
+
+    /// A lesson that was undone has an empty value.
+    private static func lessons(in table: ReplicatedTable?) -> [UInt64: Lesson] {
+        (table?.records ?? []).reduce(into: [:]) { $0[$1.key] = Lesson(octets: $1.value) }
+    }
+
+    package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
+        let (mode, model) = state.withLock { ($0.settings.mode, $0.model) }
+        guard mode != .off, !model.isEmpty,
+            var finding = model.finding(for: LessonFeatures(message.features, message.view))
+        else { return }
+        finding.isWatched = mode == .watch
+        result.findings.append(finding)
+    }
+
+    package func decided(
+        _ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]
+    ) {
+        let (settings, view) = (settings, message.view)
+        guard settings.mode != .off, let id = message.context.id else { return }
+        let isDelivered = actions.contains { $0 == .accept || $0 == .tag }
+        guard message.context.direction == .incoming else {
+            // A message that is forwarded to somebody else, such as an abuse desk, is not answered.
+            guard settings.learnsFromAnswers, isDelivered, let original = view.field("in-reply-to"),
+                !message.isAutomatic
+            else { return }
+            let recipients = message.context.recipients.prefix(CorrespondentPart.recipientsMost).map(
+                CorrespondentPart.text)
+            let keys = Self.answerKeys(original, recipients)
+            answers?.send(keys.map { Array(String($0).utf8) })
+            return learn(fromAnswers: keys)
+        }
+        let learned =
+            result.findings.first { $0.cause == LearnedModel.words.cause && !$0.isWatched }?.weight ?? 0
+        let authors =
+            isDelivered && settings.learnsFromAnswers
+            ? (view.from.prefix(1) + view.replyTo.prefix(1)).map(\.address) : []
+        let entry = RecentMessages.Entry(
+            id: id, features: LessonFeatures(message.features, view), score: score - learned,
+            subject: String(decoding: (view.subject ?? "").utf8.prefix(200), as: UTF8.self),
+            findings: result.findings.map(\.name),
+            answerKeys: view.field("message-id").map { Self.answerKeys($0, authors) } ?? [])
+        state.withLock { $0.recent.add(entry) }
+    }
+
+    private static func answerKeys(_ field: MessageField, _ addresses: [String]) -> [UInt64] {
+        guard !addresses.isEmpty, let messageID = messageIDText(field.raw) else { return [] }
+        return addresses.map { TableRecord.key(for: messageID + " " + $0) }
+    }
+
+    private func learn(fromAnswers keys: [UInt64]) {
+        let (entries, onAnswer) = state.withLock { state in
+            (keys.compactMap { state.recent.takeAnswered($0) }, state.onAnswer)
+        }
+        for entry in entries {
+            let lesson = Lesson(
+                entry.features, isSpam: false, score: entry.score, by: "answer", subject: entry.subject)
+            answered?.set(lesson.octets, for: entry.features.identity)
+            onAnswer?(entry.findings)
+        }
+    }
+
+    // MARK: Teaching by id
+
+    static let recentCall = "learning/recent"
+
+    struct RecentRequest: Codable, Sendable {
+        var ids: [String]
+        var isSpam: Bool
+        var by: String
+    }
+
+    private func lessons(for request: RecentRequest) -> [String: [UInt8]] {
+        request.ids.prefix(MailFilter.idsMost).reduce(into: [:]) { found, text in
+            guard let id = QueueID(text), let entry = state.withLock({ $0.recent.entry(id) }) else { return }
+            found[text] =
+                Lesson(
+                    entry.features, isSpam: request.isSpam, score: entry.score, by: request.by,
+                    subject: entry.subject
+                ).octets
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package import AdminProtocol
+import ClusterSharing
+import FilterPolicy
+import FilterValues
+import HostSystem
+import MailValues
+import SpamModel
+
+/// `GET` and `POST /v1/learning`.
+extension MailFilter {
+    package typealias QuarantineReader = @Sendable (_ id: String, _ by: String) async -> [UInt8]?
+    private typealias Found = Result<Lesson, AdminProblem>
+
+    package func learningOperations(quarantined: @escaping QuarantineReader) -> [AdminOperation] {
+        [
+            AdminOperation(.get, LearnRequest.resource) { request in
+                .json(
+                    self.lessonList(
+                        limit: request.parameter("limit").flatMap { Int($0) } ?? .max,
+                        withContent: request.parameter("content") == "true"))
+            },
+            AdminOperation(.post, LearnRequest.resource) { request in
+                let body = try await request.body(LearnRequest.self, octetsMost: LearnRequest.octetsMost)
+                // Reading a large batch must not occupy a thread that filters mail.
+                return .json(
+                    try await withTaskExecutorPreference(DiskExecutor.shared) {
+                        try await self.learn(body, by: request.caller.recordName, quarantined: quarantined)
+                    })
+            },
+        ]
+    }
+
+    func learn(_ request: LearnRequest, by: String, quarantined: QuarantineReader) async throws -> LearnAnswer
+    {
+        try requireLearning()
+        guard request.ids?.count ?? 0 <= Self.idsMost else {
+            throw AdminProblem(.badRequest, "a request may have \(Self.idsMost) ids at most")
+        }
+        await learning.train()
+        let (before, isSpam) = (learning.model, request.action == .spam)
+        var found: [Found] = (request.messages ?? []).map { text in
+            guard let octets = Base64.decode(text.utf8) else {
+                return .failure(AdminProblem(.badRequest, "it is not Base64"))
+            }
+            return Result { () throws(AdminProblem) in try lesson(from: octets, isSpam: isSpam, by: by) }
+        }
+        found += await lessons(ids: request.ids ?? [], isSpam: isSpam, by: by, quarantined: quarantined)
+        if request.action == .undo {
+            if let teacher = request.by {
+                found += storedLessons.filter { $0.lesson.by == teacher }.map { .success($0.lesson) }
+            }
+            found = found.map {
+                $0.flatMap {
+                    undo($0.features.identity, by: by).map(Found.success) ?? .failure(Self.notTaught)
+                }
+            }
+            try await storeLessons()
+        } else {
+            try await teach(found.compactMap { try? $0.get() })
+        }
+        await learning.train()
+        let after = learning.model
+        return LearnAnswer(
+            found.map { result in
+                switch result {
+                case .failure(let problem): LearnAnswer.Item(problem: problem.description)
+                case .success(let lesson):
+                    LearnAnswer.Item(
+                        lesson: Lesson.name(lesson.features.identity), subject: lesson.subject,
+                        was: score(of: lesson, before),
+                        now: score(of: lesson, after))
+                }
+            })
+    }
+
+    private static let notTaught = AdminProblem(
+        .notFound, "there is no such lesson", advice: "see `chappe learn ls`")
+
+    private func score(of lesson: Lesson, _ model: LearnedModel) -> Double {
+        let learned = model.finding(for: lesson.features).flatMap(plan.policy.scoring.configured)?.weight ?? 0
+        return Points.rounded(Double(lesson.score) + learned)
+    }
+
+    private func lessons(
+        ids: [String], isSpam: Bool, by: String, quarantined: QuarantineReader
+    ) async -> [Found] {
+        guard !ids.isEmpty else { return [] }
+        let request = LearningPart.RecentRequest(ids: ids, isSpam: isSpam, by: by)
+        let recent = await environment.cluster?.askAll(
+            LearningPart.recentCall, request, for: [String: [UInt8]].self)
+        var found: [Found] = []
+        for id in ids {
+            if id.utf8.count == 16, let identity = UInt64(id, radix: 16) {
+                let stored = [learning.taught, learning.answered].compactMap {
+                    $0?[identity].flatMap { Lesson(octets: $0.value) }
+                }
+                found.append(
+                    stored.first.map {
+                        .success(
+                            Lesson(
+                                $0.features, isSpam: isSpam, score: Double($0.score), by: by,
+                                subject: $0.subject))
+                    }
+                        ?? .failure(Self.notTaught))
+            } else if let lesson = recent?.answers.lazy.compactMap({
+                $0.answer[id].flatMap(Lesson.init(octets:))
+            }).first {
+                found.append(.success(lesson))
+            } else if QueueID(id) != nil, let octets = await quarantined(id, by) {
+                found.append(
+                    Result { () throws(AdminProblem) in try lesson(from: octets, isSpam: isSpam, by: by) })
+            } else {
+                found.append(
+                    .failure(
+                        AdminProblem(
+                            .notFound, "it is neither a recent incoming message nor in quarantine",
+                            advice: "teach the saved message")))
+            }
+        }
+        return found
+    }
+
+    private var storedLessons: [(record: TableRecord, lesson: Lesson, isAnswered: Bool)] {
+        [(learning.taught, false), (learning.answered, true)].flatMap { table, isAnswered in
+            (table?.records ?? []).compactMap { record in
+                Lesson(octets: record.value).map { (record, $0, isAnswered) }
+            }
+        }
+    }
+
+    func lessonList(limit: Int, withContent: Bool) -> LessonList {
+        let all = storedLessons.sorted { $0.record.writtenAt > $1.record.writtenAt }
+        var list = LessonList()
+        list.spam = all.count { $0.lesson.isSpam }
+        list.answered = all.count { $0.isAnswered }
+        list.good = all.count - list.spam - list.answered
+        list.correspondents = parts.lazy.compactMap { $0 as? CorrespondentPart }.first?.count ?? 0
+        list.lessons = all.prefix(max(limit, 0)).map { record, lesson, isAnswered in
+            var row = LessonList.Row(
+                lesson, identity: record.key, at: Moment(record.writtenAt), isAnswered: isAnswered)
+            if withContent { row.content = String(decoding: Base64.encode(record.value), as: UTF8.self) }
+            return row
+        }
+        return list
+    }
+}

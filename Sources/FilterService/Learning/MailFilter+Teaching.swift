@@ -1,0 +1,93 @@
+package import AdminProtocol
+import ClusterSharing
+import FilterPolicy
+import FilterValues
+import MailValues
+import MessageAnalysis
+import NodeConfiguration
+package import QueueEngine
+package import SpamModel
+import Telemetry
+
+/// How a person's word becomes a lesson.
+extension MailFilter {
+    static let idsMost = 50
+
+    /// The lesson from a saved message. Its score is that of the rules and the shipped model.
+    package func lesson(from saved: [UInt8], isSpam: Bool, by: String) throws(AdminProblem) -> Lesson {
+        let octets = MessageOctets(saved: saved)
+        let view = MessageView(octets)
+        guard view.field("from") != nil || view.subject != nil else {
+            throw AdminProblem(
+                .badRequest, "it has neither From nor Subject", advice: "save the whole message as .eml")
+        }
+        let context = MailContext(
+            receivedAt: min(view.newestHop?.date ?? view.date ?? environment.clock(), environment.clock()))
+        var message = ExaminedMessage(context: context, octets: octets, view: view)
+        message.sharedFeatures = message.features
+        var result = CheckResult()
+        for part in parts where part is RulePart || part is ModelPart {
+            part.examine(message, result: &result)
+        }
+        return Lesson(
+            LessonFeatures(message.features, view), isSpam: isSpam,
+            score: plan.policy.scoring.sheet(for: result).score, by: by,
+            subject: view.subject ?? "")
+    }
+
+    /// Returns when the lessons are on disk. They count a moment later. A lesson replaces an earlier one about its message.
+    package func teach(_ lessons: [Lesson]) async throws(AdminProblem) {
+        try requireLearning()
+        for lesson in lessons { add(lesson) }
+        try await storeLessons()
+    }
+
+    /// Makes the message of a lesson unknown again.
+    package func undo(_ identity: UInt64, by: String) -> Lesson? {
+        let removed = [learning.taught, learning.answered].compactMap { table -> Lesson? in
+            guard let lesson = table?[identity].flatMap({ Lesson(octets: $0.value) }) else { return nil }
+            table?.set([], for: identity)
+            return lesson
+        }
+        if !removed.isEmpty { record("undo", identity, by: by) }
+        return removed.first
+    }
+
+    /// Somebody has released a message that the filter took for spam.
+    package func released(_ record: QuarantineRecord, content: [UInt8]?, by: String) {
+        statistics.count(\.released, findings: record.findings.map { String($0.prefix { $0 != ":" }) })
+        let settings = learning.settings
+        guard settings.mode != .off, settings.learnsFromReleases, let content,
+            let lesson = try? lesson(from: content, isSpam: false, by: "release by \(by)")
+        else { return }
+        add(lesson)
+    }
+
+    func requireLearning() throws(AdminProblem) {
+        guard learning.settings.mode == .off else { return }
+        throw AdminProblem(
+            .refused, "learning is off", advice: "set `filter.mode` and `filter.learning.mode` to `on`")
+    }
+
+    func storeLessons() async throws(AdminProblem) {
+        for table in [learning.taught, learning.answered] {
+            guard let error = await table?.flush() else { continue }
+            throw AdminProblem(
+                .unavailable, "the lessons cannot be stored: \(error)", advice: "see `chappe status`")
+        }
+    }
+
+    private func add(_ lesson: Lesson) {
+        let identity = lesson.features.identity
+        learning.taught?.set(lesson.octets, for: identity)
+        record(lesson.isSpam ? "spam" : "ham", identity, by: lesson.by)
+    }
+
+    private func record(_ action: String, _ identity: UInt64, by: String) {
+        var event = Event(.learning, at: environment.clock())
+        event.add("action", action)
+        event.add("lesson", Lesson.name(identity))
+        event.add("by", by)
+        environment.events?.write(event.encoded())
+    }
+}

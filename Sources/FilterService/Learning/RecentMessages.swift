@@ -1,0 +1,45 @@
+import MailValues
+import SpamModel
+
+/// The last incoming messages, in memory, so that they can be taught after they have left the queue.
+struct RecentMessages {
+    struct Entry {
+        let id: QueueID
+        let features: LessonFeatures
+        /// Without the learned points.
+        let score: Double
+        let subject: String
+        let findings: [String]
+        /// The keys by which an answer finds the message. Empty if an answer would say nothing.
+        let answerKeys: [UInt64]
+    }
+
+    private var ring: [Entry] = []
+    private var oldest = 0
+    private var byAnswer: [UInt64: Int] = [:]
+
+    var capacity = 0 {
+        didSet { if capacity != oldValue { (ring, oldest, byAnswer) = ([], 0, [:]) } }
+    }
+
+    mutating func add(_ entry: Entry) {
+        guard capacity > 0 else { return }
+        let slot = ring.count < capacity ? ring.count : oldest
+        if slot == ring.count {
+            ring.append(entry)
+        } else {
+            for key in ring[slot].answerKeys where byAnswer[key] == slot { byAnswer[key] = nil }
+            (ring[slot], oldest) = (entry, (oldest + 1) % capacity)
+        }
+        for key in entry.answerKeys { byAnswer[key] = slot }
+    }
+
+    func entry(_ id: QueueID) -> Entry? { ring.first { $0.id == id } }
+
+    /// Only the first answer to a message finds it.
+    mutating func takeAnswered(_ key: UInt64) -> Entry? {
+        guard let entry = byAnswer[key].map({ ring[$0] }) else { return nil }
+        for key in entry.answerKeys { byAnswer[key] = nil }
+        return entry
+    }
+}

@@ -1,0 +1,61 @@
+import AdminProtocol
+import FilterValues
+package import Intake
+package import MailValues
+import MessageFormat
+import NodeConfiguration
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+import Synchronization
+
+/// Teaches the messages that users forward, as attachments, to the addresses for spam and for good mail.
+package final class ReportReader: MailResponder {
+    static let messagesMost = 50
+
+    private let filter: MailFilter
+
+    package init(_ filter: MailFilter) { self.filter = filter }
+
+    package var name: String { "the filter's lessons" }
+
+    package func owns(_ recipient: Mailbox) -> Bool { isSpamAddress(recipient) != nil }
+
+    package func judge(_ message: ReceivedMessage) async -> Judgement {
+        var judgement = Judgement()
+        guard message.direction != .incoming, message.reversePath != .null,
+            let isSpam = message.recipients.first.flatMap({ isSpamAddress($0.mailbox) })
+        else {
+            judgement.refusal = Reply(
+                550, EnhancedStatus(5, 7, 1), "Only users of this site may send reports")
+            return judgement
+        }
+        let octets = (0..<message.octets.pieceCount).flatMap { message.octets.piece($0) ?? [] }
+        let by = "report by \(message.client.account ?? message.reversePath.description)"
+        let lessons = EnclosedMessages.of(octets).prefix(Self.messagesMost).compactMap {
+            try? filter.lesson(from: $0, isSpam: isSpam, by: by)
+        }
+        do {
+            try await filter.teach(lessons)
+            if lessons.isEmpty {
+                judgement.refusal = Reply(
+                    550, EnhancedStatus(5, 6, 0), "Nothing was learned. Forward the message as an attachment")
+            }
+        } catch {
+            judgement.refusal = Reply(
+                451, EnhancedStatus(4, 3, 0), "The filter cannot learn now, try again later")
+        }
+        let reason =
+            "\(lessons.count) attached \(lessons.count == 1 ? "message" : "messages") taught as \(isSpam ? "spam" : "good mail")"
+        judgement.groups = [RecipientGroup(recipients: [0], .discard(reason: reason))]
+        return judgement
+    }
+
+    /// Nil if it is neither address.
+    private func isSpamAddress(_ recipient: Mailbox) -> Bool? {
+        guard filter.learning.hasReportAddress.load(ordering: .acquiring) else { return nil }
+        let (settings, text) = (filter.learning.settings, recipient.description.lowercased())
+        if text == settings.spamAddress?.description.lowercased() { return true }
+        return text == settings.goodAddress?.description.lowercased() ? false : nil
+    }
+}

@@ -1,0 +1,56 @@
+/// What one sender did in some span of time. Members send it to each other as JSON.
+package struct Activity: Sendable, Equatable, Codable {
+    /// Different values that a set keeps.
+    package static let distinctMost = 64
+    private static let countHighest = 1 << 40
+
+    package var messages = 0
+    package var recipients = 0
+    /// Those that the author has not written to recently.
+    package var newRecipients = 0
+    /// Those of mail that says that it is a newsletter or comes from a list.
+    package var bulkRecipients = 0
+    /// Refused here, or by their own server, because they do not exist.
+    package var unknownRecipients = 0
+    /// Messages that would be tagged if they came from outside.
+    package var spam = 0
+    /// Of those, the ones that the filter did not pass on.
+    package var stopped = 0
+    package var viruses = 0
+    package var traps = 0
+    /// Hashes, by `hash(_:)`.
+    package var helloNames: Set<UInt32> = []
+    package var senderDomains: Set<UInt32> = []
+    package var networks: Set<UInt32> = []
+    /// ISO 3166 codes.
+    package var countries: Set<String> = []
+
+    package init() {}
+
+    package static func hash(_ octets: some Sequence<UInt8>) -> UInt32 {
+        octets.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+    }
+
+    /// Any values are safe to add, also those of another member.
+    package mutating func add(_ other: Activity) {
+        func add(_ amount: Int, to count: inout Int) {
+            count = min(count + min(max(amount, 0), Self.countHighest), Self.countHighest)
+        }
+        func add<Value>(_ values: Set<Value>, to set: inout Set<Value>) {
+            for value in values where set.count < Self.distinctMost { set.insert(value) }
+        }
+        add(other.messages, to: &messages)
+        add(other.recipients, to: &recipients)
+        add(other.newRecipients, to: &newRecipients)
+        add(other.bulkRecipients, to: &bulkRecipients)
+        add(other.unknownRecipients, to: &unknownRecipients)
+        add(other.spam, to: &spam)
+        add(other.stopped, to: &stopped)
+        add(other.viruses, to: &viruses)
+        add(other.traps, to: &traps)
+        add(other.helloNames, to: &helloNames)
+        add(other.senderDomains, to: &senderDomains)
+        add(other.networks, to: &networks)
+        if other.countries.allSatisfy({ $0.utf8.count == 2 }) { add(other.countries, to: &countries) }
+    }
+}

@@ -1,0 +1,29 @@
+package import MailValues
+
+/// The activity of the last hour, in two halves. The older half is dropped every 30 minutes.
+package struct RecentActivity: Sendable {
+    package static let half = Duration.seconds(1800)
+
+    package private(set) var total = Activity()
+    private var newer = Activity()
+    private var newerSince: Timestamp
+
+    package init(now: Timestamp) { newerSince = now }
+
+    package mutating func add(_ activity: Activity, now: Timestamp) {
+        advance(to: now)
+        total.add(activity)
+        newer.add(activity)
+    }
+
+    package mutating func advance(to now: Timestamp) {
+        let age = now - newerSince
+        // The clock was set back.
+        if age < .zero { newerSince = now }
+        guard age >= Self.half else { return }
+        let isAdjacent = age < Self.half * 2
+        (total, newer, newerSince) = (
+            isAdjacent ? newer : Activity(), Activity(), isAdjacent ? newerSince + Self.half : now
+        )
+    }
+}

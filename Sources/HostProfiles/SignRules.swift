@@ -1,0 +1,92 @@
+/// Finds the signs of abuse in one hour of a sender. `ops/runbooks/hosts.md` has the same figures as a table.
+package struct SignRules: Sendable, Equatable {
+    /// A sender may exceed its busiest hour by this factor.
+    static let headroom = 3
+
+    /// The learned limit is never lower.
+    package var recipientsLeast = 500
+    /// Above it, mail is held whatever is usual.
+    package var recipientsMost: Int?
+
+    package init() {}
+
+    package func recipientLimit(_ usual: Habits.Peak?) -> Int {
+        Self.limit(usual?.recipients, least: recipientsLeast)
+    }
+
+    /// - Parameter isLifted: the operator has announced a mailing. Only clear abuse counts then.
+    package func signs(in hour: Activity, usual: Habits.Peak?, isLifted: Bool) -> [Sign] {
+        var signs: [Sign] = []
+        func add(_ kind: Sign.Kind, _ points: Int, _ count: Int, _ base: Int) {
+            if points > 0 { signs.append(Sign(kind: kind, points: points, count: count, base: base)) }
+        }
+        // Shares, so that one user behind a busy mail server does not stop everybody's mail.
+        let spam = isLifted ? hour.stopped : hour.spam
+        add(
+            .spam, Self.points(spam, of: hour.messages, [(3, 30, 2), (5, 40, 3), (8, 50, 4)]), spam,
+            hour.messages)
+        for (kind, count) in [(Sign.Kind.viruses, hour.viruses), (.traps, hour.traps)] where count > 0 {
+            add(
+                kind, Self.points(count, of: hour.messages, [(1, 0, 1), (1, 10, 2), (2, 10, 4)]), count,
+                hour.messages)
+        }
+        guard !isLifted else { return signs }
+        let (unknown, tried) = (hour.unknownRecipients, max(hour.recipients, hour.unknownRecipients))
+        add(
+            .unknownRecipients, Self.points(unknown, of: tried, [(15, 30, 2), (25, 50, 3), (35, 70, 4)]),
+            unknown, tried)
+        signs += volume(hour, usual)
+        // Without habits, many names are normal for a gateway that several machines share.
+        let varieties: [(Sign.Kind, Int, Int?)] = [
+            (.helloNames, hour.helloNames.count, usual?.helloNames),
+            (.senderDomains, hour.senderDomains.count, usual?.senderDomains),
+            (.networks, hour.networks.count, usual?.networks),
+        ]
+        let excesses = varieties.map { (kind: $0, count: $1, limit: Self.limit($2, least: 5)) }.filter {
+            $0.count > $0.limit
+        }
+        if let widest = excesses.max(by: { $0.count - $0.limit < $1.count - $1.limit }) {
+            add(
+                widest.kind, usual != nil && widest.count > 4 * widest.limit ? 2 : 1, widest.count,
+                widest.limit)
+        }
+        let known = usual?.countries ?? []
+        let new = hour.countries.count { !known.contains($0) }
+        add(.countries, new >= 3 ? 3 : known.isEmpty ? 0 : min(new, 1), new, known.count)
+        return signs
+    }
+
+    /// Volume alone slows a sender at most, and only one whose habits are known.
+    private func volume(_ hour: Activity, _ usual: Habits.Peak?) -> [Sign] {
+        if let recipientsMost, hour.recipients > recipientsMost {
+            return [
+                Sign(
+                    kind: .volume, points: Restriction.hold.points, count: hour.recipients,
+                    base: recipientsMost)
+            ]
+        }
+        let isNewsletter = hour.bulkRecipients * 10 >= hour.recipients * 9
+        let limit = recipientLimit(usual)
+        if hour.recipients > limit {
+            return [
+                Sign(
+                    kind: .volume, points: usual == nil || isNewsletter ? 1 : 2, count: hour.recipients,
+                    base: limit)
+            ]
+        }
+        let newLimit = Self.limit(usual?.newRecipients, least: recipientsLeast / 2)
+        guard hour.newRecipients > newLimit, !isNewsletter else { return [] }
+        return [Sign(kind: .newRecipients, points: 1, count: hour.newRecipients, base: newLimit)]
+    }
+
+    private static func limit(_ usual: Int?, least: Int) -> Int {
+        max(least, headroom * min(max(usual ?? 0, 0), 1 << 40))
+    }
+
+    /// The points of the last step whose count and share are reached.
+    private static func points(
+        _ count: Int, of whole: Int, _ steps: @autoclosure () -> [(count: Int, percent: Int, points: Int)]
+    ) -> Int {
+        count == 0 ? 0 : steps().last { count >= $0.count && count * 100 >= whole * $0.percent }?.points ?? 0
+    }
+}

@@ -1,0 +1,82 @@
+package import AdminProtocol
+package import MailValues
+
+/// One thing that a node or an operator decided about a sender. It is stored as JSON.
+package struct Ruling: Sendable, Equatable, Codable {
+    package enum Kind: String, Sendable, Codable {
+        /// A node has found signs.
+        case found
+        case isolated, released, dropped
+        /// The limits are off until `until`.
+        case lifted
+    }
+
+    package var sender: String
+    package var kind: Kind
+    package var restriction = Restriction.none
+    package var at: Moment
+    /// The node's name, or the operator.
+    package var by: String
+    /// The signs, or the operator's reason.
+    package var reasons: [String]
+    package var until: Moment?
+    /// For `found`: the time of the operator's last decision that the node knew. A later decision voids the ruling.
+    package var after: Moment?
+    /// For an operator's decision: mail that was accepted until then is deleted, also by a node that was down.
+    package var droppedUntil: Moment?
+    /// The node was in watch mode, so the ruling has no effect.
+    package var isWatched: Bool?
+
+    package init(_ sender: InsideSender, _ kind: Kind, at: Timestamp, by: String, reasons: [String]) {
+        self.sender = sender.description
+        self.kind = kind
+        self.at = Moment(at)
+        self.by = by
+        self.reasons = reasons
+    }
+
+    /// A ruling replaces the earlier one with the same slot. Each restriction has its own, so that a milder ruling of
+    /// another node cannot replace a stricter one.
+    package var slot: String {
+        kind == .found
+            ? restriction.rawValue + (isWatched == true ? " watched" : "")
+            : kind == .lifted ? "lift" : "decision"
+    }
+}
+
+/// All rulings about one sender.
+package struct Standing: Sendable {
+    private var rulings: [String: Ruling] = [:]
+
+    package init() {}
+
+    package mutating func apply(_ ruling: Ruling) { rulings[ruling.slot] = ruling }
+
+    /// The operator's last release, drop or isolation.
+    package var decision: Ruling? { rulings["decision"] }
+
+    package var history: [Ruling] {
+        rulings.values.sorted { ($0.at, $0.restriction) < ($1.at, $1.restriction) }
+    }
+
+    package func liftedUntil(now: Timestamp) -> Moment? {
+        rulings["lift"]?.until.flatMap { $0.timestamp > now ? $0 : nil }
+    }
+
+    /// The strictest ruling in force. Those of watch mode count only if `includingWatched`.
+    package func current(now: Timestamp, includingWatched: Bool = false) -> Ruling? {
+        let decision = decision
+        if decision?.kind == .isolated { return decision }
+        let lifted = liftedUntil(now: now) == nil ? nil : rulings["lift"]?.at
+        let valid = rulings.values.filter { ruling in
+            guard ruling.kind == .found, ruling.after == decision?.at else { return false }
+            // A lift ends what would end by itself.
+            return ruling.until.map {
+                $0.timestamp > now && ruling.at > lifted ?? Moment(Timestamp(seconds: 0))
+            } ?? true
+        }
+        let real = valid.filter { $0.isWatched != true }.max { $0.restriction < $1.restriction }
+        guard includingWatched, real?.restriction ?? .none < .hold else { return real }
+        return valid.max { $0.restriction < $1.restriction }
+    }
+}

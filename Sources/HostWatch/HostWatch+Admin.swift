@@ -1,0 +1,190 @@
+package import AdminProtocol
+import ClusterSharing
+import FilterValues
+import HostProfiles
+import HostSystem
+import MailValues
+import NodeConfiguration
+import QueueEngine
+import Synchronization
+
+/// `/v1/hosts/…`
+extension HostWatch {
+    static let liftLongest = Span(seconds: 31 * 86_400)
+    /// A member reads its whole queue for these calls.
+    private static let callTimeout = Duration.seconds(45)
+    private static let (reportCall, settleCall) = ("hosts/report", "hosts/settle")
+
+    package var operations: [AdminOperation] {
+        let changes: [(String, Ruling.Kind)] = [
+            ("release", .released), ("drop", .dropped), ("isolate", .isolated), ("lift", .lifted),
+        ]
+        return [
+            AdminOperation(.get, "hosts") {
+                .json(
+                    self.list(limit: $0.parameter("limit").flatMap { Int($0) } ?? AdminAPI.pageLimitDefault))
+            },
+            AdminOperation(.get, "hosts/profile") {
+                .json(self.row(of: try Self.sender($0.parameter("sender"))))
+            },
+            AdminOperation(.get, "hosts/report") {
+                .json(try await self.report(on: Self.sender($0.parameter("sender"))))
+            },
+        ]
+            + changes.map { verb, kind in
+                AdminOperation(.post, "hosts/" + verb) { request in
+                    var change = try await request.body(HostChange.self)
+                    change.reason = try request.checkedReason(change.reason)
+                    return .json(try await self.decide(kind, change, by: request.caller.recordName))
+                }
+            }
+    }
+
+    func answerCalls() {
+        seams.cluster.answer(Self.reportCall, to: String.self) { [weak self] in
+            try await self?.ownReport(on: Self.sender($0))
+        }
+        seams.cluster.answer(Self.settleCall, to: Ruling.self) { [weak self] ruling -> Settled in
+            guard let self, let sender = InsideSender(ruling.sender) else { return Settled() }
+            // The table's copy may still be on its way.
+            if state.withLock({ $0.standings[sender]?.decision.map { $0.at < ruling.at } ?? true }) {
+                apply(ruling)
+            }
+            await settle()
+            return state.withLock { $0.settled[sender] } ?? Settled()
+        }
+    }
+
+    private static func sender(_ text: String?) throws(AdminProblem) -> InsideSender {
+        guard let sender = text.flatMap(InsideSender.init) else {
+            throw AdminProblem(.badRequest, "expected an IP address or `account NAME`")
+        }
+        return sender
+    }
+
+    func list(limit: Int) -> HostList {
+        let now = seams.clock()
+        let (mode, ranked) = state.withLock { state in
+            let senders = Set(state.profiles.keys).union(
+                state.standings.filter {
+                    $0.value.current(now: now, includingWatched: true) != nil
+                        || $0.value.liftedUntil(now: now) != nil
+                }.keys)
+            return (
+                state.plan.settings.mode,
+                senders.map {
+                    (
+                        $0,
+                        state.standings[$0]?.current(now: now, includingWatched: true)?.restriction.points
+                            ?? 0, state.profiles[$0]?.recent.total.recipients ?? 0
+                    )
+                }
+            )
+        }
+        return HostList(
+            mode: mode.rawValue,
+            hosts: ranked.sorted { ($0.1, $0.2) > ($1.1, $1.2) }.prefix(max(limit, 0)).map { row(of: $0.0) })
+    }
+
+    func row(of sender: InsideSender) -> HostRow {
+        let now = seams.clock()
+        var row = HostRow(sender)
+        row.usual = habits(of: sender)?.usual(now: now)
+        return state.withLock { [row] state in
+            var row = row
+            state.profiles[sender]?.recent.advance(to: now)
+            row.lastHour = state.profiles[sender]?.recent.total ?? Activity()
+            row.recipientLimit = state.plan.settings.rules.recipientLimit(row.usual)
+            row.liftedUntil = state.standings[sender]?.liftedUntil(now: now)
+            guard let ruling = state.standings[sender]?.current(now: now, includingWatched: true) else {
+                return row
+            }
+            (row.restriction, row.isWatched, row.since, row.reasons) = (
+                ruling.restriction, ruling.isWatched == true, ruling.at, ruling.reasons
+            )
+            return row
+        }
+    }
+
+    func report(on sender: InsideSender) async throws(AdminProblem) -> HostReport {
+        var report = HostReport(
+            row(of: sender), history: state.withLock { $0.standings[sender]?.history } ?? [])
+        guard !report.history.isEmpty || report.host.lastHour != Activity() || habits(of: sender) != nil
+        else {
+            throw AdminProblem(
+                .notFound, "no mail from \(sender) is known",
+                advice: "`chappe host top` lists the clients that may relay and are active")
+        }
+        let all = await seams.cluster.askAll(
+            Self.reportCall, sender.description, for: HostReport.Node.self, timeout: Self.callTimeout)
+        report.unanswered = all.unanswered
+        report.nodes = all.answers.map { name, answer in
+            var node = answer
+            node.name = name
+            return node
+        }
+        return report
+    }
+
+    private func ownReport(on sender: InsideSender) async throws -> HostReport.Node {
+        let now = seams.clock()
+        var (node, isHeld) = state.withLock {
+            ($0.profiles[sender]?.report ?? HostReport.Node(), $0.restriction(of: sender, now: now) >= .hold)
+        }
+        guard isHeld else { return node }
+        node.held = try await withTaskExecutorPreference(DiskExecutor.shared) {
+            try queued(of: [sender]) { $0.holds.contains(where: \.isBySender) }[sender]?.count ?? 0
+        }
+        return node
+    }
+
+    func decide(
+        _ kind: Ruling.Kind, _ change: HostChange, by: String
+    ) async throws(AdminProblem) -> HostChangeAnswer {
+        let (sender, now) = (try Self.sender(change.sender), seams.clock())
+        let (standing, isOwn) = state.withLock { state in
+            guard case .host(let address) = sender else { return (state.standings[sender], true) }
+            return (
+                state.standings[sender],
+                state.plan.relayNetworks.contains(address) || state.profiles[sender] != nil
+            )
+        }
+        guard isOwn || standing != nil else {
+            throw AdminProblem(
+                .refused, "\(sender) is not in `relay.networks`",
+                advice: "for other hosts, use `chappe host block`")
+        }
+        // Later than the last decision, also if that came from a clock that is ahead.
+        let time = max(now, standing?.decision.map { $0.at.timestamp + .milliseconds(1) } ?? now)
+        var ruling = Ruling(sender, kind, at: time, by: by, reasons: [change.reason])
+        ruling.droppedUntil = kind == .dropped ? ruling.at : standing?.decision?.droppedUntil
+        switch kind {
+        case .isolated: ruling.restriction = .isolate
+        case .lifted:
+            guard let seconds = change.seconds, (0...Self.liftLongest.seconds).contains(seconds) else {
+                throw AdminProblem(.badRequest, "limits can be lifted for \(Self.liftLongest) at most")
+            }
+            ruling.until = Moment(now + .seconds(seconds))
+        case .dropped where standing?.current(now: now)?.restriction ?? .none < .hold:
+            throw AdminProblem(.refused, "\(sender) is neither held nor isolated, so nothing was deleted")
+        case .dropped, .released, .found: break
+        }
+        publish(ruling)
+        record(ruling)
+        if let error = await rulings.flush() {
+            throw AdminProblem(
+                .unavailable, "the decision applies, but cannot be stored: \(error)",
+                advice: "see `chappe status`")
+        }
+        var answer = HostChangeAnswer()
+        guard kind != .lifted else { return answer }
+        let all = await seams.cluster.askAll(
+            Self.settleCall, ruling, for: Settled.self, timeout: Self.callTimeout)
+        answer.unanswered = all.unanswered
+        for (name, settled) in all.answers {
+            answer.messages[name] = min(settled.changed, 1 << 40)
+            answer.stillHeld += min(max(settled.stillHeld, 0), 1 << 40)
+        }
+        return answer
+    }
+}

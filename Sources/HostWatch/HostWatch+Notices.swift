@@ -1,0 +1,94 @@
+import AdminProtocol
+import Delivery
+import FilterValues
+import HostProfiles
+import Intake
+import MailValues
+import NodeConfiguration
+import Synchronization
+import Telemetry
+
+/// The mail to the administrator and to the owner. Of the members that made a ruling, the one whose copy won sends it.
+extension HostWatch {
+    /// Abuse goes through all steps within seconds, and should cause one notice.
+    private static let noticeDelay = Duration.seconds(2)
+    /// In one round. `chappe status` reports all senders.
+    private static let noticesMost = 20
+
+    func announce() async {
+        try? await Task.sleep(for: Self.noticeDelay)
+        await sendNotices()
+    }
+
+    func sendNotices() async {
+        let (now, own) = (seams.clock(), seams.cluster.ownMember.name)
+        let (senders, plan, dispatcher) = state.withLock { state in
+            (
+                exchange(&state.unannounced, with: []).filter {
+                    state.ruling(about: $0, now: now)?.by == own
+                }, state.plan, state.dispatcher
+            )
+        }
+        var random = SystemRandomNumberGenerator()
+        let ids = QueueIDSource(using: &random)
+        for sender in senders.prefix(Self.noticesMost) {
+            guard let report = try? await report(on: sender),
+                let administrator = plan.settings.administrator ?? plan.postmaster
+            else { continue }
+            var notices = [(administrator, report.lines + Self.advice(report.host))]
+            if report.host.restriction >= .hold, let owner = plan.owner(of: sender), owner != administrator {
+                notices.append(
+                    (owner, Self.explanation(report.host, postmaster: plan.postmaster ?? administrator)))
+            }
+            for (recipient, lines) in notices {
+                // If the store cannot write, `chappe status` reports both that and the sender.
+                try? await dispatcher?.sendNotice(
+                    to: recipient, subject: "Mail from \(sender) is \(report.host.stateText)", lines: lines,
+                    id: ids.next(at: now))
+            }
+        }
+    }
+
+    private static func advice(_ host: HostRow) -> [String] {
+        let held = [
+            "If the mail is good:      chappe host release \(host.sender) --for 1d",
+            "After you have fixed it:  chappe host release \(host.sender) --drop",
+        ]
+        let other = [
+            "If this is expected:  chappe host lift \(host.sender)",
+            "If it is abuse:       chappe host isolate \(host.sender) --reason TEXT",
+        ]
+        return [""] + (host.restriction >= .hold ? held : other)
+    }
+
+    /// It quotes no message, because the abuser may read it too.
+    private static func explanation(_ host: HostRow, postmaster: Mailbox) -> [String] {
+        [
+            "The mail system has stopped the mail from \(host.sender), because somebody",
+            "else may be using it to send spam:", "",
+        ]
+            + host.reasons.map { "  " + $0 } + [
+                "", "Nothing is lost. You still receive mail, and you can still write to",
+                "\(postmaster), who can release your mail.", "",
+                "If you did not send these messages, change your password and have your",
+                "computer checked. This notice never asks you for a password.",
+            ]
+    }
+}
+
+extension HostWatch.Plan {
+    fileprivate func owner(of sender: InsideSender) -> Mailbox? {
+        switch sender {
+        case .host(let address):
+            return settings.hostOwners.filter { $0.key.contains(address) }.max {
+                $0.key.prefixLength < $1.key.prefixLength
+            }?.value
+        case .account(let name):
+            let parts = name.split(separator: "@")
+            let isAddress =
+                parts.count == 2 && name.utf8.allSatisfy { $0 > 0x20 && !"<>\"(),;:\\".utf8.contains($0) }
+            return settings.accountOwners[name]
+                ?? (isAddress ? Mailbox(localPart: String(parts[0]), domain: Domain(parts[1])) : nil)
+        }
+    }
+}

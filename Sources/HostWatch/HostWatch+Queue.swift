@@ -1,0 +1,151 @@
+import AdminProtocol
+import ClusterSharing
+import Delivery
+import HostProfiles
+import HostSystem
+import Intake
+package import MailValues
+import NodeConfiguration
+package import QueueEngine
+import Synchronization
+
+/// What the rulings mean for new mail.
+extension HostWatch: SenderWatch {
+    package var restrictsAnybody: Bool { hasRestrictions.load(ordering: .acquiring) }
+
+    package func delay(for client: IPAddress, account: String?) -> Duration? {
+        let (sender, now) = (account.map(InsideSender.account) ?? .host(client), seams.clock())
+        return state.withLock { state in
+            guard state.restriction(of: sender, now: now) == .slow else { return nil }
+            let rate = state.plan.settings.slowPerMinute
+            return state.profiles[sender]?.nextDelay(perMinute: rate, now: now)
+        }
+    }
+
+    package func defers(_ client: IPAddress, account: String?) -> Bool {
+        let (sender, now) = (account.map(InsideSender.account) ?? .host(client), seams.clock())
+        return state.withLock { state in
+            guard state.restriction(of: sender, now: now) == .isolate else { return false }
+            state.profiles[sender, default: Profile(usual: nil, now: now)].report.deferred += 1
+            return true
+        }
+    }
+
+    package func hold(for client: IPAddress, account: String?, since: Timestamp) -> Envelope.Hold? {
+        let (sender, now) = (account.map(InsideSender.account) ?? .host(client), seams.clock())
+        guard let ruling = state.withLock({ $0.ruling(about: sender, now: now) }), ruling.restriction >= .hold
+        else { return nil }
+        return Envelope.Hold(
+            by: sender.holdOwner, reason: ruling.reasons.joined(separator: "; "), since: since)
+    }
+}
+
+/// What they mean for queued mail. Each member brings its own queue into line, also after it was down.
+extension HostWatch {
+    struct Settled: Codable, Sendable {
+        var changed = 0
+        var stillHeld = 0
+    }
+
+    /// The clocks of the members differ a little.
+    private static let dropSlack = Duration.seconds(1)
+    /// A member that was down for longer is removed from the cluster.
+    private static let decisionsMatterFor = Duration.seconds(30 * 86_400)
+
+    /// Returns when the queue follows all earlier rulings, as far as it can be read.
+    func settle() async {
+        await lastSettling.withLock { last in
+            let task = Task(executorPreference: DiskExecutor.shared) { [last] in
+                await last?.value
+                await self.settleOnce()
+            }
+            last = task
+            return task
+        }.value
+    }
+
+    private func settleOnce() async {
+        let (rounds, dispatcher) = state.withLock { (exchange(&$0.unsettled, with: [:]), $0.dispatcher) }
+        guard !rounds.isEmpty, let dispatcher else { return }
+        var again = rounds
+        if dispatcher.isRebuilt, let busy = try? await settle(Set(rounds.keys), dispatcher) {
+            again = rounds.filter { $0.value > 1 || busy.contains($0.key) }.mapValues { _ in 1 }
+        }
+        guard !again.isEmpty else { return }
+        state.withLock { [again] in $0.unsettled.merge(again, uniquingKeysWith: max) }
+        settling.request()
+    }
+
+    /// Returns the senders with messages that were busy.
+    private func settle(
+        _ senders: Set<InsideSender>, _ dispatcher: Dispatcher
+    ) async throws -> Set<InsideSender> {
+        let now = seams.clock()
+        let senders = state.withLock { state in
+            senders.filter {
+                state.restriction(of: $0, now: now) >= .hold
+                    || state.standings[$0]?.decision.map { now - $0.at.timestamp < Self.decisionsMatterFor }
+                        == true
+            }
+        }
+        var busy: Set<InsideSender> = []
+        for (sender, ids) in try queued(of: senders) {
+            let (ruling, decision, postmaster) = state.withLock {
+                ($0.ruling(about: sender, now: now), $0.standings[sender]?.decision, $0.plan.postmaster)
+            }
+            func carryOut(
+                _ operation: QueueOperation, _ ruling: Ruling, where fits: (Envelope) -> Bool
+            ) async throws {
+                let who = ruling.kind == .found ? "" : " (\(ruling.by))"
+                let order = OperationOrder(
+                    operation, by: sender.holdOwner, reason: ruling.reasons.joined(separator: "; ") + who)
+                let report = try await dispatcher.carryOut(order, on: .ids(ids)) { item in
+                    fits(item.envelope)
+                        && (operation == .release
+                            || item.envelope.recipients.contains { $0.mailbox != postmaster })
+                }
+                state.withLock {
+                    $0.settled[sender, default: Settled()].changed += report.changed
+                    $0.settled[sender, default: Settled()].stillHeld += report.stillHeld
+                }
+                if report.busy > 0 { busy.insert(sender) }
+            }
+            let dropped = decision?.droppedUntil.map { $0.timestamp + Self.dropSlack }
+            func isDropped(_ envelope: Envelope) -> Bool {
+                guard let dropped else { return false }
+                return envelope.acceptedAt
+                    <= (envelope.holds.contains(where: \.isBySender) ? dropped : dropped - Self.dropSlack * 2)
+            }
+            if let decision, dropped != nil { try await carryOut(.delete, decision, where: isDropped) }
+            if let ruling, ruling.restriction >= .hold {
+                try await carryOut(.hold, ruling) { _ in true }
+            } else if let decision,
+                state.withLock({ $0.standings[sender]?.current(now: now)?.restriction ?? .none }) < .hold
+            {
+                try await carryOut(.release, decision) { !isDropped($0) }
+            }
+        }
+        return busy
+    }
+
+    /// Reads the whole queue.
+    func queued(
+        of senders: Set<InsideSender>, where fits: (Envelope) -> Bool = { _ in true }
+    ) throws -> [InsideSender: [QueueID]] {
+        guard !senders.isEmpty else { return [:] }
+        var found: [InsideSender: [QueueID]] = [:]
+        try seams.store.scan { envelope in
+            if let sender = InsideSender(client: envelope.origin.client, account: envelope.origin.account),
+                senders.contains(sender), fits(envelope)
+            {
+                found[sender, default: []].append(envelope.id)
+            }
+            return true
+        }
+        return found
+    }
+}
+
+extension InsideSender {
+    var holdOwner: String { Envelope.Hold.senderPrefix + description }
+}

@@ -1,0 +1,211 @@
+import AdminProtocol
+import ClusterSharing
+package import Delivery
+import FilterService
+package import FilterValues
+import Foundation
+import HostProfiles
+package import MailValues
+import NodeConfiguration
+package import QueueEngine
+import Synchronization
+package import Telemetry
+
+/// Watches what our own hosts and accounts send through all members, and restricts those that are abused.
+///
+/// Each member sends its counts to the others, so each can judge the whole. Rulings and habits are in replicated tables.
+package final class HostWatch: Sendable {
+    package struct Seams: Sendable {
+        var cluster: any ClusterAccess
+        var store: any QueueStore
+        var events: any EventSink
+        var clock: @Sendable () -> Timestamp
+
+        package init(
+            cluster: any ClusterAccess, store: any QueueStore, events: any EventSink,
+            clock: @escaping @Sendable () -> Timestamp
+        ) {
+            (self.cluster, self.store, self.events, self.clock) = (cluster, store, events, clock)
+        }
+    }
+
+    struct Plan {
+        var settings = HostConfiguration()
+        var spamPoints = 5.0
+        var traps: Set<String> = []
+        var postmaster: Mailbox?
+        var relayNetworks = NetworkSet()
+        var countries: CountryDatabase?
+        var countryProblem: String?
+    }
+
+    struct State {
+        var plan = Plan()
+        var profiles: [InsideSender: Profile] = [:]
+        var standings: [InsideSender: Standing] = [:]
+        var unsent: [InsideSender: Activity] = [:]
+        /// Senders whose queued mail may have to be held, released or deleted, with the rounds that remain.
+        var unsettled: [InsideSender: Int] = [:]
+        /// What that has changed here since the operator's last decision.
+        var settled: [InsideSender: Settled] = [:]
+        var unannounced: Set<InsideSender> = []
+        var dispatcher: Dispatcher?
+    }
+
+    /// Senders that were active in the last hour. Further ones are not watched.
+    static let profilesMost = 100_000
+    static let rulingsMost = 30_000
+    private static let learnInterval = Duration.seconds(300)
+
+    let seams: Seams
+    let state = Mutex(State())
+    let rulings: ReplicatedTable
+    let habits: ReplicatedTable
+    let counts: Broadcast
+    let hasRestrictions = Atomic(false)
+    let (sending, settling, announcing) = (Wakeup(), Wakeup(), Wakeup())
+    let lastSettling = Mutex<Task<Void, Never>?>(nil)
+
+    package init(_ seams: Seams, metrics: MetricRegistry) {
+        self.seams = seams
+        rulings = ReplicatedTable(
+            "host-rulings", capacity: Self.rulingsMost, cluster: seams.cluster, store: seams.store,
+            clock: seams.clock)
+        habits = ReplicatedTable(
+            "host-habits", capacity: Self.profilesMost, cluster: seams.cluster, store: seams.store,
+            clock: seams.clock)
+        counts = Broadcast("hosts/counts", cluster: seams.cluster)
+        rulings.watch { [weak self] records in
+            for ruling in records.compactMap({ Self.decoded(Ruling.self, $0.value) }) { self?.apply(ruling) }
+        }
+        counts.receive { [weak self] in self?.receive(counts: $0) }
+        answerCalls()
+        metrics.gauge(
+            "chappe_hosts_held", "Own hosts and accounts that are held or isolated, in the whole cluster."
+        ) { [weak self] in
+            Double(self?.restricted.count { $0.restriction >= .hold && $0.isWatched != true } ?? 0)
+        }
+    }
+
+    /// The dispatcher reports to the watch, so it is made later.
+    package func attach(_ dispatcher: Dispatcher) { state.withLock { $0.dispatcher = dispatcher } }
+
+    /// Reads the stored rulings. Call it before the node accepts mail.
+    package func load() async { await rulings.load() }
+
+    package func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.rulings.run(comparingEvery: .seconds(5)) }
+            group.addTask { await self.habits.run(comparingEvery: .seconds(300)) }
+            group.addTask { await self.sending.run(pause: .milliseconds(100)) { self.sendCounts() } }
+            group.addTask { await self.settling.run(pause: .seconds(1)) { await self.settle() } }
+            group.addTask { await self.announcing.run(pause: .zero) { await self.announce() } }
+            while !Task.isCancelled {
+                try? await Task.sleep(for: Self.learnInterval)
+                learn()
+            }
+        }
+        await habits.flush()
+    }
+
+    /// The rulings in force, strictest first.
+    var restricted: [Ruling] {
+        let now = seams.clock()
+        return state.withLock {
+            $0.standings.values.compactMap { $0.current(now: now, includingWatched: true) }
+        }
+        .sorted { ($1.restriction, $0.sender) < ($0.restriction, $1.sender) }
+    }
+
+    func publish(_ ruling: Ruling) {
+        rulings.set(Self.encoded(ruling), for: TableRecord.key(for: "\(ruling.slot) \(ruling.sender)"))
+    }
+
+    func apply(_ ruling: Ruling) {
+        guard let sender = InsideSender(ruling.sender) else { return }
+        let now = seams.clock()
+        state.withLock { state in
+            let isNewDecision =
+                ruling.slot == "decision" && state.standings[sender]?.decision?.at != ruling.at
+            state.standings[sender, default: Standing()].apply(ruling)
+            if isNewDecision {
+                state.settled[sender] = nil
+                // The operator has seen the signs, so they must not count again.
+                if ruling.kind != .isolated {
+                    state.profiles[sender]?.recent = RecentActivity(now: now)
+                    state.unsent[sender] = nil
+                }
+            }
+            // A second round finds the messages that were being stored or delivered.
+            if isNewDecision || ruling.restriction >= .hold { state.unsettled[sender] = 2 }
+            if state.restriction(of: sender, now: now) >= .slow {
+                hasRestrictions.store(true, ordering: .releasing)
+            }
+        }
+        settling.request()
+    }
+
+    /// Records the habits of the senders that behave, and forgets the idle ones.
+    func learn() {
+        let now = seams.clock()
+        for sender in state.withLock({ Array($0.profiles.keys) }) {
+            let before = habits(of: sender)
+            var after = before ?? Habits(now: now)
+            state.withLock { state in
+                state.profiles[sender]?.recent.advance(to: now)
+                guard let profile = state.profiles[sender] else { return }
+                let isHeld =
+                    state.standings[sender]?.current(now: now, includingWatched: true)?.restriction ?? .none
+                    >= .hold
+                if isHeld || state.signs(of: sender, now: now).contains(where: \.isAbuse) {
+                    after.forgetToday(now: now)
+                } else if profile.recent.total.messages > 0 {
+                    after.learn(profile.recent.total, now: now)
+                }
+                state.profiles[sender]?.usual = after.usual(now: now)
+                if !isHeld, now - profile.lastActive > RecentActivity.half * 2 {
+                    state.profiles[sender] = nil
+                }
+            }
+            if after != before ?? Habits(now: now) {
+                habits.set(Self.encoded(after), for: TableRecord.key(for: sender.description))
+            }
+        }
+        state.withLock { state in
+            hasRestrictions.store(
+                state.standings.keys.contains { state.restriction(of: $0, now: now) >= .slow },
+                ordering: .releasing)
+        }
+    }
+
+    func habits(of sender: InsideSender) -> Habits? {
+        habits[TableRecord.key(for: sender.description)].flatMap { Self.decoded(Habits.self, $0.value) }
+    }
+
+    static func encoded(_ value: some Encodable) -> [UInt8] {
+        Array((try? JSONEncoder().encode(value)) ?? Data())
+    }
+
+    static func decoded<Value: Decodable>(_ type: Value.Type, _ octets: [UInt8]) -> Value? {
+        try? JSONDecoder().decode(type, from: Data(octets))
+    }
+}
+
+extension HostWatch.State {
+    /// The ruling that applies on this node. An operator's isolation applies in every mode.
+    func ruling(about sender: InsideSender, now: Timestamp) -> Ruling? {
+        guard let ruling = standings[sender]?.current(now: now) else { return nil }
+        return ruling.kind == .isolated || plan.settings.mode == .on ? ruling : nil
+    }
+
+    func restriction(of sender: InsideSender, now: Timestamp) -> Restriction {
+        ruling(about: sender, now: now)?.restriction ?? .none
+    }
+
+    func signs(of sender: InsideSender, now: Timestamp) -> [Sign] {
+        guard let profile = profiles[sender] else { return [] }
+        return plan.settings.rules.signs(
+            in: profile.recent.total, usual: profile.usual,
+            isLifted: standings[sender]?.liftedUntil(now: now) != nil)
+    }
+}

@@ -1,0 +1,40 @@
+import HostProfiles
+import MailValues
+
+/// What this node keeps in memory about one active sender.
+struct Profile {
+    /// Of the first suspicious messages, and of the latest, a report shows this many each.
+    static let samplesMost = 5
+    /// A slowed sender may send this many messages at once.
+    static let burst = 40.0
+    /// Far below the 5 minutes that a client waits for the reply to MAIL.
+    static let delayLongest = Duration.seconds(30)
+
+    /// Of the whole cluster.
+    var recent: RecentActivity
+    var usual: Habits.Peak?
+    var lastActive: Timestamp
+    /// This node's part of a report.
+    var report = HostReport.Node()
+    /// When the messages of a slowed sender so far would have been sent at the slow rate.
+    private var slowedUntil: Timestamp?
+
+    init(usual: Habits.Peak?, now: Timestamp) {
+        recent = RecentActivity(now: now)
+        self.usual = usual
+        lastActive = now
+    }
+
+    mutating func add(_ message: HostReport.Message) {
+        if report.messages.count >= 2 * Self.samplesMost { report.messages.remove(at: Self.samplesMost) }
+        report.messages.append(message)
+    }
+
+    mutating func nextDelay(perMinute: Int, now: Timestamp) -> Duration? {
+        let interval = Duration.seconds(60) / perMinute
+        let backlog = min(
+            max((slowedUntil ?? now) - now, .zero) + interval, interval * Self.burst + Self.delayLongest)
+        slowedUntil = now + backlog
+        return backlog > interval * Self.burst ? backlog - interval * Self.burst : nil
+    }
+}

@@ -1,0 +1,173 @@
+import AdminProtocol
+import Cryptography
+import FilterPolicy
+import FilterService
+import FilterValues
+import Foundation
+import HTTPMessages
+import MailValues
+import MessageAnalysis
+import MessageFormat
+import NeighbourProtocols
+import NodeConfiguration
+
+/// rspamd's HTTP protocol. The fields `File`, `Path` and `Shm` are ignored, because they would let a client read files.
+extension FilterServer {
+    func serveHTTP(_ socket: PeerSocket, name: String) async throws(NeighbourFailure) {
+        var reader = HTTPReader(bodyOctetsMost: plan.messageOctets)
+        var isLast = false
+        while !isLast {
+            isLast = try await socket.within(Self.timeouts.request) { () async throws(NeighbourFailure) in
+                let (reply, isLast): (HTTPReply, Bool)
+                do throws(RequestError) {
+                    guard let (head, body) = try await Self.request(from: socket, &reader) else {
+                        return true
+                    }
+                    (reply, isLast) = (
+                        try await answer(head, body, name: name),
+                        head.isLast || head.fields["connection"]?.lowercased() != "keep-alive"
+                    )
+                } catch {
+                    (reply, isLast) = (Self.json(["error": error.description], status: error.status), true)
+                }
+                try await socket.write(reply.octets(isLast: isLast))
+                return isLast
+            }
+        }
+    }
+
+    private static func request(
+        from socket: PeerSocket, _ reader: inout HTTPReader
+    ) async throws(RequestError) -> (HTTPHead, [UInt8])? {
+        var head: HTTPHead?
+        while true {  // ends: with the connection
+            if head == nil {
+                head = try reader.head()
+                if head?.fields["expect"]?.lowercased() == "100-continue" {
+                    try? await socket.write(Array("HTTP/1.1 100 Continue\r\n\r\n".utf8))
+                }
+            }
+            if let head, let body = try reader.body() { return (head, body) }
+            guard let octets = await socket.read() else { return nil }
+            reader.take(octets)
+        }
+    }
+
+    private func answer(
+        _ head: HTTPHead, _ body: [UInt8], name: String
+    ) async throws(RequestError) -> HTTPReply {
+        let path = head.path.lowercased()
+        if path == "/ping" { return HTTPReply(type: "text/plain", body: Array("pong\r\n".utf8)) }
+        guard ["/checkv2", "/learnspam", "/learnham"].contains(path) else {
+            throw RequestError(404, "the paths here are /checkv2, /learnspam, /learnham and /ping")
+        }
+        // A page in a browser on this machine must not be able to teach the filter.
+        guard head.fields["origin"] == nil else {
+            throw RequestError(403, "requests from web pages are refused")
+        }
+        guard !body.isEmpty else {
+            throw RequestError(400, "send the message as the body; File, Path and Shm are ignored")
+        }
+        var message = body
+        if head.fields["compression"] ?? head.fields["content-encoding"] ?? "identity" != "identity" {
+            do { message = try Decompression.zstd(body, octetsMost: plan.messageOctets) } catch {
+                throw RequestError(400, error.description)
+            }
+        }
+        guard path != "/checkv2" else {
+            return await check(MessageOctets(saved: message), head.fields, name: name)
+        }
+        if let password = plan.settings.password,
+            !isEqualInConstantTime(
+                SHA256.digest(of: password), SHA256.digest(of: Array((head.fields["password"] ?? "").utf8)))
+        {
+            throw RequestError(403, "the password is wrong")
+        }
+        do throws(AdminProblem) {
+            let by = name + (head.fields["deliver-to"].map { " for \($0)" } ?? "")
+            try await filter.teach([try filter.lesson(from: message, isSpam: path == "/learnspam", by: by)])
+        } catch { throw RequestError(error.code == .badRequest ? 400 : 503, error.description) }
+        return Self.json(["success": true])
+    }
+
+    private func check(_ octets: MessageOctets, _ fields: [String: String], name: String) async -> HTTPReply {
+        let recipients = (fields["rcpt"] ?? fields["deliver-to"] ?? "").split { $0 == "," || $0 == " " }.map(
+            String.init)
+        var context = context(
+            client: fields["ip"].flatMap { IPAddress($0) },
+            account: fields["user"].flatMap { $0.isEmpty ? nil : $0 }, sender: fields["from"],
+            recipients: recipients)
+        context.helloName = fields["helo"]
+        if let host = fields["hostname"], !host.isEmpty, host != "unknown", host.first != "[" {
+            context.reverseName = .confirmed(host.lowercased())
+        }
+        let verdict = await filter.verdict(
+            forNeighbour: octets, context,
+            askedBy: name + (fields["queue-id"].map { ", queue id \($0)" } ?? ""))
+        return Self.json(CheckAnswer(verdict, MessageView(octets)))
+    }
+
+    private static func json(_ value: some Encodable, status: Int = 200) -> HTTPReply {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return HTTPReply(status, body: Array((try? encoder.encode(value)) ?? Data()))
+    }
+}
+
+/// The answer to `/checkv2`.
+private struct CheckAnswer: Encodable {
+    struct Symbol: Encodable {
+        var name: String
+        var score: Double
+        var options: [String]
+    }
+
+    struct Header: Encodable {
+        var value: String
+        var order = 0
+    }
+
+    struct Milter: Encodable {
+        enum CodingKeys: String, CodingKey { case added = "add_headers", removed = "remove_headers" }
+        var added: [String: Header] = [:]
+        var removed: [String: Int]
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case score, action, symbols, messages, milter
+        case isSkipped = "is_skipped", required = "required_score", messageID = "message-id"
+    }
+
+    var isSkipped = false
+    var score: Double
+    var required: Double
+    var action: String
+    var symbols: [String: Symbol] = [:]
+    var messages: [String: String] = [:]
+    var messageID: String
+    var milter = Milter(removed: Dictionary(uniqueKeysWithValues: HeaderRules.spamFields.map { ($0, 0) }))
+
+    init(_ verdict: NeighbourVerdict, _ view: MessageView) {
+        (score, required) = (verdict.sheet.score, verdict.required)
+        messageID = view.field("message-id").flatMap { messageIDText($0.raw) } ?? "undef"
+        messages["smtp_message"] = verdict.refusal?.text
+        // rspamd has no hold. What must not be delivered is refused, so that its sender learns of it.
+        action =
+            switch verdict.action {
+            case .accept: "no action"
+            case .tag, .quarantine: "add header"
+            case .greylist, .tempfail: "soft reject"
+            case .hold, .reject, .discard: "reject"
+            }
+        for line in verdict.sheet.lines {
+            symbols[line.finding.name] = Symbol(
+                name: line.finding.name, score: line.points, options: [ScoreSheet.cut(line.finding.evidence)])
+        }
+        for field in verdict.fields.map(\.octets) {
+            let name = field.prefix { $0 != 0x3A }
+            let value = field.dropFirst(name.count + 2).dropLast(2).filter { $0 != 0x0D }
+            milter.added[String(decoding: name, as: UTF8.self)] = Header(
+                value: String(decoding: value, as: UTF8.self))
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package import FilterValues
+package import MailValues
+import SpamModel
+
+/// What the filter learns from its users.
+package struct LearningConfiguration: Sendable, Equatable {
+    package static let correspondent = FindingKind(
+        "known.correspondent", weight: -5, cause: "known",
+        summary: "The recipient has written to the authenticated author")
+    package static let address = FindingKind(
+        "known.address", weight: -2.5, cause: "known",
+        summary: "Somebody here has written to the authenticated author")
+
+    package var mode = CheckMode.on
+    package var learnsFromAnswers = true
+    package var learnsFromReleases = true
+    package var recentMessages = 10_000
+    package var spamAddress: Mailbox?
+    package var goodAddress: Mailbox?
+
+    package init() {}
+
+    package var findingKinds: [FindingKind] {
+        [LearnedModel.words, LearnedModel.spam, LearnedModel.good, Self.correspondent, Self.address]
+    }
+
+    /// The keys that this part adds to the section `filter`.
+    static var settings: SettingTable<FilterConfiguration> {
+        let table = SettingTable<Self> {
+            Setting("mode", \.mode, .choice, "on, off, or watch: show the points without counting them")
+            Setting("from-answers", \.learnsFromAnswers, .flag, "mail that a user answers is good")
+            Setting(
+                "from-releases", \.learnsFromReleases, .flag,
+                "mail that is released from the quarantine is good")
+            Setting(
+                "recent", \.recentMessages, .count(0...200_000),
+                "messages that can be taught by their id; 3 KiB each")
+            Setting(
+                "spam-address", optional: \.spamAddress, .mailbox,
+                "Your users forward spam to this address, as an attachment. The node does not pass such mail on.",
+                .example("spam@mail.example.org"))
+            Setting(
+                "ham-address", optional: \.goodAddress, .mailbox, "The same for good mail.",
+                .example("ham@mail.example.org"))
+            Setting<Self>(step: { section, learning in
+                guard learning.goodAddress != nil, learning.goodAddress == learning.spamAddress else {
+                    return
+                }
+                section.error("ham-address", "is the same as `spam-address`; use two addresses")
+            })
+        }
+        return SettingTable<FilterConfiguration> {
+            Setting(
+                "learning", section: \.learning, table,
+                "Learn from `chappe learn`, and remember who writes to whom; see runbooks/learning.md.")
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package import FilterValues
+
+/// A linear classifier that corrects the shipped model and the rules.
+///
+/// It is a function of the set of lessons, and is computed again after each change. So all members have the same, and
+/// a lesson that was undone leaves no trace. `ops/bench/learning` measures the constants.
+package struct LearnedModel: Sendable, Equatable {
+    package static let words = FindingKind(
+        "learned.words", weight: 6, cause: "learned",
+        summary: "Resembles mail that was taught; negative for good mail")
+    package static let spam = FindingKind(
+        "learned.spam", weight: 10, cause: "learned", summary: "The same message was taught as spam")
+    package static let good = FindingKind(
+        "learned.good", weight: -10, cause: "learned", summary: "The same message was taught as good mail")
+
+    /// Training moves the score of spam towards the first, and that of good mail towards the second.
+    private static let targets: (spam: Float, good: Float) = (10, -1)
+    /// How far it moves each lesson at least and at most.
+    private static let distances: ClosedRange<Float> = 2...15
+    private static let softness: Float = 0.2
+    private static let rounds = 4
+    /// Sums in this range give no points. Without it, spam that came through a mailing list would harm the list.
+    private static let neutral: ClosedRange<Float> = -1...2
+    private static let points: ClosedRange<Float> = -8...6
+    private static let slotCount = 1 << 20
+    private static let stepsPerPoint: Float = 500
+
+    private let weights: [Int16]
+    /// Whether a person called the message spam, by its identity.
+    private let taught: [UInt64: Bool]
+
+    package static let empty = LearnedModel(taught: [:], answered: [:])
+
+    /// The keys are the identities. What a person has taught overrides an answer to the same message.
+    package init(taught: [UInt64: Lesson], answered: [UInt64: Lesson]) {
+        self.taught = taught.mapValues(\.isSpam)
+        let lessons = taught.merging(answered) { first, _ in first }.sorted { $0.key < $1.key }.map(\.value)
+        weights = lessons.isEmpty ? [] : Self.trained(on: lessons)
+    }
+
+    package var isEmpty: Bool { weights.isEmpty }
+
+    package func finding(for features: LessonFeatures) -> Finding? {
+        guard !isEmpty else { return nil }
+        if !taught.isEmpty, let isSpam = taught[features.identity] {
+            let kind = isSpam ? Self.spam : Self.good
+            return Finding(
+                kind.name, weight: kind.weight, evidence: "lesson \(Lesson.name(features.identity))",
+                cause: kind.cause)
+        }
+        var sum: Float = 0
+        for (index, keys) in features.groups.enumerated() {
+            let steps = keys.reduce(0) { $0 &+ Int(weights[Self.slot($1)]) }
+            sum += Float(steps) / Self.stepsPerPoint * features.scale(ofGroup: index)
+        }
+        let excess = sum - sum.clamped(to: Self.neutral)
+        guard excess != 0 else { return nil }
+        return Finding(
+            Self.words.name, weight: Double((2 * excess).clamped(to: Self.points)),
+            evidence: "resembles \(excess > 0 ? "spam" : "good mail") that was taught",
+            cause: Self.words.cause)
+    }
+
+    /// A support vector machine with squared loss, by dual coordinate descent (Hsieh and others 2008).
+    private static func trained(on lessons: [Lesson]) -> [Int16] {
+        let rarities = squaredRarities(in: lessons)
+        var weights = [Float](repeating: 0, count: slotCount)
+        var pulls = [Float](repeating: 0, count: lessons.count)
+        for index in (0..<rounds).lazy.flatMap({ _ in lessons.indices }) {
+            let (lesson, features) = (lessons[index], lessons[index].features)
+            var (sum, norm): (Float, Float) = (0, softness)
+            for (group, keys) in features.groups.enumerated() {
+                let scale = features.scale(ofGroup: group)
+                for key in keys {
+                    sum += weights[slot(key)] * scale
+                    norm += rarities[slot(key)] * scale * scale
+                }
+            }
+            let sign: Float = lesson.isSpam ? 1 : -1
+            let distance = (sign * ((lesson.isSpam ? targets.spam : targets.good) - lesson.score)).clamped(
+                to: distances)
+            let step = max(-pulls[index], (distance - sign * sum - pulls[index] * softness) / norm)
+            guard step != 0 else { continue }
+            pulls[index] += step
+            for (group, keys) in features.groups.enumerated() {
+                let change = step * sign * features.scale(ofGroup: group)
+                for key in keys { weights[slot(key)] += change * rarities[slot(key)] }
+            }
+        }
+        return weights.map { Int16(($0 * stepsPerPoint).clamped(to: -32_000...32_000)) }
+    }
+
+    /// Features that most lessons have say little.
+    private static func squaredRarities(in lessons: [Lesson]) -> [Float] {
+        var counts = [Float](repeating: 0, count: slotCount)
+        for lesson in lessons {
+            for keys in lesson.features.groups { for key in keys { counts[slot(key)] += 1 } }
+        }
+        // Close enough to the binary logarithm, and the same with every C library.
+        func logarithm(_ value: Float) -> Float { Float(value.exponent) + value.significand - 1 }
+        let all = logarithm(Float(lessons.count + 20))
+        for index in counts.indices where counts[index] > 0 {
+            let rarity = max(0, 1 - logarithm(counts[index] + 1) / all)
+            counts[index] = rarity * rarity
+        }
+        return counts
+    }
+
+    private static func slot(_ key: UInt32) -> Int { Int(key) & (slotCount - 1) }
+}
+
+extension Lesson {
+    /// The identity as people see it: 16 hexadecimal digits.
+    package static func name(_ identity: UInt64) -> String {
+        String(("000000000000000" + String(identity, radix: 16)).suffix(16))
+    }
+}
+
+extension Float {
+    fileprivate func clamped(to range: ClosedRange<Float>) -> Float {
+        min(max(self, range.lowerBound), range.upperBound)
+    }
+}

@@ -1,0 +1,49 @@
+import Cryptography
+package import MessageAnalysis
+
+/// What the learning classifier uses of a message. It does not depend on the session, so a saved file has the same.
+///
+/// Lessons are stored in this form. A change to any feature makes them less useful.
+package struct LessonFeatures: Sendable, Equatable {
+    /// The influence of words, pairs, subject, sender's name, shape, and origin.
+    static let influences: [Float] = [1, 0.6, 0.4, 0.4, 0.7, 0.7]
+    static let keysPerGroupMost = 512
+    private static let originsMost = 12
+
+    /// Keys of 24 bits, for each group.
+    let groups: [[UInt32]]
+
+    init(groups: [[UInt32]]) { self.groups = groups }
+
+    package init(_ features: MessageFeatures, _ view: MessageView) {
+        var origins: [FeatureHash] = []
+        func add(_ kind: UInt8, _ text: String?) {
+            guard let text, origins.count < Self.originsMost else { return }
+            origins.append(FeatureHash().adding([kind]).adding(text.utf8))
+        }
+        add(1, view.from.first?.address)
+        add(2, view.from.first?.host?.registrableDomain)
+        for part in view.parts where part.isFile { add(3, "\(part.sizeOctets)") }
+        var last: String?
+        for link in view.links where link.host?.registrableDomain != last {
+            last = link.host?.registrableDomain
+            add(4, last)
+        }
+        groups = features.keys.prefix(5) + [FeatureGroup.header.keys(origins.count) { origins[$0] }]
+    }
+
+    /// Equal for messages with the same words, author, links and attachments. Digits do not count.
+    package var identity: UInt64 {
+        var hash = SHA256()
+        // The shape is left out, because servers add to the header.
+        for (index, keys) in groups.enumerated() where index != FeatureGroup.shape.rawValue {
+            keys.withUnsafeBytes { hash.update($0) }
+        }
+        return hash.finish().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+
+    /// Each group is scaled by its size, as in the shipped model.
+    func scale(ofGroup index: Int) -> Float {
+        Self.influences[index] / Float(groups[index].count + 3).squareRoot()
+    }
+}

@@ -1,0 +1,143 @@
+import AdminClient
+import AdminProtocol
+import ArgumentParser
+import HostProfiles
+import MailValues
+import Reputation
+
+/// One of our own hosts or accounts on the command line.
+struct InsideSenderOptions: ParsableArguments {
+    @Argument(help: ArgumentHelp("An IP address, or `account NAME`.", valueName: "sender")) var words:
+        [String]
+
+    func sender() throws -> InsideSender {
+        guard
+            let sender = InsideSender(
+                try BlockSubjectOptions.subject(words.joined(separator: " ")).description)
+        else {
+            throw Complaint("give one IP address or `account NAME`, not a network", .usage)
+        }
+        return sender
+    }
+}
+
+/// `chappe host top`
+struct HostTopCommand: NodeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "top",
+        abstract: "Show what our own hosts and accounts sent in the last hour, restricted ones first.")
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @Option(help: "List at most this many.") var limit = 30
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let list: HostList = try client.get("hosts", query: [("limit", "\(limit)")])
+        if list.mode != "on" {
+            screen.warn(
+                "chappe: nobody is restricted automatically; that needs `filter.mode` and `filter.hosts.mode` to be on"
+            )
+        }
+        try screen.answer(
+            form, list, rows: list.hosts, brief: list.hosts.map { Table.harmless($0.sender) },
+            page: form.lines(Self.table(list.hosts)))
+        return .ok
+    }
+
+    static func table(_ rows: [HostRow]) -> Table {
+        let counts = ["MESSAGES", "RECIPIENTS", "LIMIT", "NEW", "UNKNOWN", "SPAM"]
+        var table = Table(
+            [("SENDER", .left), ("STATE", .left)] + counts.map { ($0, .right) } + [("REASON", .left)])
+        for row in rows {
+            let hour = row.lastHour
+            var numbers = [
+                hour.messages, hour.recipients, row.recipientLimit, hour.newRecipients,
+                hour.unknownRecipients, hour.spam,
+            ].map { Wording.count($0) }
+            if row.liftedUntil != nil { numbers[2] = "lifted" }
+            table.add(
+                [row.sender, row.restriction == .none ? "-" : row.stateText] + numbers + [
+                    row.reasons.joined(separator: "; ")
+                ])
+        }
+        return table
+    }
+}
+
+/// `chappe host show`
+struct HostShowCommand: NodeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show",
+        abstract: "Report what one of our own hosts or accounts sent, and what was stopped where.")
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var who: InsideSenderOptions
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let report: HostReport = try client.get("hosts/report", query: [("sender", who.sender().description)])
+        try screen.answer(
+            form, report, brief: [report.host.restriction.rawValue], page: report.lines.map(Table.harmless))
+        return report.unanswered.isEmpty ? .ok : .partial
+    }
+}
+
+/// `chappe host isolate`
+struct HostIsolateCommand: NodeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "isolate",
+        abstract:
+            "Hold the queued mail of one of our own hosts or accounts, and defer its new mail, on all nodes.",
+        discussion: "It can still write to the postmaster. `chappe host release` ends the isolation.")
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var who: InsideSenderOptions
+    @Option(help: "Reason, recorded in the event log.") var reason: String
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let sender = try who.sender()
+        let answer: HostChangeAnswer = try client.send(
+            HostChange(sender, reason: reason), to: "hosts/isolate")
+        return try answer.tell("\(sender) is isolated", "held", form, on: screen)
+    }
+}
+
+/// `chappe host lift`
+struct HostLiftCommand: NodeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lift",
+        abstract: "Lift the limits of one of our own hosts or accounts, for example before a newsletter.",
+        discussion: "Viruses, spam traps and mail that the filter stops still count.")
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+    @OptionGroup var who: InsideSenderOptions
+    @Option(name: .customLong("for"), help: "How long: 4h, 2d. 0 ends a lift.") var lifetime = Span(
+        seconds: 86_400)
+    @Option(help: "Reason, recorded in the event log.") var reason = "announced by an operator"
+
+    func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        let sender = try who.sender()
+        let answer: HostChangeAnswer = try client.send(
+            HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
+        let line =
+            lifetime.seconds == 0
+            ? "the limits of \(sender) apply again" : "the limits of \(sender) are lifted for \(lifetime)"
+        try screen.answer(form, answer, page: [Table.harmless(line)])
+        return .ok
+    }
+}
+
+extension HostChangeAnswer {
+    func tell(_ what: String, _ verb: String, _ form: OutputOptions, on screen: Screen) throws -> Outcome {
+        var lines = ["\(what); \(Wording.count(messages.values.reduce(0, &+), "queued message")) \(verb)"]
+        if stillHeld > 0 {
+            lines.append(
+                "\(stillHeld) of them have another hold, such as the filter's; see `chappe queue ls --state held`"
+            )
+        }
+        try screen.answer(form, self, page: lines.map(Table.harmless))
+        return screen.outcome(unanswered: unanswered, then: "; it follows when it is back")
+    }
+}
