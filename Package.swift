@@ -295,6 +295,21 @@ let services: [Target] = [
             "AdminProtocol", "MessageAnalysis", "QueueEngine", "Intake", "Delivery", "HostSystem",
             "NodeConfiguration",
         ]),
+    // Statistics, the queue and the search for messages, over all members
+    library(
+        7, "ClusterViews",
+        on: [
+            "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine", "HostSystem",
+            "ClusterSharing",
+        ]),
+    // The web page: logins, roles and files
+    library(
+        7, "WebConsole",
+        on: [
+            "MailValues", "SMTPProtocol", "Cryptography", "HTTPMessages", "Telemetry", "AdminProtocol",
+            "Intake", "SmallFiles",
+            "SMTPTransport", "NodeConfiguration",
+        ]),
     // Limits that several nodes share: fixed shares, or etcd
     library(
         7, "Coordination",
@@ -351,7 +366,8 @@ let node: [Target] = [
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
-            "BounceService", "InjectService", "HostWatch", "Neighbours", nioCore,
+            "BounceService", "InjectService", "HostWatch", "Neighbours", "ClusterViews", "WebConsole",
+            nioCore,
         ])
 ]
 
@@ -526,7 +542,7 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
 func optimisation(of name: String) -> [SwiftSetting] {
     let small = [
         "NodeConfiguration", "ConfigurationImport", "Coordination", "RelayNode", "AdminProtocol",
-        "AdminServer", "chappe", "EtcdService", "Neighbours",
+        "AdminServer", "chappe", "EtcdService", "Neighbours", "WebConsole",
     ]
     if small.contains(name) {
         return [.unsafeFlags(["-Osize"], .when(configuration: .release))]

@@ -1,17 +1,29 @@
 import AdminProtocol
 import Hummingbird
+import Logging
 import NIOCore
 
 /// The connection and the caller of a request.
 struct AdminContext: RequestContext {
     var coreContext: CoreRequestContextStorage
-    let channel: any Channel
+    /// Nil for a request from inside the node.
+    let channel: (any Channel)?
     /// Set by `CallerMiddleware`, before any route.
     var caller: Caller?
 
     init(source: ApplicationRequestContextSource) {
         coreContext = CoreRequestContextStorage(source: source)
         channel = source.channel
+    }
+
+    init(caller: Caller) {
+        coreContext = CoreRequestContextStorage(source: InsideSource())
+        channel = nil
+        self.caller = caller
+    }
+
+    private struct InsideSource: RequestContextSource {
+        var logger: Logger { .silent }
     }
 
     var maxUploadSize: Int { AdminAPI.requestOctets }
@@ -34,6 +46,7 @@ struct CallerMiddleware: RouterMiddleware {
     func handle(
         _ request: Request, context: AdminContext, next: (Request, AdminContext) async throws -> Response
     ) async throws -> Response {
+        guard context.caller == nil else { return try await next(request, context) }
         guard let socket = context.channel as? any SocketOptionProvider else {
             return AdminProblem(.internalError, "the connection is not a socket").response
         }

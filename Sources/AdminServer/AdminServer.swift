@@ -93,7 +93,7 @@ package final class AdminServer: Service {
         }
     }
 
-    private func router() -> Router<AdminContext> {
+    func router() -> Router<AdminContext> {
         let router = Router(context: AdminContext.self)
         router.middlewares.add(CallerMiddleware())
         router.middlewares.add(ProblemMiddleware())

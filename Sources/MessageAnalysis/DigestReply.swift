@@ -9,6 +9,13 @@ package struct DigestReply: Codable, Sendable, Equatable {
 }
 
 extension DigestReply {
+    /// Asks for all messages of a digest.
+    package init(allOf token: String) {
+        self.init(token: token, numbers: Set(1...UInt32(Self.numberHighest)))
+    }
+}
+
+extension DigestReply {
     /// Octets of a field or of the text that are read.
     private static let readOctets = 2000
 

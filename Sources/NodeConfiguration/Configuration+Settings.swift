@@ -44,7 +44,8 @@ extension Configuration {
                 .needsRestart)
             Setting(
                 "admin", section: \.admin, AdminConfiguration.settings,
-                "Access for the `chappe` command and for monitoring.", .needsRestart, .perNode)
+                "Access for the `chappe` command and for monitoring.",
+                .needsRestartIf(nil) { $1.admin.needsRestart(since: $0.admin) }, .perNode)
             Setting(
                 "cluster", section: \.cluster, ClusterConfiguration.settings,
                 "Address and ports for cluster traffic. The node opens them only after `chappe init` or `chappe join`.",

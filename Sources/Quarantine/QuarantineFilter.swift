@@ -13,6 +13,8 @@ struct QuarantineFilter: Codable, Sendable {
     var finding: String?
     /// The virus signature that is the only hard reason against the message.
     var signature: String?
+    /// Text in the subject or in From.
+    var subject: String?
     var before: Moment?
     var after: Moment?
     /// Only recipients that have had no digest that lists the message.
@@ -33,6 +35,10 @@ struct QuarantineFilter: Codable, Sendable {
         if let sender, !AddressPattern(sender).matches(envelope.reversePath.description) { return [] }
         if let finding,
             !([record.reason] + record.findings).contains(where: AddressPattern("*\(finding)*").matches)
+        {
+            return []
+        }
+        if let text = subject?.lowercased(), !"\(record.subject) \(record.author)".lowercased().contains(text)
         {
             return []
         }

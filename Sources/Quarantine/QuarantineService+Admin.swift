@@ -12,6 +12,15 @@ extension QuarantineService {
             AdminOperation(.post, "quarantine/release") { .json(try await self.change(.release, $0)) },
             AdminOperation(.post, "quarantine/delete") { .json(try await self.change(.delete, $0)) },
             AdminOperation(.get, "quarantine/:id") { .json(try await self.entry($0.parameter("id") ?? "")) },
+            AdminOperation(.post, "digest") {
+                .json(try await self.digestPage(try await $0.body(DigestRequest.self)))
+            },
+            AdminOperation(.get, "quarantine/:id/preview") {
+                try $0.requireRightToRead()
+                return .json(
+                    MessagePreview(
+                        try await self.content(of: $0.parameter("id") ?? "", by: $0.caller.recordName)))
+            },
             AdminOperation(.get, "quarantine/:id/raw") {
                 try $0.requireRightToRead()
                 return .message(try await self.raw($0.parameter("id") ?? "", by: $0.caller.recordName))
@@ -32,6 +41,7 @@ extension QuarantineService {
         let filter = QuarantineFilter(
             id: given.id, sender: given.sender, recipient: given.recipient,
             finding: request.parameter("finding"), signature: request.parameter("signature"),
+            subject: request.parameter("subject"),
             before: moment(given.olderThan), after: moment(given.youngerThan))
         return await page(
             filter, cursor: request.parameter("cursor"), limit: min(limit, QuarantinePage.entriesMost))

@@ -158,14 +158,30 @@ final class Database: @unchecked Sendable {
         try walk(family, from: start, options, body)
     }
 
+    /// From the last key that is not above `start` to the first.
+    func walkBack(
+        _ family: Family, before start: [UInt8],
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(DatabaseError) {
+        let options = rocksdb_readoptions_create()
+        defer { rocksdb_readoptions_destroy(options) }
+        rocksdb_readoptions_set_fill_cache(options, 0)
+        try walk(family, from: start, options, isBackward: true, body)
+    }
+
     private func walk(
-        _ family: Family, from start: [UInt8], _ options: OpaquePointer?,
+        _ family: Family, from start: [UInt8], _ options: OpaquePointer?, isBackward: Bool = false,
         _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) throws(DatabaseError) {
         guard let iterator = rocksdb_create_iterator_cf(raw, options, self[family]) else { return }
         defer { rocksdb_iter_destroy(iterator) }
         start.withUnsafeBytes {
-            rocksdb_iter_seek(iterator, $0.baseAddress?.assumingMemoryBound(to: CChar.self), $0.count)
+            let key = $0.baseAddress?.assumingMemoryBound(to: CChar.self)
+            if isBackward {
+                rocksdb_iter_seek_for_prev(iterator, key, $0.count)
+            } else {
+                rocksdb_iter_seek(iterator, key, $0.count)
+            }
         }
         while rocksdb_iter_valid(iterator) != 0 {
             var keyCount = 0
@@ -176,7 +192,7 @@ final class Database: @unchecked Sendable {
                 UnsafeRawBufferPointer(start: key, count: keyCount),
                 UnsafeRawBufferPointer(start: value, count: valueCount))
             guard goOn else { return }
-            rocksdb_iter_next(iterator)
+            if isBackward { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
         }
         // A damaged block ends a walk like the end of the data does: only this tells them apart.
         var failure: UnsafeMutablePointer<CChar>?

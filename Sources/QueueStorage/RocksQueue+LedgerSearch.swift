@@ -21,6 +21,20 @@ extension RocksQueue {
         return ids
     }
 
+    /// Shows the ledger lines of the messages before an id to `body`, last first, until it returns false.
+    package func ledger(
+        before id: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool
+    ) throws(StoreError) {
+        try reading { database throws(DatabaseError) in
+            try database.walkBack(.ledger, before: id.octets) { key, value in
+                guard key.count == Key.ledgerOctets, let id = Key.id(key),
+                    let line = try? StoredValue.body(of: value)
+                else { return true }
+                return body(id, line)
+            }
+        }
+    }
+
     private static func contains(_ text: [UInt8], in octets: UnsafeRawBufferPointer) -> Bool {
         guard let first = text.first, var place = octets.baseAddress else { return text.isEmpty }
         let end = place + octets.count

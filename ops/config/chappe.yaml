@@ -353,8 +353,71 @@ filter:
       # pass it on. Use the address for nothing else.
       #from: quarantine@mail.example.org
 
+      # The address at which recipients reach `admin.web`. The digest then has a link.
+      #link: https://mail.example.org:8025
+
       hour: 6                      # when the digest is sent, in UTC
       interval: 1d                 # time between two digests
+
+  # Stop infected machines and stolen accounts among the clients that may relay; see runbooks/hosts.md.
+  hosts:
+    mode: on                       # on, off, or watch: only record [example] default: watch
+    recipients: 500                # per hour; a learned limit is never lower
+
+    # Recipients per hour above which mail is held, whatever is usual. Default: no such limit.
+    #hold-above: 5000
+
+    slow-rate: 60                  # messages per minute and node of a slowed sender
+    exempt-networks: []            # hosts that are never restricted automatically
+    exempt-accounts: []            # the same for accounts
+
+    # Gets the notices. Default: `postmaster`.
+    #notify: security@example.org
+
+    # Who else gets a notice, by network or account. An account whose name is an address gets it by default.
+    #owners:
+    #  10.1.0.0/16: it@example.org
+    #  anna: anna@example.org
+
+    # A MaxMind database for the countries of logins. Default: /var/lib/GeoIP/GeoLite2-Country.mmdb, if it exists.
+    #countries: /usr/share/GeoIP/dbip-country-lite.mmdb
+
+  # Hold mail on all nodes that looks like spam from several senders; see runbooks/campaigns.md.
+  campaigns:
+    mode: on                       # on, off, or watch: only record [example] default: watch
+    messages: 20                   # spam messages in an hour that make a campaign
+    hold-for: 2d                   # then the held messages are delivered
+    wait: 5s                       # delay for doubtful incoming mail of a new kind
+
+  # Learn from `chappe learn`, and remember who writes to whom; see runbooks/learning.md.
+  learning:
+    mode: on                       # on, off, or watch: show the points without counting them
+    from-answers: true             # mail that a user answers is good
+    from-releases: true            # mail that is released from the quarantine is good
+    recent: 10000                  # messages that can be taught by their id; 3 KiB each
+
+    # Your users forward spam to this address, as an attachment. The node does not pass such mail on.
+    #spam-address: spam@mail.example.org
+
+    # The same for good mail.
+    #ham-address: ham@mail.example.org
+
+  # Add rspamd's opinion to the score; see runbooks/neighbours.md.
+  rspamd:
+    #address: 127.0.0.1:11333      # rspamd's normal worker
+    mode: on                       # on, watch or off
+    timeout: 15s                   # time for one message
+    on-failure: accept             # if rspamd gives no result: accept, tempfail or hold
+
+  # Let other mail servers use this filter; see runbooks/neighbours.md.
+  serve:
+    #rspamd: [127.0.0.1:11333, 127.0.0.1:11334] # for rspamc and HTTP clients [restart]
+    #spamd: [127.0.0.1:783]        # for spamc and Exim [restart]
+    #milter: [127.0.0.1:11332]     # for Postfix and Sendmail [restart]
+    clients: [127.0.0.0/8, ::1/128] # networks that may connect
+
+    # With it, only rspamd clients that send this password may teach the filter; mode 0600.
+    #password-file: secrets/learn
 
   # The score from which each action applies: points such as 6.5, off, or a rate such as 0.2%, which is the score that
   # 0.2% of good mail reached when the model was tested. The most severe action wins.
@@ -599,6 +662,16 @@ delivery:
   verp-senders: []                 # senders whose address names the recipient in each copy (VERP); see
                                    # runbooks/forwarding.md
 
+# Milters such as opendkim, in the order in which they run; see runbooks/neighbours.md.
+#milters:
+#  opendkim:
+#    address: inet:127.0.0.1:8891  # a socket path or host:port [required]
+#    directions: [incoming, submission, outgoing] # the mail that it gets
+#    listeners: []                 # empty means all
+#    timeout: 30s                  # for connecting and for each SMTP command
+#    message-timeout: 2m           # for header and body together
+#    on-failure: tempfail          # tempfail, accept, hold or reject
+
 # Pools of source addresses; see runbooks/source-addresses.md. Mail for `relay.domains` and LMTP deliveries use no pool.
 outbound:
   # The source addresses of all nodes. `node` is the `hostname` of the node that uses the address; without it, every
@@ -771,6 +844,30 @@ admin:                             # [restart]
   socket: /run/chappe/admin.sock   # Unix socket that the `chappe` command connects to
   group: chappe                    # group that may use the socket; `user` must be a member
   metrics: none                    # address of /metrics, /healthz/live and /healthz/ready, such as 127.0.0.1:9125
+
+  # The web page; see runbooks/web.md. A reload applies all changes except those of `address` and `tls`.
+  web:
+    # Without it, the node serves no page.
+    #address: 127.0.0.1:8025
+
+    # HTTPS with `tls.certificates`. Default: true, unless the address is loopback.
+    #tls: true
+
+    proxies: []                    # reverse proxies that set X-Forwarded-For
+
+    # Who may log in: accounts from `chappe account add`, as view, help-desk or administrator.
+    #roles:
+    #  anna: administrator
+    #  ben: help-desk
+
+    # Client certificates that log in without a password: a name from `roles`, and its SHA-256.
+    #certificates:
+    #  anna: 0123abcd0123abcd0123abcd0123abcd0123abcd0123abcd0123abcd0123abcd
+
+    session: 12h                   # how long a login lasts
+
+    # Record subjects in the history and the event log, for the search. Default: true if `address` is set.
+    #subjects: true
 
 # Address and ports for cluster traffic. The node opens them only after `chappe init` or `chappe join`.
 cluster:                           # [restart]

@@ -23,7 +23,7 @@ struct RawRoutes {
     }
 
     static func require(_ caller: Caller, among readers: Set<UInt32>) throws(AdminProblem) {
-        guard readers.contains(caller.uid) else {
+        guard caller.login != nil || readers.contains(caller.uid) else {
             throw AdminProblem(
                 .forbidden, "user \(caller.uid) may not read messages",
                 advice: "run the command as root")

@@ -22,6 +22,23 @@ extension Dispatcher {
         }
     }
 
+    /// The entries by their domain. From memory alone.
+    package func census(ageBounds: [Duration]) -> [Domain: EntryCensus] {
+        let now = seams.clock.wallTime
+        var all: [Domain: EntryCensus] = [:]
+        for start in stride(from: 0, to: state.withLock { $0.scheduler.slotEnd }, by: Self.slotBatch) {
+            let counts = state.withLock { state in
+                let end = state.scheduler.slotEnd
+                return state.scheduler.count(
+                    in: min(start, end)..<min(start + Self.slotBatch, end), now: now, ageBounds: ageBounds)
+            }
+            for (domain, count) in counts {
+                all[domain, default: EntryCensus(ageCount: ageBounds.count + 1)].add(count)
+            }
+        }
+        return all
+    }
+
     /// Messages in order of id, behind `cursor`. Reads the store on the caller's thread: not for an event
     /// loop.
     package func list(

@@ -6,6 +6,8 @@ package struct QuarantineConfiguration: Sendable, Equatable {
         package var recipients: [String] = []
         package var except: [String] = []
         package var from: Mailbox?
+        /// The address of the web page, without a final slash.
+        package var link: String?
         package var hour = 6
         package var interval = Duration.seconds(86_400)
     }
@@ -52,6 +54,10 @@ package struct QuarantineConfiguration: Sendable, Equatable {
                 Sender of the digest. Your mail server must send mail for this address to the nodes, which \
                 process it and do not pass it on. Use the address for nothing else.
                 """, .example("quarantine@mail.example.org"))
+            Setting(
+                "link", optional: \.link, link,
+                "The address at which recipients reach `admin.web`. The digest then has a link.",
+                .example("https://mail.example.org:8025"))
             Setting("hour", \.hour, .count(0...23), "when the digest is sent, in UTC")
             Setting("interval", \.interval, .duration(from: "10s", to: "7d"), "time between two digests")
             Setting<Digest>(step: { section, digest in
@@ -67,6 +73,16 @@ package struct QuarantineConfiguration: Sendable, Equatable {
                         "from", "must be an ASCII address that serves only the digest, such as quarantine@…")
                 }
             })
+        }
+    }
+
+    private static var link: SettingKind<String> {
+        SettingKind("an address such as https://mail.example.org:8025") { text in
+            let isWeb = ["https://", "http://"].contains { text.hasPrefix($0) && text.count > $0.count }
+            guard isWeb, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"#?".utf8.contains($0) }) else {
+                return nil
+            }
+            return text.last == "/" ? String(text.dropLast()) : text
         }
     }
 

@@ -34,6 +34,8 @@ package struct NodePlan: Sendable {
     package var accounts: AccountTable
     package var clientTLS: TLSClientContext
     package var bounces: BounceSettings
+    /// Nil unless the web page uses TLS.
+    package var webTLS: TLSServerContext?
 
     /// Warnings about the files that the configuration names.
     package let warnings: [ConfigurationProblem]
@@ -47,7 +49,9 @@ package struct NodePlan: Sendable {
         FilterConfiguration.checkThresholds(reader)
         let accounts = Self.accounts(reader)
         let tokens = Self.tokens(reader, accounts)
-        let listeners = Self.listeners(reader)
+        let identities = reader.identities(now: WallClock.now())
+        let listeners = Self.listeners(reader, identities)
+        webTLS = reader.webTLS(identities, accounts: accounts)
         let delivery = Self.delivery(reader)
         let clientTLS = Self.clientTLS(reader)
         let pools = reader.poolChoice(accounts: accounts)
@@ -125,9 +129,8 @@ package struct NodePlan: Sendable {
 
     // MARK: Listeners
 
-    private static func listeners(_ reader: PlanReader) -> [Listener] {
+    private static func listeners(_ reader: PlanReader, _ identities: [TLSIdentity]) -> [Listener] {
         let configuration = reader.configuration
-        let identities = reader.identities(now: WallClock.now())
         var authorities: [UInt8]?
         if let file = configuration.tls.clientAuthoritiesFile {
             authorities = reader.take("tls.client-authorities", file: file) { try Self.authorities(file) }
@@ -210,6 +213,7 @@ package struct NodePlan: Sendable {
         var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name, serverName.name])
         rules.limits.sectionOctets = configuration.intake.limits.headerOctets
         rules.controlField = pools?.header
+        rules.recordsSubjects = configuration.admin.web.recordsSubjects
         rules.removesSpamFields = configuration.filter.mode == .on
         var listeners: [ListenerName: IntakePolicy.Listener] = [:]
         for listener in configuration.listeners {

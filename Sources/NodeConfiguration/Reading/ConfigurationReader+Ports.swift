@@ -42,6 +42,10 @@ extension ConfigurationReader {
         if let metrics = configuration.admin.metrics {
             checkPort(metrics, of: "`admin.metrics`", at: problems.places["admin.metrics"] ?? .file, &owners)
         }
+        if let web = configuration.admin.web.address {
+            checkPort(
+                web, of: "`admin.web.address`", at: problems.places["admin.web.address"] ?? .file, &owners)
+        }
         for (dialect, endpoint) in configuration.filter.serve.endpoints {
             let name = "filter.serve.\(dialect.rawValue)"
             checkPort(endpoint, of: "`\(name)`", at: problems.places[name] ?? .file, &owners)

@@ -5,7 +5,12 @@ package struct AdminConfiguration: Sendable, Equatable {
     package var socket = "/run/chappe/admin.sock"
     package var group = "chappe"
     package var metrics: SocketEndpoint?
+    package var web = WebConfiguration()
     package init() {}
+
+    func needsRestart(since old: Self) -> Bool {
+        (socket, group, metrics) != (old.socket, old.group, old.metrics) || web.needsRestart(since: old.web)
+    }
 
     static var settings: SettingTable<Self> {
         SettingTable<Self> {
@@ -15,6 +20,10 @@ package struct AdminConfiguration: Sendable, Equatable {
                 "metrics", \.metrics, SettingKind.endpoint().or("none"),
                 "address of /metrics, /healthz/live and /healthz/ready, such as 127.0.0.1:9125")
             Setting<Self>(step: { $1.checkMetrics($0) })
+            Setting(
+                "web", section: \.web, WebConfiguration.settings,
+                "The web page; see runbooks/web.md. A reload applies all changes except those of `address` and `tls`."
+            )
         }
     }
 

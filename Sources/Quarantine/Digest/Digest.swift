@@ -40,7 +40,7 @@ struct Digest {
         }
     }
 
-    func octets(from sender: Mailbox, now: Timestamp) -> [UInt8] {
+    func octets(from sender: Mailbox, page: String? = nil, now: Timestamp) -> [UInt8] {
         let header = [
             "From: Mail quarantine <\(sender)>", "To: <\(recipient)>",
             "Subject: \(count) new \(count == 1 ? "message" : "messages") in quarantine [\(token)]",
@@ -50,17 +50,19 @@ struct Digest {
         ]
         var octets: [UInt8] = []
         SubmissionFields.appendDate(now, to: &octets)
-        let body = Base64.encode(text.joined(separator: "\r\n").utf8).batches(of: 76)
+        let body = Base64.encode(text(page: page).joined(separator: "\r\n").utf8).batches(of: 76)
         return octets + (header.map { Array($0.utf8) } + body).flatMap { $0 + [0x0D, 0x0A] }
     }
 
-    private var text: [String] {
+    private func text(page: String?) -> [String] {
         var lines = [
             "The mail filter kept back these messages for \(recipient).", "",
             "To receive some of them, reply to this mail and write their numbers in",
             "the first line, for example \"release 1 3\". Otherwise do nothing.",
             "Be careful: senders and subjects may be forged.", "",
         ]
+        // A browser does not send the part after the #, so no proxy logs the token.
+        if let page { lines += ["You can also release them here:", "\(page)/digest#\(token)", ""] }
         for (number, (entry, _)) in zip(1..., entries) {
             let shown = QuarantineRecord(
                 reason: entry.reason, score: entry.score, subject: entry.subject,

@@ -132,7 +132,7 @@ extension QuarantineService {
         let now = local.clock()
         let ids = digests.map { _ in local.nextID(now) }
         let changes = zip(ids, digests).flatMap { id, digest in
-            let octets = digest.octets(from: sender, now: now)
+            let octets = digest.octets(from: sender, page: local.settings.digest.link, now: now)
             var envelope = Envelope(
                 id: id, acceptedAt: now, reversePath: .null,
                 recipients: [Recipient(mailbox: digest.recipient, notify: .never)], sizeOctets: octets.count,

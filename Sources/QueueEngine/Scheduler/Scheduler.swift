@@ -217,6 +217,20 @@ package struct Scheduler: Sendable {
         return oldest
     }
 
+    /// Counts the entries in these slots by their domain.
+    package func count(in slots: Range<Int>, now: Timestamp, ageBounds: [Duration]) -> [(Domain, EntryCensus)]
+    {
+        let limits = ageBounds.map { now - $0 }
+        var counts: [UInt32: EntryCensus] = [:]
+        for slot in slots where table[Slot(slot)].place != .free {
+            let record = table[Slot(slot)]
+            let age = limits.firstIndex { record.id.time > $0 } ?? limits.count
+            counts[record.domain, default: EntryCensus(ageCount: limits.count + 1)].add(
+                record.id, age: age, isHeld: record.place == .held)
+        }
+        return counts.map { (domains[$0.key].domain, $0.value) }
+    }
+
     // MARK: Queue operations
 
     /// Holds all entries of a message; those in flight when they come back.

@@ -8,6 +8,7 @@ package struct NodeSockets: Sendable {
     let all: [(ListenerConfiguration, BoundSocket)]
     /// Where the filter answers other mail servers.
     let serving: [(dialect: ServeConfiguration.Dialect, socket: BoundSocket)]
+    let web: BoundSocket?
 
     init(_ configuration: Configuration) throws(NodeError) {
         var all: [(ListenerConfiguration, BoundSocket)] = []
@@ -21,6 +22,9 @@ package struct NodeSockets: Sendable {
             }
         }
         self.all = all
+        web = try configuration.admin.web.address.map { endpoint throws(NodeError) in
+            try Self.bind(endpoint, for: "admin.web.address")
+        }
         serving = try configuration.filter.serve.endpoints.map { dialect, endpoint throws(NodeError) in
             (dialect, try Self.bind(endpoint, for: "filter.serve.\(dialect.rawValue)"))
         }

@@ -26,20 +26,26 @@ import TLSPolicies
 import Telemetry
 
 extension RelayNode: AdminBackend, HealthSource {
-    /// The admin socket and the metrics page, until cancelled or one of them fails; `opened` is called for each once
-    /// somebody can come in.
-    func serveAdmin(_ opened: @escaping @Sendable () -> Void) async throws {
+    func adminServer(onRunning: @escaping @Sendable () -> Void = {}) -> AdminServer {
         let admin = inForce.withLock { $0.plan.configuration.admin }
         var settings = AdminServer.Settings()
         settings.path = admin.socket
         // A node that runs for one person, without the usual group, leaves its socket to that person.
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
-        let server = AdminServer(
+        return AdminServer(
             settings, backend: self, cluster: self,
             operations: bounces.operations + filterOperations + quarantine.operations
                 + sourceWatch.operations + tlsOperations
-                + paceOperations + coordinator.ownEtcd.operations,
-            onRunning: opened)
+                + paceOperations + coordinator.ownEtcd.operations + viewOperations,
+            onRunning: onRunning)
+    }
+
+    /// The admin socket and the metrics page, until cancelled or one of them fails; `opened` is called for each once
+    /// somebody can come in.
+    func serveAdmin(_ opened: @escaping @Sendable () -> Void) async throws {
+        let (admin, server) = (
+            inForce.withLock { $0.plan.configuration.admin }, adminServer(onRunning: opened)
+        )
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await server.run() }
             if let endpoint = admin.metrics {

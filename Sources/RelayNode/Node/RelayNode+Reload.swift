@@ -79,6 +79,7 @@ extension RelayNode {
         intake.adopt(filter.installed(in: plan.intake))
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)
+        adoptPage(plan)
         sourceWatch.adopt(plan.configuration.outbound.sources, hostname: plan.configuration.hostname)
         tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
         dispatcher.apply(plan.delivery)

@@ -1,6 +1,7 @@
 import BounceService
 import ClusterNode
 import ClusterSharing
+import ClusterViews
 import Coordination
 import Cryptography
 import DNSRecords
@@ -62,6 +63,8 @@ package final class RelayNode: Sendable {
     let knowledge: SharedKnowledge
     let filter: MailFilter
     let hosts: HostWatch
+    let views: ClusterViews
+    let page = Mutex<Page?>(nil)
     let milters: Milters
     let filterServer: FilterServer
     let quarantine: QuarantineService
@@ -146,7 +149,8 @@ package final class RelayNode: Sendable {
         startedAt = now
         try NodeFolders.prepare(configuration, owner: nil)
         eventFile = try Self.eventFile(configuration.events)
-        events = eventFile ?? NoEvents()
+        let refusals = RecentRefusals(passingTo: eventFile ?? NoEvents())
+        events = refusals
         (store, clusterContent) = try Self.openStore(configuration, sockets, now: now)
         do { resolver = try UnboundResolver(NodePlan.resolver(configuration.dns)) } catch {
             throw .part("dns", error)
@@ -218,6 +222,7 @@ package final class RelayNode: Sendable {
         environment.campaigns = knowledge
         environment.store = store
         hosts.attach(dispatcher)
+        views = Self.views(store, dispatcher, metrics, cluster: cluster.sharing, refusals: refusals)
         filter = MailFilter(environment, more: [RspamdPart(), hosts])
         filter.adopt(configuration)
         filterServer = FilterServer(filter) { WallClock.now() }
@@ -248,10 +253,7 @@ package final class RelayNode: Sendable {
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
             [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
-        // Timeouts must not follow steps of the wall clock.
-        server = SMTPServer(lanes: lanes) {
-            Timestamp(milliseconds: Int64(DispatchTime.now().uptimeNanoseconds / 1_000_000))
-        }
+        server = SMTPServer(lanes: lanes, clock: Self.monotonicClock)
         certificates = Dictionary(
             uniqueKeysWithValues: plan.listeners.compactMap { listener in
                 listener.tls.map { (listener.configuration.name, TLSServerContextStore($0)) }
@@ -263,6 +265,11 @@ package final class RelayNode: Sendable {
         // A member delivers once it knows that it may.
         dispatcher.pause(true)
         stopRequests = AsyncStream.makeStream()
+    }
+
+    /// Timeouts must not follow steps of the wall clock.
+    static let monotonicClock: @Sendable () -> Timestamp = {
+        Timestamp(milliseconds: Int64(DispatchTime.now().uptimeNanoseconds / 1_000_000))
     }
 
     private static func eventFile(_ configuration: EventConfiguration) throws(NodeError) -> EventFile? {
@@ -282,6 +289,7 @@ package final class RelayNode: Sendable {
         await resumeDrain()
         await hosts.load()
         answerCampaignCalls()
+        answerViewCalls()
         try await cluster.start(clusterContent)
         // After the stored orders, which include suspensions, and before the first delivery.
         let configuration = inForce.withLock { $0.plan.configuration }
@@ -293,7 +301,12 @@ package final class RelayNode: Sendable {
         let loading = Task { await load() }
         let judging = Task { await campaignWatch.run() }
         let filtering = Task { await filter.run() }
-        let serving = Task { await serveFilter(sockets) }
+        let serving = Task {
+            async let page: Void = servePage(sockets.web)
+            await serveFilter(sockets)
+            await page
+        }
+        let counting = Task { await views.run() }
         let quarantining = Task { await quarantine.run(bar: intake.bar) }
         let suppressing = Task { await bounces.run() }
         let watching = Task { await sourceWatch.run() }
@@ -332,6 +345,8 @@ package final class RelayNode: Sendable {
         campaignWatch.stop()
         await judging.value
         await delivery.value
+        counting.cancel()
+        await counting.value
         coordinating.cancel()
         await coordinating.value
         suppressing.cancel()

@@ -1,0 +1,185 @@
+package import AdminProtocol
+import ClusterSharing
+package import FilterValues
+import Foundation
+import HostSystem
+package import MailValues
+package import QueueEngine
+import Synchronization
+
+/// The operations that ask every member and add the answers up: traffic, refusals, the queue, and the search.
+package final class ClusterViews: Sendable {
+    package struct Seams: Sendable {
+        package typealias Ledger =
+            @Sendable (_ before: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool) throws -> Void
+
+        let cluster: any ClusterAccess
+        let store: any QueueStore
+        let ledger: Ledger
+        let census: @Sendable (_ ageBounds: [Duration]) -> [Domain: EntryCensus]
+        /// Messages accepted, commands refused, and recipients delivered and deferred, since the start.
+        let counts: @Sendable () -> [Int]
+        let clock: @Sendable () -> Timestamp
+
+        package init(
+            cluster: any ClusterAccess, store: any QueueStore, ledger: @escaping Ledger,
+            census: @escaping @Sendable ([Duration]) -> [Domain: EntryCensus],
+            counts: @escaping @Sendable () -> [Int],
+            clock: @escaping @Sendable () -> Timestamp
+        ) {
+            (self.cluster, self.store, self.ledger) = (cluster, store, ledger)
+            (self.census, self.counts, self.clock) = (census, counts, clock)
+        }
+    }
+
+    /// `GET /v1/overview/traffic?span=`
+    struct Traffic: Encodable, Sendable {
+        var schema = AdminAPI.schema
+        var start: Moment
+        var stepSeconds: Int64
+        var series: [String: [Int]]
+        var unanswered: [String: String]
+    }
+
+    /// `GET /v1/overview/refusals`
+    struct Refusals: Encodable, Sendable {
+        var schema = AdminAPI.schema
+        var reasons: [String: Int]
+        var unanswered: [String: String]
+    }
+
+    private static let key = Array("traffic".utf8)
+    private static let samplesPerStore = 30
+    /// A page should not wait long for a member that hangs.
+    private static let timeout = Duration.seconds(2)
+    private static let reasonsMost = 50
+
+    private let seams: Seams
+    private let traffic = Mutex((history: TrafficHistory(), counted: [Int]()))
+
+    package init(_ seams: Seams, refusals: RecentRefusals) {
+        self.seams = seams
+        try? seams.store.notes(under: Self.key) { _, octets in
+            if let stored = try? JSONDecoder().decode(TrafficHistory.self, from: Data(octets)) {
+                traffic.withLock { $0.history = stored }
+            }
+            return false
+        }
+        seams.cluster.answer("views/traffic", to: TrafficHistory.Span.self) { [weak self] in
+            self?.sample().points(in: $0)
+        }
+        seams.cluster.answer("views/refusals", to: Bool.self) { _ in
+            Dictionary(
+                uniqueKeysWithValues: refusals.reasons.sorted { $0.value > $1.value }.prefix(Self.reasonsMost)
+                    .map { ($0.key, $0.value) })
+        }
+        seams.cluster.answer("views/queue", to: Bool.self) { _ in
+            await withTaskExecutorPreference(DiskExecutor.shared) {
+                QueueOverview(seams.census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
+            }
+        }
+        seams.cluster.answer("views/search", to: MessageQuery.self) { query in
+            try await withTaskExecutorPreference(DiskExecutor.shared) {
+                var search = LedgerSearch(query, seams)
+                return try search.run(refusals: refusals.lines)
+            }
+        }
+    }
+
+    package var operations: [AdminOperation] {
+        [
+            AdminOperation(.get, "overview/traffic") { request in
+                guard let span = TrafficHistory.Span(rawValue: request.parameter("span") ?? "hour") else {
+                    throw AdminProblem(.badRequest, "`span` must be hour, day, month or year")
+                }
+                return .json(await self.traffic(in: span))
+            },
+            AdminOperation(.get, "overview/refusals") { _ in .json(await self.refusals()) },
+            AdminOperation(.get, "overview/queue") { _ in .json(await self.queue()) },
+            AdminOperation(.get, MessageQuery.resource) {
+                .json(await self.search(try MessageQuery($0.parameter)))
+            },
+        ]
+    }
+
+    /// Records the traffic until the task is cancelled. A crash loses the last five minutes.
+    package func run() async {
+        var stored = traffic.withLock { $0.history }
+        for round in 1... {
+            try? await Task.sleep(for: .seconds(TrafficHistory.Span.hour.stepSeconds))
+            let history = sample()
+            if Task.isCancelled || round % Self.samplesPerStore == 0, history != stored,
+                let octets = try? JSONEncoder().encode(history),
+                (try? await seams.store.commit([.note(key: Self.key, value: Array(octets))])) != nil
+            {
+                stored = history
+            }
+            if Task.isCancelled { return }
+        }
+    }
+
+    private func sample() -> TrafficHistory {
+        traffic.withLock { traffic in
+            let counts = seams.counts()
+            traffic.history.add(
+                zip(counts, TrafficHistory.sum(traffic.counted, [])).map { $0 - $1 }, now: seams.clock())
+            traffic.counted = counts
+            return traffic.history
+        }
+    }
+
+    func traffic(in span: TrafficHistory.Span) async -> Traffic {
+        let all = await seams.cluster.askAll(
+            "views/traffic", span, for: [Int: [Int]].self, timeout: Self.timeout)
+        let steps = span.steps(until: seams.clock())
+        let points = steps.map { step in
+            all.answers.reduce(TrafficHistory.sum([], [])) {
+                TrafficHistory.sum($0, $1.answer[Int(step)] ?? [])
+            }
+        }
+        return Traffic(
+            start: Moment(Timestamp(seconds: steps.lowerBound * span.stepSeconds)),
+            stepSeconds: span.stepSeconds,
+            series: Dictionary(
+                uniqueKeysWithValues: TrafficHistory.names.enumerated().map { index, name in
+                    (name, points.map { $0[index] })
+                }),
+            unanswered: all.unanswered)
+    }
+
+    func refusals() async -> Refusals {
+        let all = await seams.cluster.askAll(
+            "views/refusals", true, for: [String: Int].self, timeout: Self.timeout)
+        return Refusals(
+            reasons: all.answers.reduce(into: [:]) { $0.merge($1.answer, uniquingKeysWith: &+) },
+            unanswered: all.unanswered)
+    }
+
+    func queue() async -> QueueOverview {
+        let all = await seams.cluster.askAll(
+            "views/queue", true, for: QueueOverview.self, timeout: Self.timeout)
+        var overview = QueueOverview(merging: all.answers.map(\.answer))
+        overview.unanswered = all.unanswered
+        return overview
+    }
+
+    func search(_ query: MessageQuery) async -> FoundMessages {
+        let all = await seams.cluster.askAll(
+            "views/search", query, for: FoundMessages.self, timeout: Self.timeout * 2)
+        var page = FoundMessages()
+        page.unanswered = all.unanswered
+        var rows: [String: FoundMessages.Row] = [:]
+        for (name, part) in all.answers {
+            // After a handover, two members have the history.
+            for var row in part.messages
+            where rows[row.id ?? name + row.key].map({ $0.state == "moved" }) ?? true {
+                row.node = name
+                rows[row.id ?? name + row.key] = row
+            }
+        }
+        page.messages = Array(rows.values)
+        // Below the highest cursor, one member has not looked yet. A cursor that does not advance would never end.
+        page.end(at: all.answers.compactMap(\.answer.next).filter { $0 < query.cursor ?? "~" }.max())
+        return page
+    }
+}

@@ -1,0 +1,165 @@
+import AdminProtocol
+import Foundation
+import Glibc
+import MailValues
+import QueueEngine
+
+/// One step of a search through this node's history, from the newest message back.
+///
+/// There is no index, because it would slow intake down. A step ends after a time limit, and the next goes on from there.
+struct LedgerSearch {
+    static let timeLimit = Duration.milliseconds(400)
+
+    private let query: MessageQuery
+    private let seams: ClusterViews.Seams
+    private let range: Range<QueueID>
+    /// A part of the search text that every matching line contains, in the form of `folded`.
+    private let needle: [CChar]
+    private var folded: [UInt8] = []
+
+    init(_ query: MessageQuery, _ seams: ClusterViews.Seams) {
+        self.query = query
+        self.seams = seams
+        func id(_ time: Timestamp) -> QueueID {
+            QueueID(
+                at: Timestamp(milliseconds: min(max(time.milliseconds, 0), (1 << 48) - 1)), entropyHigh: 0,
+                entropyLow: 0)
+        }
+        var first = id(query.since?.timestamp ?? Timestamp(seconds: 0))
+        var end = id(query.until.map { $0.timestamp + .milliseconds(1) } ?? Timestamp(milliseconds: .max))
+        if let exact = query.text.flatMap({ QueueID($0) }) {
+            (first, end) = (max(first, id(exact.time)), min(end, id(exact.time + .milliseconds(1))))
+        }
+        end = min(end, query.cursor.flatMap { QueueID($0) } ?? end)
+        range = min(first, end)..<end
+        let terms = [query.text, query.sender, query.recipient, query.subject].compactMap {
+            $0.map(Self.bare)
+        }
+        // JSON escapes some characters, and only ASCII has a case that `folded` ignores.
+        let runs = terms.flatMap { $0.utf8.split { $0 < 0x20 || $0 >= 0x7F || $0 == 0x22 || $0 == 0x5C } }
+        needle = (runs.max { $0.count < $1.count }?.map { CChar($0 | 0x20) } ?? []) + [0]
+    }
+
+    mutating func run(
+        refusals: [(number: Int, line: [UInt8])], timeLimit: Duration = timeLimit
+    ) throws -> FoundMessages {
+        let end = ContinuousClock.now + timeLimit
+        var (found, last, stop, count): ([(QueueID, EventRecord)], QueueID?, QueueID?, Int) = (
+            [], nil, nil, 0
+        )
+        try seams.ledger(range.upperBound) { id, line in
+            guard id >= range.lowerBound else { return false }
+            count += 1
+            if id != last, let last, found.count >= FoundMessages.rowsMost || count >= 64 && .now > end {
+                stop = last
+                return false
+            }
+            if id != last, count >= 64 { count = 0 }
+            last = id
+            if found.last?.0 != id, let event = matching(line) { found.append((id, event)) }
+            return true
+        }
+        var rows = found.map { Self.row($1, key: $0, history: history(of: $0)) }
+        for (number, line) in refusals where rows.count < 2 * FoundMessages.rowsMost + found.count {
+            guard let at = Moment(String(decoding: line.dropFirst(7).prefix(24), as: UTF8.self)) else {
+                continue
+            }
+            let key = QueueID(at: at.timestamp, entropyHigh: 0, entropyLow: UInt64(number))
+            guard range.contains(key), key >= stop ?? key, let event = line.withUnsafeBytes({ matching($0) }),
+                event.id == nil
+            else { continue }
+            rows.append(Self.row(event, key: key, history: []))
+        }
+        var page = FoundMessages()
+        page.messages = rows
+        page.end(at: stop?.description)
+        return page
+    }
+
+    private mutating func matching(_ line: UnsafeRawBufferPointer) -> EventRecord? {
+        let isWanted =
+            EventLine.has(kind: "rejection", line)
+            || !query.isRefused
+                && (EventLine.has(kind: "reception", line) || EventLine.has(kind: "filter", line))
+        guard isWanted, containsNeedle(line),
+            let event = try? JSONDecoder().decode(EventRecord.self, from: Data(line))
+        else { return nil }
+        func matches(_ term: String?, _ names: String...) -> Bool {
+            guard let term = term.map(Self.bare)?.lowercased() else { return true }
+            return names.contains {
+                ($0 == "id" ? event.id : event.fields[$0]?.description)?.lowercased().contains(term) == true
+            }
+        }
+        let isMatch =
+            matches(query.sender, "from") && matches(query.recipient, "to")
+            && matches(query.subject, "subject")
+            && matches(query.text, "id", "from", "to", "subject", "message_id", "client", "account", "reply")
+        return isMatch ? event : nil
+    }
+
+    private mutating func containsNeedle(_ line: UnsafeRawBufferPointer) -> Bool {
+        guard needle.count > 1 else {
+            let isForeign = [query.text, query.sender, query.recipient, query.subject].contains {
+                $0?.utf8.contains { $0 >= 0x80 } == true
+            }
+            return !isForeign || line.contains { $0 >= 0x80 }
+        }
+        if folded.count <= line.count { folded = Array(repeating: 0, count: 2 * line.count + 1) }
+        return folded.withUnsafeMutableBytes { [needle] room in
+            for index in 0..<line.count { room[index] = line[index] | 0x20 }
+            room[line.count] = 0
+            return room.baseAddress.flatMap { strstr($0.assumingMemoryBound(to: CChar.self), needle) } != nil
+        }
+    }
+
+    /// People paste addresses and Message-IDs with their brackets.
+    private static func bare(_ term: String) -> String {
+        term.trimmingCharacters(in: CharacterSet(charactersIn: "<> \t"))
+    }
+
+    /// The last few events. A message to thousands has as many.
+    private func history(of id: QueueID) -> [EventRecord] {
+        ((try? seams.store.ledger(id)) ?? []).suffix(4).compactMap {
+            try? JSONDecoder().decode(EventRecord.self, from: Data($0.line))
+        }
+    }
+
+    private static func row(_ event: EventRecord, key: QueueID, history: [EventRecord]) -> FoundMessages.Row {
+        func text(_ name: String) -> String? {
+            event.fields[name].map { String($0.description.unicodeScalars.prefix(320)) }
+        }
+        let last = history.last { state(after: $0) != nil } ?? event
+        var row = FoundMessages.Row(
+            key: key.description, at: event.at ?? Moment(key.time), state: state(after: last) ?? "accepted")
+        (row.id, row.client, row.sender, row.subject, row.score) = (
+            event.id, text("client"), text("from"), text("subject"), text("score")
+        )
+        if case .list(let addresses) = event.fields["rcpt_to"] ?? event.fields["to"] {
+            row.recipients = Array(addresses.prefix(5))
+        }
+        row.reply = last.fields["reply"].map { String($0.description.unicodeScalars.prefix(320)) }
+        return row
+    }
+
+    private static func state(after event: EventRecord) -> String? {
+        if event.kind == "reception", let owner = event.fields["held_by"] {
+            return owner == .text("quarantine") ? "quarantined" : "held"
+        }
+        return [
+            "reception": "accepted", "rejection": "refused", "filter": "checked", "hold": "held",
+            "release": "released", "deferral": "deferred",
+            "delivery": "delivered", "relayed": "delivered", "bounce": "bounced", "expiration": "bounced",
+            "deletion": "deleted", "handover": "moved",
+        ][event.kind]
+    }
+}
+
+extension FoundMessages {
+    /// Sorts the rows, and keeps those down to `cursor`, as far as they fit on a page.
+    mutating func end(at cursor: String?) {
+        messages = messages.filter { $0.key >= cursor ?? "" }.sorted { $0.key > $1.key }
+        next = messages.count > Self.rowsMost ? messages[Self.rowsMost - 1].key : cursor
+        messages = Array(messages.prefix(Self.rowsMost))
+        searchedTo = next.flatMap { QueueID($0) }.map { Moment($0.time) }
+    }
+}

@@ -1,0 +1,71 @@
+import Synchronization
+package import Telemetry
+
+/// Passes events on, and keeps the last refusals in memory. Those of a sender or a recipient are in no ledger.
+package final class RecentRefusals: EventSink {
+    static let countMost = 10_000
+    /// A longer event has a message, and its findings are in the ledger.
+    private static let octetsLongest = 2048
+
+    private let sink: any EventSink
+    private let kept = Mutex<(lines: [[UInt8]], next: Int)>(([], 0))
+
+    package init(passingTo sink: any EventSink) { self.sink = sink }
+
+    package func write(_ line: [UInt8]) {
+        sink.write(line)
+        guard line.withUnsafeBytes({ EventLine.has(kind: "rejection", $0) }) else { return }
+        let line = line.count > Self.octetsLongest ? Array(line.prefix(Self.octetsLongest)) : line
+        kept.withLock { kept in
+            if kept.lines.count < Self.countMost {
+                kept.lines.append(line)
+            } else {
+                kept.lines[kept.next % Self.countMost] = line
+            }
+            kept.next += 1
+        }
+    }
+
+    /// Newest first, each with a number that stays the same.
+    var lines: [(number: Int, line: [UInt8])] {
+        let (lines, next) = kept.withLock { $0 }
+        return (next - lines.count..<next).reversed().map { ($0, lines[$0 % Self.countMost]) }
+    }
+
+    /// The number of refusals for each reply, without what differs from one message to the next.
+    var reasons: [String: Int] {
+        let replies = lines.reduce(into: [ArraySlice<UInt8>: Int]()) { counts, each in
+            if let reply = EventLine.reply(in: each.line) { counts[reply, default: 0] += 1 }
+        }
+        return replies.reduce(into: [:]) {
+            $0[Self.reason(for: String(decoding: $1.key, as: UTF8.self)), default: 0] += $1.value
+        }
+    }
+
+    static func reason(for reply: String) -> String {
+        let words = reply.split(separator: " ").prefix { $0 != "(id" && $0 != "If" }
+        let general = words.dropFirst(2).map { word in word.contains { $0.isNumber || $0 == "@" } ? "…" : word
+        }
+        return (words.prefix(2) + general).joined(separator: " ")
+    }
+}
+
+/// Looks into an encoded event without parsing it.
+enum EventLine {
+    /// `{"at":"2026-01-31T08:00:00.000Z","kind":"` comes first.
+    private static let kindOffset = 41
+
+    static func has(kind: StaticString, _ line: UnsafeRawBufferPointer) -> Bool {
+        let end = kindOffset + kind.utf8CodeUnitCount
+        return line.count > end && line[end] == 0x22
+            && kind.withUTF8Buffer { line[kindOffset..<end].elementsEqual($0) }
+    }
+
+    /// Up to the first quotation mark or bracket.
+    static func reply(in line: [UInt8]) -> ArraySlice<UInt8>? {
+        let mark = Array(#","reply":""#.utf8)
+        guard let start = line.indices.first(where: { line[$0] == 0x2C && line[$0...].starts(with: mark) })
+        else { return nil }
+        return line[(start + mark.count)...].prefix(200).prefix { $0 != 0x22 && $0 != 0x5C && $0 != 0x28 }
+    }
+}

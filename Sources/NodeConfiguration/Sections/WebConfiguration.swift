@@ -1,0 +1,99 @@
+import Cryptography
+import DNSRecords
+package import MailValues
+
+/// The web page of a node.
+package struct WebConfiguration: Sendable, Equatable {
+    /// Each may do what the ones before it may.
+    package enum Role: String, Sendable, CaseIterable, Comparable {
+        case view
+        case helpDesk = "help-desk"
+        case administrator
+
+        package static func < (left: Self, right: Self) -> Bool {
+            allCases.firstIndex(of: left) ?? 0 < allCases.firstIndex(of: right) ?? 0
+        }
+    }
+
+    package var address: SocketEndpoint?
+    private var tls: Bool?
+    package var proxies = NetworkSet()
+    package var roles: [String: Role] = [:]
+    /// Names by the SHA-256 of the certificate, in lower case and without colons.
+    package var certificates: [String: String] = [:]
+    package var sessionTime = Duration.seconds(12 * 3600)
+    private var subjects: Bool?
+
+    package init() {}
+
+    package var usesTLS: Bool { tls ?? (address?.address.specialPurpose != .loopback) }
+    package var recordsSubjects: Bool { subjects ?? (address != nil) }
+
+    /// Whether the change needs a new listener.
+    func needsRestart(since old: Self) -> Bool {
+        address != old.address || address != nil && usesTLS != old.usesTLS
+    }
+
+    static var settings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting(
+                "address", optional: \.address, .endpoint(), "Without it, the node serves no page.",
+                .example("127.0.0.1:8025"))
+            Setting(
+                "tls", optional: \.tls, .flag,
+                "HTTPS with `tls.certificates`. Default: true, unless the address is loopback.",
+                .example("true"))
+            Setting(
+                "proxies", list: \.proxies, .network(ifAll: "every client can forge its address"),
+                "reverse proxies that set X-Forwarded-For")
+            Setting<Self>(
+                custom: "roles",
+                "Who may log in: accounts from `chappe account add`, as view, help-desk or administrator.",
+                .example(),
+                showing: [.yaml("anna: administrator"), .yaml("ben: help-desk")]
+            ) { section, name, web in
+                let table = section.section(name)
+                for (name, key) in table.keys(
+                    SettingKind<String>("an account name") { PreparedName($0)?.text })
+                {
+                    web.roles[key] = table.value(name, .choice)
+                }
+            }
+            Setting<Self>(
+                custom: "certificates",
+                "Client certificates that log in without a password: a name from `roles`, and its SHA-256.",
+                .example(),
+                showing: [.yaml("anna: " + String(repeating: "0123abcd", count: 8))]
+            ) { section, name, web in
+                let table = section.section(name)
+                for (name, key) in table.keys(SettingKind<String>("a name") { PreparedName($0)?.text }) {
+                    if web.roles[key] == nil { table.error(name, "has no role; add it to `admin.web.roles`") }
+                    for fingerprint in table.values(name, .fingerprint) {
+                        web.certificates[fingerprint.filter { $0 != ":" }.lowercased()] = key
+                    }
+                }
+            }
+            Setting("session", \.sessionTime, .duration(from: "1m", to: "30d"), "how long a login lasts")
+            Setting(
+                "subjects", optional: \.subjects, .flag,
+                "Record subjects in the history and the event log, for the search. Default: true if `address` is set.",
+                .example("true"))
+            Setting<Self>(step: { $1.check($0) })
+        }
+    }
+
+    private func check(_ section: Section) {
+        guard let address = address?.address else { return }
+        section.reader.checkAddress(address, "address", section)
+        if !usesTLS, address.specialPurpose != .loopback, proxies.isEmpty {
+            section.error(
+                "tls",
+                "is off, so passwords would cross the network in clear; turn it on, or name the proxy in `proxies`"
+            )
+        }
+        if !usesTLS, !certificates.isEmpty { section.error("certificates", "needs `tls: true`") }
+        if roles.isEmpty {
+            section.warning("address", "is set, but nobody may log in; add an account to `admin.web.roles`")
+        }
+    }
+}

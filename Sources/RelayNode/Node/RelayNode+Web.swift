@@ -1,0 +1,155 @@
+import AdminProtocol
+import AdminServer
+import ClusterNode
+import ClusterSharing
+import ClusterViews
+import Delivery
+import FilterValues
+import HostSystem
+import Intake
+import MailValues
+import NodeConfiguration
+import Pacing
+import QueueStorage
+import SMTPProtocol
+import SMTPTransport
+import Synchronization
+import Telemetry
+import WebConsole
+
+/// The web page, and the operations over all members that it needs.
+extension RelayNode {
+    /// What a reload changes in the running page.
+    struct Page: Sendable {
+        let console: WebConsole
+        let tls: TLSServerContextStore?
+    }
+
+    private struct MessageChange: Codable, Sendable {
+        var id: String?
+        var action: QueueAction?
+        var reason: String
+        /// The user's login, or else the recorded name.
+        var by: String?
+    }
+
+    private struct Destinations: Encodable, Sendable {
+        var schema = AdminAPI.schema
+        var members: [String: PaceOverview]
+        var warmUpPlan: [Int]
+        var warmUpAddresses: [String]
+        var unanswered: [String: String]
+    }
+
+    private struct Changed: Encodable, Sendable {
+        var schema = AdminAPI.schema
+        var changed: Int
+        var unanswered: [String: String]
+    }
+
+    private static let (changeCall, destinationsCall) = ("views/change", "views/destinations")
+
+    static func views(
+        _ store: RocksQueue, _ dispatcher: Dispatcher, _ metrics: NodeMetrics, cluster: any ClusterAccess,
+        refusals: RecentRefusals
+    ) -> ClusterViews {
+        let seams = ClusterViews.Seams(
+            cluster: cluster, store: store, ledger: { try store.ledger(before: $0, $1) },
+            census: { dispatcher.census(ageBounds: $0) },
+            counts: {
+                let commands = NodeMetrics.RefusalStage.allCases.map {
+                    metrics.refusals[$0].value + metrics.temporaryRefusals[$0].value
+                }
+                let sessions = NodeMetrics.SessionRefusal.allCases.map { metrics.sessionsRefused[$0].value }
+                let counters = dispatcher.status.counters
+                return [
+                    Int(metrics.messagesAccepted.value), Int((commands + sessions).reduce(0, +)),
+                    counters.delivered, counters.deferred,
+                ]
+            }, clock: { WallClock.now() })
+        return ClusterViews(seams, refusals: refusals)
+    }
+
+    var viewOperations: [AdminOperation] {
+        views.operations + [
+            AdminOperation(.get, "overview/destinations") { [self] _ in
+                let all = await cluster.sharing.askAll(
+                    Self.destinationsCall, true, for: PaceOverview.self, timeout: .seconds(2))
+                let pace = inForce.withLock { $0.plan.delivery.pace }
+                return .json(
+                    Destinations(
+                        members: Dictionary(all.answers.map { ($0.member, $0.answer) }) { $1 },
+                        warmUpPlan: pace.warmUpPlan,
+                        warmUpAddresses: pace.warmUpAddresses.map(\.description).sorted(),
+                        unanswered: all.unanswered))
+            },
+            AdminOperation(.post, "messages/:id/:action") { [self] request in
+                guard let id = request.parameter("id").flatMap({ QueueID($0) }),
+                    let action = request.parameter("action").flatMap(QueueAction.init)
+                else {
+                    throw AdminProblem(
+                        .badRequest, "expected a whole queue id, and hold, release, retry, bounce or delete")
+                }
+                let reason = try request.checkedReason(try await request.body(MessageChange.self).reason)
+                let change = MessageChange(
+                    id: id.description, action: action, reason: reason,
+                    by: request.caller.login ?? request.caller.recordName)
+                let all = await cluster.sharing.askAll(
+                    Self.changeCall, change, for: Bool.self, timeout: .seconds(20))
+                return .json(Changed(changed: all.answers.count { $0.answer }, unanswered: all.unanswered))
+            },
+        ]
+    }
+
+    func answerViewCalls() {
+        cluster.sharing.answer(Self.destinationsCall, to: Bool.self) { [dispatcher] _ in
+            var overview = dispatcher.paceOverview(provider: nil)
+            overview.rows = Array(
+                overview.rows.sorted { ($0.rules.count, $0.ready) > ($1.rules.count, $1.ready) }.prefix(200))
+            return overview
+        }
+        // One message at a time, so that a member cannot empty another's queue with one call.
+        cluster.sharing.answer(Self.changeCall, to: MessageChange.self) { [weak self] change -> Bool in
+            guard let self, let action = change.action, let id = change.id, QueueID(id) != nil else {
+                return false
+            }
+            var filter = QueueFilter()
+            filter.id = id
+            let request = QueueChangeRequest(filter: filter, reason: change.reason)
+            return try await self.change(action, request, by: Caller(login: change.by ?? "")).changed > 0
+        }
+    }
+
+    /// Serves the page until the task is cancelled. It has a server of its own, so a drain leaves it open.
+    func servePage(_ socket: BoundSocket?) async {
+        guard let socket else { return }
+        let plan = inForce.withLock { $0.plan }
+        let console = WebConsole(
+            folder: ShippedFiles.folder + "/web", authenticator: authenticator, events: events,
+            clock: { WallClock.now() },
+            api: adminServer().insideResponder)
+        console.adopt(plan.configuration.admin.web)
+        let page = Page(console: console, tls: plan.webTLS.map(TLSServerContextStore.init))
+        self.page.withLock { $0 = page }
+        var settings = SMTPListenerSettings(name: "web", receivers: intake) { _ in
+            SessionSettings(SessionOptions(hostname: plan.configuration.hostname))
+        }
+        settings.stream = { await console.serve($0) }
+        (settings.tls, settings.tlsUse) = (page.tls, page.tls == nil ? .onDemand : .implicit)
+        settings.report = { NodeLog.say($0) }
+        let server = SMTPServer(lanes: lanes, clock: Self.monotonicClock)
+        let listener = server.serve(socket, settings)
+        NodeLog.say(
+            "web page: \(page.tls == nil ? "http" : "https")://\(SocketEndpoint(address: socket.address, port: listener.port))/"
+        )
+        while (try? await Task.sleep(for: .seconds(86_400))) != nil {}
+        await listener.close()
+        await Task { await server.drain(grace: .seconds(2)) }.value
+    }
+
+    func adoptPage(_ plan: NodePlan) {
+        guard let page = page.withLock({ $0 }) else { return }
+        page.console.adopt(plan.configuration.admin.web)
+        if let tls = plan.webTLS { page.tls?.replace(with: tls) }
+    }
+}

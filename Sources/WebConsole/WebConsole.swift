@@ -1,0 +1,120 @@
+package import AdminProtocol
+import HTTPMessages
+package import Intake
+package import MailValues
+package import NodeConfiguration
+import SMTPProtocol
+package import SMTPTransport
+import Synchronization
+package import Telemetry
+
+/// Serves the web page, and passes its requests to the admin API in the name of the user.
+package final class WebConsole: Sendable {
+    /// `target` is a path with its query. A body makes the request a POST.
+    package typealias API =
+        @Sendable (_ target: String, _ body: [UInt8]?, Caller) async -> (status: Int, body: [UInt8])
+
+    static let connectionsMost = 500
+    /// A browser opens six. Proxies have no such limit.
+    static let connectionsPerClient = 40
+    /// For the wait for a request, and for receiving or sending one.
+    static let timeout = Duration.seconds(20)
+
+    private static let securityFields = [
+        "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+            + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'",
+        "X-Content-Type-Options: nosniff", "Referrer-Policy: no-referrer",
+        "Cross-Origin-Resource-Policy: same-origin",
+        "Cross-Origin-Opener-Policy: same-origin", "Cache-Control: no-store",
+    ]
+
+    let api: API
+    let files: PageFiles
+    let logins: Logins
+    let events: any EventSink
+    let clock: @Sendable () -> Timestamp
+    private let current = Mutex(WebConfiguration())
+    private let connections = Mutex<[IPAddress: Int]>([:])
+
+    package init(
+        folder: String, authenticator: Authenticator, events: any EventSink,
+        clock: @escaping @Sendable () -> Timestamp, api: @escaping API
+    ) {
+        files = PageFiles(folder: folder)
+        logins = Logins(authenticator)
+        self.events = events
+        self.clock = clock
+        self.api = api
+    }
+
+    var settings: WebConfiguration { current.withLock { $0 } }
+
+    package func adopt(_ settings: WebConfiguration) { current.withLock { $0 = settings } }
+
+    /// Answers the requests of one connection.
+    package func serve(_ stream: any ClientStream) async {
+        let peer = stream.facts.client
+        let (client, isProxy) = (peer.masked(to: peer.isV4 ? 32 : 64), settings.proxies.contains(peer))
+        let isAdmitted = connections.withLock { counts in
+            counts[client, default: 0] += 1
+            return counts.values.reduce(0, +) <= Self.connectionsMost
+                && (isProxy || counts[client, default: 0] <= Self.connectionsPerClient)
+        }
+        defer { connections.withLock { $0[client] = $0[client].flatMap { $0 > 1 ? $0 - 1 : nil } } }
+        var reader = HTTPReader(bodyOctetsMost: AdminAPI.requestOctets)
+        var isLast = !isAdmitted
+        while !isLast {
+            var reply: HTTPReply
+            do {
+                guard let (head, body) = try await Self.request(from: stream, &reader) else { return }
+                reply = await answer(
+                    WebRequest(head, body: body, facts: stream.facts, settings), lane: stream.lane)
+                isLast = head.isLast || head.method == "HEAD" || stream.isDraining
+            } catch { (reply, isLast) = (Self.problem(error.status, error.description), true) }
+            reply.fields += Self.securityFields
+            await stream.write(reply.octets(isLast: isLast), timeout: Self.timeout)
+        }
+    }
+
+    private static func request(
+        from stream: any ClientStream, _ reader: inout HTTPReader
+    ) async throws(RequestError) -> (HTTPHead, [UInt8])? {
+        let end = ContinuousClock.now + timeout
+        var head: HTTPHead?
+        while .now < end {
+            if head == nil { head = try reader.head() }
+            if let head, let body = try reader.body() { return (head, body) }
+            guard let octets = await stream.read(timeout: end - .now, isIdle: reader.isIdle) else { break }
+            reader.take(octets)
+        }
+        return nil
+    }
+}
+
+/// One request, with what a proxy says about it.
+struct WebRequest {
+    let head: HTTPHead
+    let body: [UInt8]
+    private(set) var facts: ConnectionFacts
+    let isSecure: Bool
+
+    init(_ head: HTTPHead, body: [UInt8], facts: ConnectionFacts, _ settings: WebConfiguration) {
+        (self.head, self.body, self.facts) = (head, body, facts)
+        let isProxy = settings.proxies.contains(facts.client)
+        isSecure = facts.tls != nil || isProxy && head.fields["x-forwarded-proto"] != "http"
+        guard isProxy else { return }
+        // Only the last entry is the proxy's own. Its certificate is not the user's.
+        let named = head.fields["x-forwarded-for"]?.split { $0 == "," || $0 == " " }.last
+        self.facts.client = named.flatMap { IPAddress($0) } ?? ConnectionFacts.unknownClient
+        self.facts.tls?.forgetPeer()
+    }
+
+    /// Browsers share cookies between the ports of one host.
+    var cookieName: String { "chappe-\(facts.localPort)" }
+
+    var token: String? {
+        head.fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(cookieName + "=") }.map {
+            String($0.dropFirst(cookieName.count + 1))
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// The frame around the pages. The part of the address after # chooses the page.
+import {empty, fill, h, request, text} from './dom.js';
+import {link, user} from './page.js';
+import {overview} from './overview.js';
+import {message, search} from './messages.js';
+import {quarantine, quarantined} from './quarantine.js';
+import {addresses} from './addresses.js';
+import {host, hosts} from './hosts.js';
+import {filter} from './filter.js';
+
+/** By path: the title, the function that draws the page, and the entry of the menu that it belongs to. */
+const pages = {
+  '': ['Overview', overview],
+  messages: ['Messages', search],
+  message: ['Message', message, 'messages'],
+  quarantine: ['Quarantine', quarantine],
+  quarantined: ['Message in quarantine', quarantined, 'quarantine'],
+  addresses: ['Addresses', addresses],
+  hosts: ['Hosts', hosts],
+  host: ['Host or account', host, 'hosts'],
+  filter: ['Filter', filter],
+};
+
+function show() {
+  const [path, parameters] = location.hash.slice(2).split('?');
+  const [title, draw, parent] = Object.hasOwn(pages, path) ? pages[path] : ['Not found', () => empty('There is no such page.')];
+  const menu = Object.entries(pages).filter(([, page]) => !page[2]);
+  fill(document.querySelector('nav'), menu.map(([each, [name]]) => h('a', {href: link(each), 'aria-current': each === (parent ?? path) && 'page'}, name)));
+  const heading = h('h1', {tabindex: -1}, title);
+  fill(document.querySelector('main'), heading, draw(Object.fromEntries(new URLSearchParams(parameters))));
+  document.title = `${title} · Chappe`;
+  heading.focus();
+}
+
+const logOut = () => request('logout', {}).then(() => location.reload());
+fill(document.getElementById('user'), text(user.name, 40), ` (${user.role}) `, h('button', {onclick: logOut}, 'Log out'));
+addEventListener('hashchange', show);
+show();

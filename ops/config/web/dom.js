@@ -1,0 +1,63 @@
+// Elements, formats and requests that all pages use. No text ever becomes markup.
+
+/** Makes an element. An attribute that begins with "on" is a listener; false and null are left out. */
+export function h(tag, attributes = {}, ...children) {
+  const isSVG = ['svg', 'path', 'rect', 'line'].includes(tag);
+  const element = isSVG ? document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
+    else if (value !== false && value != null) element.setAttribute(name, value === true ? '' : value);
+  }
+  return fill(element, ...children);
+}
+
+export function fill(element, ...children) {
+  element.replaceChildren(...children.flat(Infinity).filter(child => child !== false && child != null && child !== ''));
+  return element;
+}
+
+/** Control characters and marks of direction would let a sender disguise a name such as "gpj.exe". */
+export function visible(value, longest = 160) {
+  const letters = [...String(value ?? '').replace(/[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g, '\ufffd')];
+  return letters.length > longest ? letters.slice(0, longest).join('') + '…' : letters.join('');
+}
+
+/** Text that may come from a message. */
+export const text = (value, longest) => value == null || value === '' ? null : h('bdi', {}, visible(value, longest));
+
+/** Text of the node, in which `this` is a command. */
+export const advice = value => visible(value, 1000).split('`').map((part, index) => index % 2 ? h('code', {}, part) : part);
+
+export const count = number => Number(number).toLocaleString('en');
+export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
+export const points = number => Number(number).toFixed(1);
+export const size = octets => octets < 1024 ? `${octets} B` : octets < 2 ** 20 ? `${points(octets / 1024)} KiB` : octets < 2 ** 30 ? `${points(octets / 2 ** 20)} MiB` : `${points(octets / 2 ** 30)} GiB`;
+export const badge = (label, tone = 'soft') => h('span', {class: `badge ${tone}`}, label);
+export const empty = sentence => h('p', {class: 'soft'}, sentence);
+
+export function time(moment) {
+  if (!moment) return null;
+  const date = new Date(moment), isToday = date.toDateString() === new Date().toDateString();
+  const day = isToday ? {} : {month: 'short', day: 'numeric'};
+  return h('time', {datetime: moment, title: moment, class: 'short'}, date.toLocaleString([], {...day, hour: '2-digit', minute: '2-digit', second: '2-digit'}));
+}
+
+/** Each column is [title, function of a row, class]. */
+export function table(columns, rows, ifEmpty) {
+  if (!rows.length) return empty(ifEmpty);
+  return h('table', {},
+    h('thead', {}, h('tr', {}, columns.map(([title, , kind]) => h('th', {scope: 'col', class: kind}, title)))),
+    h('tbody', {}, rows.map(row => h('tr', {}, columns.map(([title, cell, kind]) => h('td', {'data-label': title, class: kind}, h('div', {}, cell(row))))))));
+}
+
+/** Pairs of a name and a value; those without a value are left out. */
+export const facts = pairs => h('dl', {}, pairs.filter(([, value]) => value != null && value !== false).map(([name, value]) => [h('dt', {}, name), h('dd', {}, value)]));
+
+/** Addresses are relative, so that a proxy can serve the page below a path. A body makes the request a POST. */
+export async function request(address, body) {
+  const options = body && {method: 'POST', headers: {'Content-Type': 'application/json', 'X-Requested-With': 'chappe'}, body: JSON.stringify(body)};
+  const response = await fetch(address, options).catch(() => { throw new Error('The node does not answer.'); });
+  const answer = await response.json().catch(() => ({message: `The answer has status ${response.status}.`}));
+  if (response.ok) return answer;
+  throw Object.assign(new Error([answer.message, answer.advice].filter(Boolean).join(': ')), {status: response.status});
+}

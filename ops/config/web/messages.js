@@ -1,0 +1,127 @@
+// The search, and the story of one message.
+import {advice, badge, facts, fill, h, plural, points, size, table, text, time} from './dom.js';
+import {action, field, get, link, missing, panel, post, searchForm, teaching} from './page.js';
+import {bar} from './plots.js';
+import {senderEntries} from './orders.js';
+
+const tones = {delivered: 'good', released: 'good', refused: 'bad', bounced: 'bad', deferred: 'warn', held: 'warn', quarantined: 'warn'};
+const pageSize = 50;
+
+export function search(given) {
+  const moment = local => Number.isNaN(Date.parse(local)) ? null : new Date(local).toISOString();
+  const wanted = {...given, since: moment(given.since), until: moment(given.until)};
+  const [status, list] = [h('p', {role: 'status', class: 'soft'}, 'Searching…'), h('div')];
+  const section = h('section', {class: 'card', 'aria-busy': 'true'}, status, list);
+  const rows = [];
+
+  // Each request searches for a moment, so the first results appear at once.
+  async function find(cursor) {
+    const goal = rows.length + pageSize;
+    try {
+      do {
+        const page = await get('messages', {...wanted, cursor});
+        cursor = page.next;
+        rows.push(...page.messages);
+        const isPaused = cursor && rows.length >= goal;
+        fill(status, !cursor ? `${plural(rows.length, 'result')}; the search is complete.` : [isPaused ? 'Searched' : 'Searching,', ' back to ', time(page.searchedTo), `: ${plural(rows.length, 'result')}.`]);
+        fill(list, missing(page.unanswered), rows.length > 0 && results(rows), isPaused && h('button', {onclick(event) { event.target.remove(); find(cursor); }}, 'Show older'));
+        section.removeAttribute('aria-busy');
+      } while (cursor && rows.length < goal && section.isConnected);
+    } catch (error) {
+      fill(status, h('span', {class: 'bad'}, advice(error.message)));
+      section.removeAttribute('aria-busy');
+    }
+  }
+  find();
+  return [
+    searchForm('messages', field('Any text, id or Message-ID', 'text', given.text, {wide: true}), field('Sender', 'sender', given.sender),
+      field('Recipient', 'recipient', given.recipient), field('Subject', 'subject', given.subject),
+      field('Since', 'since', given.since, {type: 'datetime-local'}), field('Until', 'until', given.until, {type: 'datetime-local'}),
+      h('label', {class: 'check'}, h('input', {type: 'checkbox', name: 'refused', value: 'true', checked: given.refused === 'true'}), 'Only refusals')),
+    section,
+  ];
+}
+
+const results = rows => table([
+  ['Time', row => time(row.at)], ['State', row => badge(row.state, tones[row.state])],
+  ['From', row => [text(row.sender === '' ? '<>' : row.sender, 60), h('div', {class: 'soft'}, text(row.client))]],
+  ['To', row => text(row.recipients.join(', '), 80)],
+  ['Message', row => [row.id && h('a', {href: link('message', {id: row.id})}, text(row.subject, 100) ?? row.id),
+    row.state !== 'delivered' && h('div', {class: row.id && 'soft'}, text(row.reply))]],
+  ['Score', row => row.score && points(row.score), 'number'], ['Node', row => text(row.node), 'short'],
+], rows);
+
+export const message = ({id}) => panel(null, () => get(`explain/${encodeURIComponent(id)}`), story);
+
+function story({id, entry, events, queuedOn}) {
+  const first = events[0] ?? {}, copies = events.flatMap(event => [event.copies ?? [], event.copy_of ?? []]).flat();
+  const isQuarantined = first.held_by === 'quarantine' && !events.some(event => event.remaining === 0);
+  return [
+    h('h2', {}, text(first.subject, 200) ?? id),
+    h('p', {}, outcome(entry, events, isQuarantined), isQuarantined && [' ', h('a', {href: link('quarantined', {id})}, 'Look at it, or release it.')]),
+    facts([
+      ['From', text(first.from === '' ? '<>' : first.from)], ['To', text([first.to ?? []].flat().join(', '), 600)],
+      ['Client', text([first.client, first.client_name, first.account && `account ${first.account}`].filter(Boolean).join(', '))],
+      ['Message-ID', text(first.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
+      ['Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
+    ]),
+    h('div', {class: 'row'}, entry && changes(id, entry), first.score != null && [teaching(id), first.from && senderEntries(first.from)]),
+    first.score != null && scoreSheet(first),
+    h('h3', {}, 'Time line'), h('ol', {class: 'timeline'}, events.map(step)),
+  ];
+}
+
+function outcome(entry, events, isQuarantined) {
+  const last = events.at(-1) ?? {};
+  if (isQuarantined) return [badge('quarantined', 'warn'), ' ', text(events[0].reason), '.'];
+  if (last.kind === 'rejection') return [badge('refused', 'bad'), ' ', text(last.reply, 400)];
+  if (!entry) return [badge('done'), ' It is not in the queue.'];
+  if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(hold.by, 40), ': ', text(hold.reason, 400), '. '])];
+  const cause = entry.obstacle ?? entry.recipients.find(each => each.state === 'waiting')?.lastReply;
+  return [badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' It waits because of: ', text(cause, 400)]];
+}
+
+function changes(id, entry) {
+  const change = (label, verb, role, explanation, tone) => action(label, role, {explanation, tone, async run({reason}) {
+    if (!(await post(`messages/${id}/${verb}`, {reason})).changed) throw new Error('Nothing was changed. The message is being delivered or is gone, or its node is down.');
+    return 'Done.';
+  }});
+  return [
+    entry.hold ? change('Release', 'release', 'administrator', 'Ends the first hold of the message.')
+      : [change('Retry now', 'retry', 'help-desk', 'Makes the next attempt at once.'), change('Hold', 'hold', 'administrator', 'Keeps the message in the queue until somebody releases it.')],
+    change('Bounce', 'bounce', 'administrator', 'Returns the message to its sender. This cannot be undone.', 'danger'),
+    change('Delete', 'delete', 'administrator', 'Deletes the message and tells nobody. This cannot be undone.', 'danger'),
+  ];
+}
+
+/** Each bar begins where the one before it ends, so the last ends at the score. */
+export function scoreSheet(event) {
+  let sum = 0;
+  const rows = (event.findings ?? []).map(line => {
+    const [, name, weight, evidence] = line.match(/^(\S+) (\S+): (.*)$/s) ?? [, '', 0, line];
+    return {name, evidence, weight: Number(weight), from: sum, to: sum += Number(weight)};
+  });
+  const ends = [0, ...rows.map(row => row.to)], [lowest, highest] = [Math.min(...ends), Math.max(...ends)];
+  rows.push({name: h('b', {}, 'Score'), weight: Number(event.score), from: 0, to: sum, tone: 'accent'});
+  const lines = (title, some) => some?.length > 0 && [title, h('ul', {class: 'plain'}, some.map(line => h('li', {}, text(line, 400))))];
+  return [
+    h('h3', {}, 'What the filter found'),
+    table([
+      ['Finding', row => row.name, 'short'], ['Points', row => row.weight.toFixed(2), 'number'],
+      ['Sum', row => bar([[row.from, row.to, row.tone ?? (row.weight > 0 ? 'bad' : 'good')]], lowest, highest, {mark: 0}), 'graph'],
+      ['Evidence', row => text(row.evidence, 300)],
+    ], rows),
+    facts([lines('Decision', event.decision), lines('Authentication', event.authentication), lines('Not checked', event.not_checked)].filter(Boolean)),
+  ];
+}
+
+const titles = {reception: 'Accepted', rejection: 'Refused', delivery: 'Delivered', deferral: 'Deferred', bounce: 'Bounced', expiration: 'Expired', hold: 'Held',
+  release: 'Released', deletion: 'Deleted', amendment: 'Changed', handover: 'Moved to another node', filter: 'Checked for another server', dsn: 'Report sent'};
+const shownElsewhere = ['at', 'kind', 'id', 'member', 'reply', 'from', 'subject', 'message_id', 'size', 'score', 'findings', 'decision', 'authentication', 'not_checked',
+  'rcpt_to', 'session', 'fingerprints', 'copies', 'copy_of', 'recipients'];
+
+const step = event => h('li', {},
+  h('b', {}, titles[event.kind] ?? event.kind), ' ', h('span', {class: 'soft'}, time(event.at), event.member && [' on ', text(event.member)]),
+  event.reply && h('p', {}, h('code', {}, text(event.reply, 600))),
+  h('div', {class: 'soft'}, Object.entries(event).filter(([name]) => !shownElsewhere.includes(name))
+    .map(([name, value], index) => [index > 0 && ' · ', `${name.replaceAll('_', ' ')}: `, text([value].flat().join(', '), 300)])));

@@ -1,0 +1,69 @@
+import {advice, badge, count, empty, h, plural, size, table, text, time} from './dom.js';
+import {get, link, panel} from './page.js';
+import {bar, plot, share} from './plots.js';
+
+export function overview() {
+  return [
+    h('div', {class: 'columns'}, panel('What needs attention', () => get('cluster/doctor'), checkup, 30), panel('Nodes', () => get('cluster/members'), members, 3)),
+    traffic(),
+    h('div', {class: 'columns'}, panel('Queue by destination and age', () => get('overview/queue'), queue, 10), panel('Reasons of the last refusals', () => get('overview/refusals'), refusals, 10)),
+  ];
+}
+
+function checkup({findings}) {
+  const problems = findings.filter(finding => finding.severity !== 'ok'), notes = findings.filter(finding => finding.severity === 'ok');
+  const list = some => h('ul', {class: 'plain'}, some.map(finding => h('li', {},
+    finding.severity !== 'ok' && [badge(finding.severity, finding.severity === 'critical' ? 'bad' : 'warn'), ' '], advice(finding.what),
+    finding.advice && h('div', {class: 'soft'}, 'What to do: ', advice(finding.advice)))));
+  return [problems.length ? list(problems) : h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
+    notes.length > 0 && h('details', {}, h('summary', {}, plural(notes.length, 'other result')), list(notes))];
+}
+
+const states = {alive: ['up', 'good'], dead: ['down', 'bad'], parked: ['stopped', 'bad'], sick: ['store is sick', 'bad'], left: ['has left', 'soft'], quarantined: ['evicted', 'bad']};
+
+const members = list => table([
+  ['Node', row => [text(row.name), row.isSelf && h('span', {class: 'soft'}, ' (this one)')]],
+  ['State', row => [badge(...states[row.state] ?? [row.state, 'warn']), row.silentSince && row.state !== 'left' && [' since ', time(row.silentSince)]]],
+  ['Queued', row => row.load && count(row.load.queuedMessages), 'number'],
+  ['Quarantine', row => row.load && h('a', {href: link('quarantine')}, count(row.load.quarantinedMessages ?? 0)), 'number'],
+  ['Free disk', row => row.load && size(row.load.freeOctets), 'number'],
+], list.members);
+
+function traffic() {
+  let span = 'hour';
+  const series = [['accepted', 'messages accepted', 'accent'], ['refused', 'refusals', 'bad'], ['delivered', 'recipients delivered', 'good'], ['deferred', 'attempts deferred', 'warn']];
+  const section = panel('Traffic of all nodes', () => get('overview/traffic', {span}),
+    data => h('div', {class: 'plots'}, series.map(([name, title, tone]) => plot(title, tone, data.series[name], data.start, data.stepSeconds))), 5);
+  const buttons = ['hour', 'day', 'month', 'year'].map(name => h('button', {'aria-pressed': String(name === span), onclick(event) {
+    span = name;
+    for (const button of buttons) button.setAttribute('aria-pressed', button === event.target);
+    section.update();
+  }}, `Last ${name}`));
+  section.firstChild.after(h('div', {class: 'row'}, buttons));
+  return section;
+}
+
+function queue({rows, total, ageBoundsMinutes}) {
+  if (!rows.length) return empty('The queue is empty.');
+  const sum = ages => ages.reduce((all, each) => all + each, 0), span = minutes => minutes < 60 ? `${minutes} min` : `${minutes / 60} h`;
+  const names = [...ageBoundsMinutes.map(minutes => `under ${span(minutes)}`), 'older'];
+  const ages = row => bar(row.ages.map((number, index) => [sum(row.ages.slice(0, index)), sum(row.ages.slice(0, index + 1)), `age${index}`]), 0, sum(rows[0].ages),
+    {label: row.ages.map((number, index) => number && `${number} ${names[index]}`).filter(Boolean).join(', ')});
+  return [
+    h('p', {}, `${count(sum(total.ages))} waiting, of which ${count(total.held)} held.`),
+    h('div', {class: 'row legend'}, names.map((name, index) => h('span', {}, h('span', {class: `age${index}`, 'aria-hidden': 'true'}, '■ '), `${name}: ${count(total.ages[index])}`))),
+    table([
+      ['Destination', row => text(row.domain, 60)], ['Waiting', row => count(sum(row.ages)), 'number'], ['Held', row => count(row.held), 'number'], ['Age', ages, 'graph'],
+      ['Examples', row => row.samples.slice(0, 5).map((id, index) => [h('a', {href: link('message', {id}), 'aria-label': `Message ${id}`}, `#${index + 1}`), ' '])],
+    ], rows.slice(0, 15)),
+  ];
+}
+
+function refusals({reasons}) {
+  const rows = Object.entries(reasons).sort((first, second) => second[1] - first[1]).slice(0, 12);
+  const search = reason => link('messages', {refused: 'true', text: reason.split('…')[0].trim().slice(0, 80)});
+  return table([
+    ['Reply', ([reason]) => h('a', {href: search(reason)}, text(reason))], ['Count', ([, number]) => count(number), 'number'],
+    ['Share', ([, number]) => share(number, rows[0][1], 'bad'), 'graph'],
+  ], rows, 'Nothing was refused since the nodes started.');
+}

@@ -1,0 +1,111 @@
+// What the pages behind the login share: the user, the API, panels and actions.
+import {advice, empty, fill, h, request, text, visible} from './dom.js';
+
+export const user = await request('session');
+const roles = ['view', 'help-desk', 'administrator'];
+/** The node checks the role again. */
+export const may = role => roles.indexOf(user.role) >= roles.indexOf(role);
+
+export const query = parameters => Object.entries(parameters).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
+export const link = (path, parameters = {}) => `#/${path}${query(parameters) ? '?' + query(parameters) : ''}`;
+
+async function api(address, body) {
+  try {
+    return await request('v1/' + address, body);
+  } catch (error) {
+    if (error.status === 401) location.reload();
+    throw error;
+  }
+}
+export const get = (path, parameters = {}) => api(query(parameters) ? `${path}?${query(parameters)}` : path);
+export const post = api;
+
+export const missing = unanswered => (Array.isArray(unanswered) ? unanswered.map(each => [each.node, each.reason]) : Object.entries(unanswered ?? {}))
+  .map(([name, reason]) => h('p', {class: 'warn'}, 'Without ', text(name), ': ', text(reason), '.'));
+
+/**
+ * A section that loads by itself, so that a slow one delays no other.
+ * With `seconds` it loads again while it is shown, except while the user works in it.
+ */
+export function panel(title, load, draw, seconds) {
+  const body = h('div', {}, empty('Loading…'));
+  const section = h('section', {class: 'card', 'aria-busy': 'true'}, title && h('h2', {}, title), body);
+  let shown;
+  section.update = async () => {
+    try {
+      const data = await load(), state = JSON.stringify(data);
+      if (state !== shown) fill(body, draw(data), missing(data.unanswered));
+      shown = state;
+    } catch (error) {
+      shown = null;
+      fill(body, h('p', {class: 'bad', role: 'alert'}, advice(error.message)));
+    }
+    section.removeAttribute('aria-busy');
+  };
+  (async () => {
+    await section.update();
+    while (seconds) {
+      await new Promise(resolve => setTimeout(resolve, seconds * 1000));
+      if (!section.isConnected) return;
+      if (!document.hidden && !body.contains(document.activeElement) && !document.querySelector('dialog')) await section.update();
+    }
+  })();
+  return section;
+}
+
+export const field = (label, name, value, more = {}) => h('label', {class: more.wide && 'wide'}, label, h('input', {name, value, type: more.type ?? 'text', required: more.required}));
+export const choice = (label, name, options) => h('label', {}, label, h('select', {name}, options.map(([value, title]) => h('option', {value}, title))));
+
+/** A form whose values become the parameters of the page, so that a search can be bookmarked. */
+export const searchForm = (path, ...fields) => h('form', {class: 'row card', role: 'search', onsubmit(event) {
+  event.preventDefault();
+  const target = link(path, Object.fromEntries(new FormData(event.target)));
+  if (target === location.hash) dispatchEvent(new Event('hashchange')); else location.hash = target;
+}}, fields, h('button', {class: 'primary'}, 'Search'));
+
+let noticeTimer;
+function notice(sentence) {
+  const element = document.getElementById('notice');
+  element.textContent = visible(sentence, 400);
+  clearTimeout(noticeTimer);
+  noticeTimer = setTimeout(() => { element.textContent = ''; }, 15000);
+}
+
+/**
+ * A button that asks for a reason and then makes a change. `run` gets the values of the form and returns what to tell.
+ * Afterwards the page is drawn again, or the page `then`.
+ */
+export function action(label, role, {explanation, fields = () => [], run, then, tone}) {
+  if (!may(role)) return null;
+  async function submit(event) {
+    event.preventDefault();
+    const form = event.target, button = form.querySelector('button');
+    button.disabled = true;
+    try {
+      notice(await run(Object.fromEntries(new FormData(form))));
+      form.parentElement.close();
+      if (then && then !== location.hash) location.hash = then; else dispatchEvent(new Event('hashchange'));
+    } catch (error) {
+      fill(form.querySelector('[role=alert]'), advice(error.message));
+      button.disabled = false;
+    }
+  }
+  async function ask() {
+    const dialog = h('dialog', {'aria-labelledby': 'dialog-title', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
+      h('h2', {id: 'dialog-title'}, label), h('p', {}, explanation), await fields(),
+      field('Reason, recorded with your name', 'reason', '', {required: true}), h('p', {role: 'alert', class: 'bad'}),
+      h('div', {class: 'row'}, h('button', {class: tone ?? 'primary'}, label), h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'))));
+    document.body.append(dialog);
+    dialog.showModal();
+  }
+  return h('button', {class: tone, onclick: () => ask().catch(error => notice(error.message))}, label);
+}
+
+export const teaching = id => [['spam', 'Teach as spam'], ['ham', 'Teach as good']].map(([kind, label]) => action(label, 'help-desk', {
+  explanation: 'The filter of all nodes learns from this message. The page Filter can undo it.',
+  async run({reason}) {
+    const [result] = (await post('learning', {action: kind, ids: [id], reason})).results;
+    if (result.problem) throw new Error(result.problem);
+    return `Taught. The score was ${result.was.toFixed(1)}, and is now ${result.now.toFixed(1)}.`;
+  },
+}));

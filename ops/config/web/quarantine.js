@@ -1,0 +1,73 @@
+import {badge, facts, h, points, size, table, text, time, visible} from './dom.js';
+import {action, choice, field, get, link, may, panel, post, searchForm, teaching} from './page.js';
+import {scoreSheet} from './messages.js';
+import {senderEntries} from './orders.js';
+
+export function quarantine(given) {
+  const part = value => value && `*${value.trim()}*`;
+  const wanted = {sender: part(given.sender), recipient: part(given.recipient), subject: given.subject, finding: given.finding, limit: 50};
+  // A page of the node may be empty although more follows.
+  async function load() {
+    let page = await get('quarantine', {...wanted, cursor: given.cursor});
+    while (!page.entries.length && page.next) page = await get('quarantine', {...wanted, cursor: page.next});
+    return page;
+  }
+  return [
+    searchForm('quarantine', field('Subject or author', 'subject', given.subject, {wide: true}), field('Sender', 'sender', given.sender),
+      field('Recipient', 'recipient', given.recipient), field('Reason or finding', 'finding', given.finding)),
+    panel(null, load, page => [
+      table([
+        ['Received', entry => time(entry.receivedAt)], ['From', entry => text(entry.author || entry.sender, 80)], ['To', entry => text(entry.recipients.join(', '), 80)],
+        ['Subject', entry => h('a', {href: link('quarantined', {id: entry.id})}, text(entry.subject, 100) ?? '(no subject)')],
+        ['Score', entry => points(entry.score), 'number'], ['Reason', reason], ['Action', entry => release(entry)],
+      ], page.entries, 'No message in the quarantine matches.'),
+      page.next && h('p', {}, h('a', {href: link('quarantine', {...given, cursor: page.next})}, 'Older messages')),
+    ]),
+  ];
+}
+
+const reason = entry => [entry.isAdministratorOnly && [badge('dangerous', 'bad'), ' '], text(entry.reason)];
+
+function change(label, verb, role, entry, options) {
+  const recipients = [['', 'All recipients'], ...entry.recipients.slice(0, 200).map(address => [address, visible(address, 80)])];
+  return action(label, role, {
+    ...options,
+    fields: () => entry.recipients.length > 1 && choice('For', 'recipient', recipients),
+    async run({reason, recipient}) {
+      const body = {ids: [entry.id], reason, recipient: recipient || undefined, allowDangerous: entry.isAdministratorOnly};
+      const [result] = (await post(`quarantine/${verb}`, body)).results;
+      if (!result || result.problem) throw new Error(result?.problem ?? 'The message is no longer in quarantine, or its node is down.');
+      return verb === 'delete' ? 'Deleted.' : result.heldBy ? `Released, but still held by ${result.heldBy}.` : 'Released. It is being delivered.';
+    },
+  });
+}
+
+const release = (entry, then) => entry.isAdministratorOnly
+  ? change('Release anyway', 'release', 'administrator', entry, {then, tone: 'danger', explanation: 'This message may harm the computer of its recipient.'})
+  : change('Release', 'release', 'help-desk', entry, {then, explanation: 'Delivers the message unchanged.'});
+
+export function quarantined({id}) {
+  const path = encodeURIComponent(id), then = link('quarantine');
+  return [
+    panel(null, () => get(`quarantine/${path}`), entry => [
+      h('h2', {}, text(entry.subject, 200) ?? '(no subject)'),
+      facts([
+        ['Author', text(entry.author, 200)], ['Sender', text(entry.sender || '<>')], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
+        ['Received', [time(entry.receivedAt), ' on ', text(entry.node), '; ', h('a', {href: link('message', {id: entry.id})}, 'its story')]], ['Kept until', time(entry.expires)],
+      ]),
+      h('div', {class: 'row'}, release(entry, then), teaching(entry.id), senderEntries(entry.author.match(/<([^<>]+)>\s*$/)?.[1] ?? (entry.author || entry.sender)),
+        change('Delete', 'delete', 'administrator', entry, {then, tone: 'danger', explanation: 'Deletes the message and tells nobody. This cannot be undone.'})),
+    ]),
+    may('help-desk') && panel('Content', () => get(`quarantine/${path}/preview`), preview),
+    panel(null, () => get(`explain/${path}`), ({events}) => events[0]?.score != null && scoreSheet(events[0])),
+  ];
+}
+
+const preview = content => [
+  h('p', {class: 'soft'}, 'Only the text is shown. Pictures are not loaded, and links do not work.'),
+  h('pre', {tabindex: 0}, visible(content.text, 70000), content.isCut && '\n…'),
+  content.links.length > 0 && [h('h3', {}, 'Links'), table([['Shown as', each => text(each.shown)], ['Leads to', each => h('code', {}, text(each.target, 300))]], content.links)],
+  h('h3', {}, 'Parts'),
+  table([['Type', part => ['· '.repeat(part.depth), text(part.type, 80)]], ['Name', part => text(part.name)], ['Size', part => part.sizeOctets > 0 && size(part.sizeOctets), 'number']], content.parts),
+  h('details', {}, h('summary', {}, 'Header'), h('pre', {tabindex: 0}, visible(content.header, 70000))),
+];
