@@ -433,6 +433,7 @@ let suites: [Target] = [
     tests("PatternMatchingTests", on: ["PatternMatching"]),
     tests("CharsetsTests", on: ["Charsets"]),
     tests("PublicSuffixesTests", on: ["PublicSuffixes"]),
+    tests("HTTPMessagesTests", on: ["HTTPMessages"]),
     tests("TelemetryTests", on: ["Telemetry"]),
     tests("AdminProtocolTests", on: ["AdminProtocol"]),
     tests("MailAuthenticationTests", on: ["MailAuthentication", "TestSupport"]),
