@@ -5,10 +5,12 @@ package struct RecentActivity: Sendable {
     package static let half = Duration.seconds(1800)
 
     package private(set) var total = Activity()
+    /// `total` covers the time from then on.
+    package private(set) var since: Timestamp
     private var newer = Activity()
     private var newerSince: Timestamp
 
-    package init(now: Timestamp) { newerSince = now }
+    package init(now: Timestamp) { (since, newerSince) = (now, now) }
 
     package mutating func add(_ activity: Activity, now: Timestamp) {
         advance(to: now)
@@ -19,9 +21,10 @@ package struct RecentActivity: Sendable {
     package mutating func advance(to now: Timestamp) {
         let age = now - newerSince
         // The clock was set back.
-        if age < .zero { newerSince = now }
+        if age < .zero { (since, newerSince) = (min(since, now), now) }
         guard age >= Self.half else { return }
         let isAdjacent = age < Self.half * 2
+        since = isAdjacent ? newerSince : now
         (total, newer, newerSince) = (
             isAdjacent ? newer : Activity(), Activity(), isAdjacent ? newerSince + Self.half : now
         )

@@ -58,7 +58,7 @@ extension HostWatch: FilterPart {
         guard plan.settings.mode != .off else { return }
         let activity = Self.activity(of: message, result: result, score: score, actions: actions, plan)
         let isSuspicious = activity.spam + activity.viruses + activity.traps > 0
-        add(activity, of: sender, isOwn: true) { profile, isRestricted in
+        add(activity, of: sender, isOwn: true, startedAt: context.receivedAt) { profile, isRestricted in
             profile.report.stopped += activity.stopped
             guard isSuspicious || isRestricted && profile.report.messages.count < Profile.samplesMost else {
                 return
@@ -105,12 +105,20 @@ extension HostWatch: FilterPart {
     }
 
     /// A next hop has refused a recipient permanently.
-    package func recipientRefused(of origin: Envelope.Origin, with reply: Reply) {
+    ///
+    /// It counts only if the message is in the last hour's counts. Otherwise the few dead addresses of a mailing that
+    /// was released, or that leaves slowly, would be all the recipients of that hour.
+    package func recipientRefused(of envelope: Envelope, with reply: Reply) {
+        let (origin, now) = (envelope.origin, seams.clock())
         guard BounceClass(reply).isDeadAddress,
-            let sender = InsideSender(client: origin.client, account: origin.account),
-            // Only our own clients have profiles.
-            state.withLock({ $0.profiles[sender] != nil })
+            let sender = InsideSender(client: origin.client, account: origin.account)
         else { return }
+        // Only our own clients have profiles.
+        let since = state.withLock { state in
+            state.profiles[sender]?.recent.advance(to: now)
+            return state.profiles[sender]?.recent.since
+        }
+        guard let since, envelope.acceptedAt >= since else { return }
         countUnknownRecipient(of: origin.client, account: origin.account)
     }
 
@@ -142,7 +150,7 @@ extension HostWatch: FilterPart {
     }
 
     func add(
-        _ activity: Activity, of sender: InsideSender, isOwn: Bool,
+        _ activity: Activity, of sender: InsideSender, isOwn: Bool, startedAt: Timestamp? = nil,
         note: (inout Profile, _ isRestricted: Bool) -> Void = { _, _ in }
     ) {
         let now = seams.clock()
@@ -150,7 +158,8 @@ extension HostWatch: FilterPart {
             guard state.plan.settings.mode != .off else { return nil }
             if state.profiles[sender] == nil {
                 guard state.profiles.count < Self.profilesMost else { return nil }
-                state.profiles[sender] = Profile(usual: habits(of: sender)?.usual(now: now), now: now)
+                state.profiles[sender] = Profile(
+                    usual: habits(of: sender)?.usual(now: now), now: startedAt ?? now)
             }
             let current = state.standings[sender]?.current(
                 now: now, includingWatched: state.plan.settings.mode == .watch)

@@ -42,7 +42,7 @@ extension Dispatcher {
                 verb == "RCPT"
                     || verb != "MAIL" && batch.count == 1 && FailureText(result.reply.text).countsAfterData
             else { continue }
-            seams.recipientRefused?(envelope.origin, result.reply)
+            seams.recipientRefused?(envelope, result.reply)
             seams.bounces?.refused(
                 envelope.recipients[result.index].mailbox, of: envelope, with: result.reply)
         }
