@@ -46,7 +46,7 @@ struct ConfigurationExampleTests {
     @Test("every setting has help text, and no line is too long")
     func isDocumented() {
         // These are keys of tables, which the help of the table explains.
-        let keys = ["default", "partner", "partner.example", "clamav", "Sanesecurity.Foxhole"]
+        let keys = ["default", "partner", "partner.example", "clamav", "Sanesecurity.Foxhole", "opendkim"]
         #expect(ExampleFile.entries.names { $0.help.isEmpty && !keys.contains($0.name) } == [])
         #expect(ExampleFile.text.split(separator: "\n").filter { $0.count > ExampleFile.lineWidth } == [])
     }

@@ -414,7 +414,7 @@ filter:
     #rspamd: [127.0.0.1:11333, 127.0.0.1:11334] # for rspamc and HTTP clients [restart]
     #spamd: [127.0.0.1:783]        # for spamc and Exim [restart]
     #milter: [127.0.0.1:11332]     # for Postfix and Sendmail [restart]
-    clients: [127.0.0.0/8, ::1/128] # networks that may connect
+    clients: [127.0.0.0/8, "::1/128"] # networks that may connect
 
     # With it, only rspamd clients that send this password may teach the filter; mode 0600.
     #password-file: secrets/learn

@@ -38,7 +38,9 @@ extension Setting {
         self.init(
             name: name, options: options, differs: Self.differs(field),
             entry: { owner in
-                let items = owner[keyPath: field].texts(kind).joined(separator: ", ")
+                // In a YAML list, `::1` needs quotes.
+                let items = owner[keyPath: field].texts(kind).map { $0.hasPrefix(":") ? "\"\($0)\"" : $0 }
+                    .joined(separator: ", ")
                 return ExampleEntry(name, help, value: "[\(items)]")
             },
             read: { section, owner in
