@@ -1,6 +1,7 @@
 // The source addresses, and how fast each node sends to each provider.
 import {badge, count, h, table, text, time} from './dom.js';
 import {get, panel} from './page.js';
+import {addressOrders} from './orders.js';
 import {bar, share} from './plots.js';
 
 export const addresses = () => [
@@ -21,6 +22,7 @@ function sources(overview) {
       ['Listed or blocked', row => [row.listings.map(listed), row.refusals.map(blocked), row.orders.map(order => line(text(`${order.text}: ${order.reason}`))),
         row.missingOn.length > 0 && line('Not on an interface of ', text(row.missingOn.join(', ')))]],
       ...['Delivered', 'Deferred', 'Bounced'].map(title => [`${title} today`, row => count(today(row)[title.toLowerCase()]), 'number']),
+      ['Action', addressOrders],
     ], overview.addresses, 'No source addresses are configured, so mail leaves from the addresses of the nodes.'),
     overview.domains.map(listing => !listing.until && line(text(listing.subject), listed(listing))),
     overview.lists.map(list => h('p', {class: list.problem ? 'warn' : 'soft'}, 'List ', text(list.name), list.checkedAt ? [', checked at ', time(list.checkedAt)] : ', not checked yet',

@@ -1,17 +1,20 @@
 // The page behind the link in a digest. Opening it changes nothing, because virus scanners open links too.
 import {empty, facts, fill, h, request, text, time} from './dom.js';
 
-const status = document.querySelector('[role=status]');
+const status = document.querySelector('[role=status]'), list = document.getElementById('messages');
 
 async function show(release) {
   try {
     const page = await request('digest', {token: location.hash.slice(1), release});
     const result = !release ? '' : page.isReleased ? 'The message is on its way to you. ' : 'The message could not be released. ';
     status.textContent = result + (page.isComplete ? '' : 'Some messages cannot be listed now; try again later.');
-    fill(document.getElementById('messages'), page.messages.length ? page.messages.map(card) : empty('Nothing of this digest is in quarantine. A link works for 14 days.'));
+    fill(list, page.messages.length ? page.messages.map(card) : empty('Nothing of this digest is in quarantine. A link works for 14 days.'));
   } catch (error) {
     status.textContent = error.message;
   }
+  list.removeAttribute('aria-busy');
+  // The button that had the focus is gone.
+  if (release) status.focus();
 }
 
 const card = message => h('section', {class: 'card'},

@@ -2,7 +2,9 @@
 import {h, visible} from './dom.js';
 import {action, choice, field, get, post, user} from './page.js';
 
-const entryKind = 19, senderTable = 1;
+const entryKind = 19;
+/** As in `OrderedTable`. */
+const senderTable = {number: 1, name: 'senders'}, addressTable = {number: 3, name: 'source-addresses'};
 /** As in OrderedEntries.swift. */
 const removalSeconds = 3600;
 
@@ -37,11 +39,11 @@ async function keyField() {
   return h('label', {}, 'The operator’s key file. The browser signs with it, and does not send it.', h('input', {type: 'file', name: 'key', required: true}));
 }
 
-async function orderEntry(entry, {reason, key}, seconds, isLifted = false) {
+async function orderEntry(table, entry, {reason, key}, seconds, isLifted = false) {
   const cluster = await get('cluster');
-  if (!cluster.cluster) return post('orders', {kind: 'entry', subject: `senders ${entry}`, isLifted, reason, seconds: seconds || undefined});
+  if (!cluster.cluster) return post('orders', {kind: 'entry', subject: `${table.name} ${entry}`, isLifted, reason, seconds: seconds || undefined});
   signer ??= await readKey(key, cluster);
-  const subject = [senderTable, ...new Uint8Array(await crypto.subtle.digest('SHA-256', new Uint8Array(utf8(entry))))];
+  const subject = [table.number, ...new Uint8Array(await crypto.subtle.digest('SHA-256', new Uint8Array(utf8(entry))))];
   const fields = [
     ...numberField(1, Math.max(Date.now(), (cluster.newestOrder ?? 0) + 1)), ...numberField(2, Number(isLifted)), ...octetsField(3, utf8(`web:${user.name}`)),
     ...octetsField(4, utf8(visible(reason.trim().replace(/\s+/g, ' '), 120))), ...octetsField(5, utf8(entry)), ...numberField(6, seconds && Date.now() + seconds * 1000),
@@ -75,12 +77,31 @@ export const senderEntries = sender => ['allow', 'block'].map(kind => action(kin
   ],
   async run(values) {
     const entry = `${kind} ${scope(values.sender)}${values.recipient.trim() ? ` to ${scope(values.recipient)}` : ''}`;
-    await orderEntry(entry, values, Number(values.seconds));
+    await orderEntry(senderTable, entry, values, Number(values.seconds));
     return `Added: ${entry}.`;
   },
 }));
 
 export const removal = entry => action('Remove', 'administrator', {
   explanation: `Removes “${visible(entry)}” on all nodes.`, fields: keyField,
-  run: values => orderEntry(entry, values, removalSeconds, true).then(() => 'Removed.'),
+  run: values => orderEntry(senderTable, entry, values, removalSeconds, true).then(() => 'Removed.'),
 });
+
+/** The entries have the form of SourceOrder.swift. */
+export function addressOrders({address, state, orders}) {
+  const suspensions = orders.filter(order => order.text.startsWith('suspend '));
+  return [
+    state !== 'suspended' && action('Suspend', 'administrator', {
+      explanation: `No node sends from ${address}. Its mail moves to the other addresses of its pool.`,
+      fields: async () => [choice('For how long', 'seconds', [[day, '1 day'], [7 * day, '7 days'], [0, 'Until it is resumed']]), await keyField()],
+      run: values => orderEntry(addressTable, `suspend ${address}`, values, Number(values.seconds)).then(() => `${address} is suspended.`),
+    }),
+    suspensions.length > 0 && action('Resume', 'administrator', {
+      explanation: `Ends all suspensions of ${address}. If it is listed or blocked, it returns when that ends.`, fields: keyField,
+      async run(values) {
+        for (const order of suspensions) await orderEntry(addressTable, order.text, values, removalSeconds, true);
+        return `The suspension of ${address} has ended.`;
+      },
+    }),
+  ];
+}
