@@ -73,10 +73,11 @@ package final class ClusterViews: Sendable {
                 uniqueKeysWithValues: refusals.reasons.sorted { $0.value > $1.value }.prefix(Self.reasonsMost)
                     .map { ($0.key, $0.value) })
         }
+        let census = CostlyValue(clock: seams.clock) {
+            QueueOverview(seams.census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
+        }
         seams.cluster.answer("views/queue", to: Bool.self) { _ in
-            await withTaskExecutorPreference(DiskExecutor.shared) {
-                QueueOverview(seams.census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
-            }
+            await withTaskExecutorPreference(DiskExecutor.shared) { census.value }
         }
         seams.cluster.answer("views/search", to: MessageQuery.self) { query in
             try await withTaskExecutorPreference(DiskExecutor.shared) {

@@ -25,16 +25,18 @@ extension Dispatcher {
     /// The entries by their domain. From memory alone.
     package func census(ageBounds: [Duration]) -> [Domain: EntryCensus] {
         let now = seams.clock.wallTime
-        var all: [Domain: EntryCensus] = [:]
+        var counts: [(domain: Domain, census: EntryCensus)?] = []
         for start in stride(from: 0, to: state.withLock { $0.scheduler.slotEnd }, by: Self.slotBatch) {
-            let counts = state.withLock { state in
+            state.withLock { state in
                 let end = state.scheduler.slotEnd
-                return state.scheduler.count(
-                    in: min(start, end)..<min(start + Self.slotBatch, end), now: now, ageBounds: ageBounds)
+                state.scheduler.count(
+                    in: min(start, end)..<min(start + Self.slotBatch, end), now: now, ageBounds: ageBounds,
+                    into: &counts)
             }
-            for (domain, count) in counts {
-                all[domain, default: EntryCensus(ageCount: ageBounds.count + 1)].add(count)
-            }
+        }
+        var all = [Domain: EntryCensus](minimumCapacity: counts.count)
+        for case (let domain, let census)? in counts {
+            if let earlier = all.updateValue(census, forKey: domain) { all[domain]?.add(earlier) }
         }
         return all
     }

@@ -217,18 +217,25 @@ package struct Scheduler: Sendable {
         return oldest
     }
 
-    /// Counts the entries in these slots by their domain.
-    package func count(in slots: Range<Int>, now: Timestamp, ageBounds: [Duration]) -> [(Domain, EntryCensus)]
-    {
+    /// Adds the entries in these slots to `counts`, whose index is the domain's number in this scheduler.
+    ///
+    /// If a domain ends between two calls and a new one gets its number, the new entries count for the old domain.
+    package func count(
+        in slots: Range<Int>, now: Timestamp, ageBounds: [Duration],
+        into counts: inout [(domain: Domain, census: EntryCensus)?]
+    ) {
         let limits = ageBounds.map { now - $0 }
-        var counts: [UInt32: EntryCensus] = [:]
         for slot in slots where table[Slot(slot)].place != .free {
             let record = table[Slot(slot)]
-            let age = limits.firstIndex { record.id.time > $0 } ?? limits.count
-            counts[record.domain, default: EntryCensus(ageCount: limits.count + 1)].add(
-                record.id, age: age, isHeld: record.place == .held)
+            let (index, time) = (Int(record.domain), record.id.time)
+            while counts.count <= index { counts.append(nil) }
+            if counts[index] == nil {
+                counts[index] = (domains[record.domain].domain, EntryCensus(ageCount: limits.count + 1))
+            }
+            counts[index]?.census.add(
+                record.id, age: limits.firstIndex { time > $0 } ?? limits.count, isHeld: record.place == .held
+            )
         }
-        return counts.map { (domains[$0.key].domain, $0.value) }
     }
 
     // MARK: Queue operations
