@@ -61,9 +61,7 @@ struct LedgerSearch {
         }
         var rows = found.map { Self.row($1, key: $0, history: history(of: $0)) }
         for (number, line) in refusals where rows.count < 2 * FoundMessages.rowsMost + found.count {
-            guard let at = Moment(String(decoding: line.dropFirst(7).prefix(24), as: UTF8.self)) else {
-                continue
-            }
+            guard let at = EventLine.time(of: line) else { continue }
             let key = QueueID(at: at.timestamp, entropyHigh: 0, entropyLow: UInt64(number))
             guard range.contains(key), key >= stop ?? key, let event = line.withUnsafeBytes({ matching($0) }),
                 event.id == nil

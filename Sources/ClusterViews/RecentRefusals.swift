@@ -1,3 +1,4 @@
+import AdminProtocol
 import Synchronization
 package import Telemetry
 
@@ -52,8 +53,12 @@ package final class RecentRefusals: EventSink {
 
 /// Looks into an encoded event without parsing it.
 enum EventLine {
-    /// `{"at":"2026-01-31T08:00:00.000Z","kind":"` comes first.
-    private static let kindOffset = 41
+    /// Every line starts with `{"at":"2026-01-31T08:00:00.000+00:00","kind":"`.
+    private static let (timeOffset, timeOctets, kindOffset) = (7, 29, 46)
+
+    static func time(of line: [UInt8]) -> Moment? {
+        Moment(String(decoding: line.dropFirst(timeOffset).prefix(timeOctets), as: UTF8.self))
+    }
 
     static func has(kind: StaticString, _ line: UnsafeRawBufferPointer) -> Bool {
         let end = kindOffset + kind.utf8CodeUnitCount
