@@ -54,12 +54,13 @@ extension RelayNode {
                     incarnation: mark?.incarnation ?? 0, counter: report.counter))
         }
         let ids = dispatcher.bearers(of: campaign.fingerprint)
-        let by = "\(Dispatcher.verdictHold)\(campaign.fingerprint)"
         let held =
             ids.isEmpty
             ? 0
             : try await reading { () throws(StoreError) in
-                try dispatcher.list(.ids(ids), limit: ids.count) { $0.envelope.campaignHold?.by == by }.count
+                try dispatcher.list(.ids(ids), limit: ids.count) {
+                    $0.envelope.campaignHold?.campaign.map(campaign.fingerprint.matches) == true
+                }.count
             }
         return VerdictRow(
             fingerprint: "\(campaign.fingerprint)", consequence: VerdictRow.Consequence(campaign.decision),
