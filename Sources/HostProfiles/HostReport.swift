@@ -78,6 +78,7 @@ package struct HostReport: Sendable, Codable {
 
     /// The report as text, for the terminal and for the notice. It quotes the sender.
     package var lines: [String] {
+        func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
         let hour = host.lastHour
         var lines = ["\(host.sender): \(host.stateText)\(host.since.map { " since \($0)" } ?? "")"]
         lines +=
@@ -85,18 +86,18 @@ package struct HostReport: Sendable, Codable {
             + (host.liftedUntil.map { ["  its limits are lifted until \($0)"] } ?? [])
         lines += [
             "", "Last hour, on all nodes:",
-            "  \(hour.messages) messages: \(hour.spam) like spam, \(hour.viruses) with a virus, \(hour.traps) to a trap",
-            "  \(hour.recipients) recipients (limit \(host.recipientLimit)): \(hour.newRecipients) new, \(hour.unknownRecipients) unknown",
+            "  \(counted(hour.messages, "message")): \(hour.spam) like spam, \(hour.viruses) with a virus, \(hour.traps) to a trap",
+            "  \(counted(hour.recipients, "recipient")) (limit \(host.recipientLimit)): \(hour.newRecipients) new, \(hour.unknownRecipients) unknown",
             "  HELO names: \(hour.helloNames.count), sender domains: \(hour.senderDomains.count)"
                 + (hour.countries.isEmpty
                     ? "" : ", countries: \(hour.countries.sorted().joined(separator: " "))"),
-            host.usual.map { "  its busiest hour before today had \($0.recipients) recipients" }
+            host.usual.map { "  its busiest hour before today had \(counted($0.recipients, "recipient"))" }
                 ?? "  it has no habits yet; they apply from its second day",
         ]
         if !history.isEmpty { lines += ["", "History:"] + history.map { "  " + $0.text } }
         lines += ["", "Nodes:"]
         lines += nodes.map {
-            "  \($0.name): \($0.held) messages held, \($0.stopped) stopped by the filter, \($0.deferred) recipients deferred"
+            "  \($0.name): \(counted($0.held, "message")) held, \($0.stopped) stopped by the filter, \(counted($0.deferred, "recipient")) deferred"
         }
         lines += unanswered.sorted { $0.key < $1.key }.map { "  \($0.key) did not answer: \($0.value)" }
         let messages = nodes.flatMap { node in node.messages.map { (node.name, $0) } }.sorted {

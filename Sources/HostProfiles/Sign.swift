@@ -32,7 +32,7 @@ package enum Restriction: String, Sendable, Codable, CaseIterable, Comparable {
 package struct Sign: Sendable, Equatable, CustomStringConvertible {
     package enum Kind: Sendable {
         case volume, newRecipients, unknownRecipients, spam, viruses, traps, helloNames, senderDomains,
-            networks, countries
+            networks, countries, whileHeld
     }
 
     package let kind: Kind
@@ -55,6 +55,7 @@ package struct Sign: Sendable, Equatable, CustomStringConvertible {
         case .helloNames: "\(count) different HELO names; the limit is \(base)"
         case .senderDomains: "\(count) different sender domains; the limit is \(base)"
         case .networks: "logins from \(count) networks; the limit is \(base)"
+        case .whileHeld: "\(count) more recipients while its mail was held; the limit is \(base)"
         case .countries: "logins from \(count) new \(count == 1 ? "country" : "countries")"
         }
     }

@@ -56,6 +56,14 @@ package struct SignRules: Sendable, Equatable {
         return signs
     }
 
+    /// Held mail causes no more bounces, so a bot that guesses addresses would stay held and fill the disk.
+    package func sign(recipientsWhileHeld count: Int, in hour: Activity, usual: Habits.Peak?) -> Sign? {
+        let limit = recipientLimit(usual)
+        // A hold for volume alone stays a hold.
+        guard count > limit, hour.recipients <= recipientsMost ?? .max else { return nil }
+        return Sign(kind: .whileHeld, points: Restriction.isolate.points, count: count, base: limit)
+    }
+
     /// Volume alone slows a sender at most, and only one whose habits are known.
     private func volume(_ hour: Activity, _ usual: Habits.Peak?) -> [Sign] {
         if let recipientsMost, hour.recipients > recipientsMost {

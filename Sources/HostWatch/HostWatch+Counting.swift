@@ -165,6 +165,7 @@ extension HostWatch: FilterPart {
                 now: now, includingWatched: state.plan.settings.mode == .watch)
             func update(_ profile: inout Profile) {
                 profile.recent.add(activity, now: now)
+                if current?.restriction == .hold { profile.whileHeld.add(activity) }
                 profile.lastActive = now
                 note(&profile, current != nil)
             }
@@ -194,7 +195,8 @@ extension HostWatch: FilterPart {
         guard isNew || isEnding else { return nil }
         var ruling = Ruling(
             sender, .found, at: isNew ? now : current?.at.timestamp ?? now, by: seams.cluster.ownMember.name,
-            reasons: signs.map(\.description))
+            reasons: (signs.contains { $0.kind == .whileHeld } ? current?.reasons ?? [] : [])
+                + signs.map(\.description))
         (ruling.restriction, ruling.after) = (restriction, state.standings[sender]?.decision?.at)
         if restriction < .hold {
             ruling.until = Moment(now + (restriction == .slow ? Self.slowFor : Self.unusualFor))

@@ -133,6 +133,7 @@ package final class HostWatch: Sendable {
                 // The operator has seen the signs, so they must not count again.
                 if ruling.kind != .isolated {
                     state.profiles[sender]?.recent = RecentActivity(now: now)
+                    state.profiles[sender]?.whileHeld = Activity()
                     state.unsent[sender] = nil
                 }
             }
@@ -204,6 +205,11 @@ extension HostWatch.State {
 
     func signs(of sender: InsideSender, now: Timestamp) -> [Sign] {
         guard let profile = profiles[sender] else { return [] }
+        if let sign = plan.settings.rules.sign(
+            recipientsWhileHeld: profile.whileHeld.recipients, in: profile.recent.total, usual: profile.usual)
+        {
+            return [sign]
+        }
         return plan.settings.rules.signs(
             in: profile.recent.total, usual: profile.usual,
             isLifted: standings[sender]?.liftedUntil(now: now) != nil)

@@ -13,6 +13,7 @@ struct Profile {
     /// Of the whole cluster.
     var recent: RecentActivity
     var usual: Habits.Peak?
+    var whileHeld = Activity()
     var lastActive: Timestamp
     /// This node's part of a report.
     var report = HostReport.Node()
