@@ -1,0 +1,205 @@
+import AdminProtocol
+import ClusterSharing
+import HostProfiles
+import MailValues
+import QueueEngine
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import HostWatch
+
+@Suite(.timeLimit(.minutes(1)))
+struct HostWatchTests {
+    let client = HostWatchFixture.client
+    let noSuchUser = Reply(550, EnhancedStatus(5, 1, 1), "no such user")
+
+    @Test("spam leads from slow to hold to isolate, for this sender only")
+    func steps() throws {
+        let world = try HostWatchFixture()
+        let node = world.nodes[0]
+        world.send(3, score: 20)
+        let delays = (1...200).map { _ in node.delay(for: client, account: "anna") }
+        #expect(
+            delays.prefix { $0 == nil }.count == Int(Profile.burst) && delays.last == Profile.delayLongest)
+        world.send(2, score: 20)
+        #expect(node.hold(for: client, account: "anna", since: world.cluster.clock.now) != nil)
+        #expect(!node.defers(client, account: "anna"))
+        world.send(3, score: 20)
+        #expect(node.restrictsAnybody && node.defers(client, account: "anna"))
+        #expect(!node.defers(client, account: "carl") && !node.defers(client, account: nil))
+    }
+
+    @Test("the members add up their counts, and all isolate the sender")
+    func cluster() async throws {
+        let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue(), MemoryQueue()])
+        for index in 0..<3 { world.send(3, on: index, score: 20) }
+        #expect(!world.nodes.contains { $0.defers(client, account: "anna") })
+        for node in world.nodes { node.sendCounts() }
+        while !Task.isCancelled, !world.nodes.allSatisfy({ $0.defers(client, account: "anna") }) {
+            await Task.yield()
+        }
+        #expect(
+            try await world.nodes[0].report(on: .account("anna")).nodes.map(\.messages.count) == [3, 3, 3])
+    }
+
+    @Test(
+        "by default, and for an exempt account, no mail is stopped",
+        arguments: ["", "mode: on, exempt-accounts: [anna]"])
+    func notEnforced(settings: String) async throws {
+        let world = try HostWatchFixture(settings)
+        world.enqueue()
+        world.send(30, score: 20)
+        await world.nodes[0].settle()
+        await world.nodes[0].sendNotices()
+        #expect(!world.nodes[0].defers(client, account: "anna") && world.queued == ["anna>bob"])
+        let report = try await world.nodes[0].report(on: .account("anna"))
+        #expect(report.host.stateText == (settings.isEmpty ? "would be isolated" : "not restricted"))
+        #expect(report.nodes[0].messages.count == 2 * Profile.samplesMost)
+    }
+
+    @Test(
+        "queued mail is held on all members, and released or deleted",
+        arguments: [Ruling.Kind.released, .dropped])
+    func queue(kind: Ruling.Kind) async throws {
+        let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue()])
+        world.enqueue()
+        world.enqueue(on: 1)
+        world.enqueue(to: "postmaster")
+        world.enqueue(as: "carl")
+        await #expect(throws: AdminProblem.self) { try await world.decide(.dropped) }
+        try await world.decide(.isolated)
+        #expect(world.queued == ["anna>bob!", "anna>bob!", "anna>postmaster", "carl>bob"])
+        #expect(try await world.decide(kind).messages == ["node1": 1, "node2": 1])
+        #expect(
+            world.queued == (kind == .dropped ? [] : ["anna>bob", "anna>bob"]) + [
+                "anna>postmaster", "carl>bob",
+            ])
+    }
+
+    @Test("the administrator and the owner get one notice each, and only the first quotes the mail")
+    func notices() async throws {
+        let world = try HostWatchFixture("mode: on, owners: {anna: home@example.org}")
+        world.send(10, score: 20)
+        for _ in 1...2 { await world.nodes[0].sendNotices() }
+        #expect(world.queued == [">home", ">postmaster"])
+        let contents = world.queues[0].contents
+        for (id, envelope) in contents.envelopes {
+            let text = String(decoding: (contents.pieces[id] ?? []).joined(), as: UTF8.self)
+            #expect(
+                text.contains("Cheap pills") == (envelope.recipients[0].mailbox.localPart == "postmaster"))
+        }
+    }
+
+    @Test("volume slows a known sender for a while, and a lift ends that")
+    func volume() async throws {
+        let world = try HostWatchFixture()
+        world.learnHabits()
+        world.send(20, recipients: 1000)
+        #expect(world.restriction() == .slow)
+        world.cluster.clock.advance(by: HostWatch.slowFor)
+        #expect(world.restriction() == .none)
+        world.send()
+        #expect(world.restriction() == .slow)
+        try await world.decide(.lifted, seconds: 3600)
+        world.send(20, recipients: 1000)
+        #expect(world.restriction() == .none)
+        await #expect(throws: AdminProblem.self) {
+            try await world.decide(.lifted, seconds: HostWatch.liftLongest.seconds + 1)
+        }
+    }
+
+    @Test("a day with abuse does not raise the limits", arguments: [0.0, 20])
+    func learning(score: Double) throws {
+        let world = try HostWatchFixture()
+        world.send(recipients: 400)
+        world.nodes[0].learn()
+        world.send(3, score: score)
+        world.nodes[0].learn()
+        world.cluster.clock.advance(by: .seconds(86_400))
+        #expect(world.nodes[0].row(of: .account("anna")).recipientLimit == (score == 0 ? 1209 : 500))
+    }
+
+    @Test("a held sender that goes on is isolated before it fills the disk")
+    func whileHeld() async throws {
+        let world = try HostWatchFixture()
+        let envelope = world.enqueue()
+        world.send(recipients: 50)
+        for _ in 1...25 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
+        world.send(recipients: 500)
+        #expect(world.restriction() == .hold)
+        world.send()
+        #expect(world.restriction() == .isolate)
+        try await world.decide(.released)
+        world.send()
+        #expect(world.restriction() == .none)
+    }
+
+    @Test("the dead addresses of an earlier mailing do not isolate its sender", arguments: [true, false])
+    func lateBounces(isReleased: Bool) async throws {
+        let world = try HostWatchFixture()
+        let envelope = world.enqueue()
+        world.send(recipients: 400)
+        world.cluster.clock.advance(by: .seconds(isReleased ? 10 : 3600))
+        if isReleased { try await world.decide(.released) }
+        for _ in 1...40 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
+        #expect(world.restriction() == .none)
+    }
+
+    @Test("an isolation survives a restart")
+    func restart() async throws {
+        let before = try HostWatchFixture()
+        before.send(8, score: 20)
+        await before.nodes[0].rulings.flush()
+        let node = try HostWatchFixture(queues: before.queues).nodes[0]
+        await node.load()
+        #expect(node.restrictsAnybody && node.defers(client, account: "anna"))
+    }
+
+    @Test("stored rulings and habits of the first released form open")
+    func storedForm() async throws {
+        let queue = MemoryQueue()
+        func store(_ table: String, key: [UInt8], _ json: String) async throws {
+            let time: [UInt8] = [0x00, 0x00, 0x01, 0xA3, 0x18, 0x5C, 0x50, 0x00]
+            try await queue.commit([.note(key: Array(table.utf8) + key, value: key + time + Array(json.utf8))]
+            )
+        }
+        try await store(
+            "table/host-rulings/", key: [0x41, 0x09, 0xD2, 0x32, 0xC1, 0x6D, 0x07, 0x75],
+            """
+            {"sender":"account anna","kind":"dropped","restriction":"none","at":"2027-01-14T08:00:00.250+00:00",
+            "by":"operator:0","reasons":["cleaned"],"droppedUntil":"2027-01-14T08:00:00.250+00:00"}
+            """)
+        try await store(
+            "table/host-rulings/", key: [0x3E, 0x4E, 0x3D, 0xDC, 0x12, 0x97, 0x55, 0x7E],
+            """
+            {"sender":"account anna","kind":"found","restriction":"isolate","at":"2027-01-15T07:00:00.000+00:00",
+            "by":"node2","reasons":["8 of 8 messages look like spam"],"after":"2027-01-14T08:00:00.250+00:00"}
+            """)
+        try await store(
+            "table/host-habits/", key: [0xD6, 0x95, 0xCD, 0xE3, 0xCE, 0x82, 0x42, 0x15],
+            """
+            {"day":20830,"lastPeriod":{"recipients":900,"newRecipients":7,"helloNames":1,"senderDomains":1,"networks":2,
+            "countries":["DE"]},"today":{"recipients":4,"newRecipients":0,"helloNames":1,"senderDomains":1,"networks":1,
+            "countries":["FR"]}}
+            """)
+        let node = try HostWatchFixture(queues: [queue]).nodes[0]
+        await node.load()
+        await node.habits.load()
+        let report = try await node.report(on: .account("anna"))
+        #expect(node.defers(client, account: "anna") && report.history.map(\.kind) == [.dropped, .found])
+        #expect(report.history[0].droppedUntil == report.history[0].at)
+        #expect(report.host.recipientLimit == 2700 && report.host.usual?.countries == ["DE", "FR"])
+    }
+
+    @Test("senders beyond the limit get no profile")
+    func profileLimit() throws {
+        let world = try HostWatchFixture()
+        let profile = Profile(usual: nil, now: world.cluster.clock.now)
+        world.nodes[0].state.withLock {
+            for number in 0..<HostWatch.profilesMost { $0.profiles[.account(String(number))] = profile }
+        }
+        world.send()
+        #expect(world.nodes[0].state.withLock { $0.profiles.count } == HostWatch.profilesMost)
+    }
+}
