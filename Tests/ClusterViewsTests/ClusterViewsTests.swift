@@ -1,0 +1,191 @@
+import AdminProtocol
+import Foundation
+import MailValues
+import Synchronization
+import Telemetry
+import TestSupport
+import Testing
+
+@testable import ClusterViews
+@testable import QueueEngine
+
+/// One member, with its ledger in memory.
+private final class Member: Sendable {
+    let store: MemoryQueue
+    let refusals = RecentRefusals(passingTo: EventCollector())
+    let seams: ClusterViews.Seams
+    let views: ClusterViews
+
+    init(
+        _ cluster: FakeCluster, _ index: Int = 0, store: MemoryQueue = MemoryQueue(), counts: [Int] = [],
+        census: [Domain: EntryCensus] = [:]
+    ) {
+        self.store = store
+        seams = ClusterViews.Seams(
+            cluster: cluster[index], store: store,
+            ledger: { end, body in
+                let lines = store.contents.ledger.filter { $0.key < end }.sorted { $0.key > $1.key }
+                for each in lines.flatMap({ $0.value.reversed() })
+                where !each.line.withUnsafeBytes({ body(each.id, $0) }) { return }
+            }, census: { _ in census }, counts: { counts }, clock: { cluster.clock.now })
+        views = ClusterViews(seams, refusals: refusals)
+    }
+
+    static func id(_ second: Int) -> QueueID {
+        QueueID(at: Timestamp(seconds: Int64(1_700_000_000 + second)), entropyHigh: 1, entropyLow: 1)
+    }
+
+    func record(_ kind: EventKind, _ second: Int, subject: String = "hello") async throws {
+        let id = Self.id(second)
+        let event = Event(
+            kind, at: id.time, message: id,
+            fields: [
+                ("from", .text("Anna\(second)@from.example")), ("to", .list(["bob@to.example"])),
+                ("subject", .text(subject)),
+            ])
+        try await store.commit([.ledger(LedgerLine(id: id, at: id.time, line: event.encoded()))])
+    }
+
+    func refuse(_ reply: String, at second: Int = 0) {
+        refusals.write(
+            Event(.rejection, at: Self.id(second).time, fields: [("reply", .text(reply))]).encoded())
+    }
+}
+
+@Suite("Views of all members")
+struct ClusterViewsTests {
+    private let cluster = FakeCluster(members: 2)
+
+    @Test("the statistics of more than a year need less than 100 KB")
+    func bounded() throws {
+        var (history, now) = (TrafficHistory(), Timestamp(seconds: 1_800_000_000))
+        for span in TrafficHistory.Span.allCases.reversed() {
+            for _ in 0..<span.stepCount + 2 {
+                now = now + .seconds(span.stepSeconds)
+                history.add(Array(repeating: 1_000_000_000, count: 4), now: now)
+            }
+        }
+        for span in TrafficHistory.Span.allCases { #expect(history.points(in: span).count == span.stepCount) }
+        #expect(try JSONEncoder().encode(history).count < 100_000)
+    }
+
+    @Test("stored statistics open, and those of all members add up")
+    func stored() async throws {
+        let note = """
+            {"points":{"hour":{"179999999":[5,4,3,2]},"day":{"5999999":[5,4,3,2]},\
+            "month":{"249999":[5,4,3,2]},"year":{"20833":[5,4,3,2]}}}
+            """
+        let store = MemoryQueue()
+        try await store.commit([.note(key: Array("traffic".utf8), value: Array(note.utf8))])
+        let members = [Member(cluster, store: store), Member(cluster, 1, counts: [10, 0, 0, 1])]
+        #expect(await members[1].views.traffic(in: .hour).series["accepted"]?.suffix(3) == [0, 5, 10])
+        #expect(await members[0].views.traffic(in: .year).series["deferred"]?.last == 3)
+        cluster.setAlive(false, member: 1)
+        #expect(await members[0].views.traffic(in: .day).unanswered.keys.first == "node2")
+        withExtendedLifetime(members) {}
+    }
+
+    @Test("a node stores its statistics when it stops")
+    func stop() async {
+        let member = Member(cluster, counts: [7, 0, 0, 0])
+        let task = Task { await member.views.run() }
+        task.cancel()
+        await task.value
+        let restarted = Member(cluster, store: member.store)
+        #expect(await restarted.views.traffic(in: .month).series["accepted"]?.last == 7)
+    }
+
+    @Test(
+        "a search matches anywhere and in any case, and shows the last state",
+        arguments: [
+            ("<anna1@FROM.example>", ["delivered"]), (#"say "yes""#, ["delivered"]), ("ПРИВЕТ", ["refused"]),
+            ("no such user", ["refused"]), ("to.example", ["refused", "delivered"]), ("subject", []),
+            (Member.id(1).description, ["delivered"]),
+        ])
+    func search(text: String, states: [String]) async throws {
+        let members = [Member(cluster), Member(cluster, 1)]
+        try await members[0].record(.reception, 1, subject: #"Say "Yes" now"#)
+        try await members[0].record(.delivery, 1)
+        try await members[1].record(.rejection, 2, subject: "привет")
+        members[1].refuse("550 5.1.1 No such user", at: 3)
+        var query = MessageQuery()
+        query.text = text
+        #expect(await members[0].views.search(query).messages.map(\.state) == states)
+    }
+
+    @Test("the pages of a search list each message of each member once, newest first")
+    func pages() async throws {
+        let (members, count) = ([Member(cluster), Member(cluster, 1)], 3 * FoundMessages.rowsMost)
+        for second in 0..<count {
+            let member = members[second % 4 == 0 ? 1 : 0]
+            if second % 5 == 0 {
+                member.refuse("550 no", at: second)
+            } else {
+                try await member.record(.reception, second)
+            }
+        }
+        var (query, times) = (MessageQuery(), [Timestamp]())
+        repeat {
+            let page = await members[0].views.search(query)
+            #expect(page.messages.count <= FoundMessages.rowsMost)
+            times += page.messages.map(\.at.timestamp)
+            query.cursor = page.next
+        } while query.cursor != nil
+        #expect(times == (0..<count).reversed().map { Member.id($0).time })
+    }
+
+    @Test("a search that runs out of time goes on where it stopped")
+    func timeLimit() async throws {
+        let member = Member(cluster)
+        for second in 0..<200 { try await member.record(.reception, second) }
+        var (query, found, steps) = (MessageQuery(), 0, 0)
+        query.sender = "anna0@"
+        repeat {
+            var search = LedgerSearch(query, member.seams)
+            let page = try search.run(refusals: [], timeLimit: .zero)
+            (query.cursor, found, steps) = (page.next, found + page.messages.count, steps + 1)
+        } while query.cursor != nil
+        #expect(found == 1 && steps > 1)
+    }
+
+    @Test("only the last refusals count, and replies that differ in an address or an id are one reason")
+    func reasons() async {
+        let member = Member(cluster)
+        member.refuse("550 5.1.1 Old")
+        for _ in 2..<RecentRefusals.countMost {
+            member.refuse("550 5.7.1 Spam. If this is a mistake, ask (id 1)")
+        }
+        for host in 1...2 { member.refuse("550 5.7.1 Mail from 192.0.2.\(host) is blocked") }
+        #expect(
+            await member.views.refusals().reasons == [
+                "550 5.7.1 Spam.": RecentRefusals.countMost - 2, "550 5.7.1 Mail from … is blocked": 2,
+            ])
+    }
+
+    @Test("the queue shows the largest domains, and its total counts all")
+    func queue() async {
+        var one = EntryCensus(ageCount: QueueSummary.ageBounds.count + 1)
+        one.add(Member.id(0), age: 1, isHeld: true)
+        let many = Dictionary(uniqueKeysWithValues: (0..<60).map { (Domain("d\($0).example"), one) })
+        let members = [Member(cluster, census: many), Member(cluster, 1, census: many)]
+        let overview = await members[0].views.queue()
+        #expect(overview.rows.count == QueueOverview.rowsMost)
+        #expect(overview.total.ages[1] == 120 && overview.total.held == 120)
+    }
+
+    @Test(
+        "a costly value is computed again after a pause in proportion to its cost",
+        arguments: [(100, 20), (900, 60)])
+    func pause(costMilliseconds: Int, pauseSeconds: Int) {
+        let clock = cluster.clock
+        let costly = CostlyValue(clock: { clock.now }) {
+            clock.advance(by: .milliseconds(costMilliseconds))
+            return clock.now
+        }
+        let first = costly.value
+        clock.advance(by: .seconds(pauseSeconds - 1))
+        #expect(costly.value == first)
+        clock.advance(by: .seconds(1))
+        #expect(costly.value != first)
+    }
+}
