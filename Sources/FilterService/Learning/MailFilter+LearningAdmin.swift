@@ -46,12 +46,14 @@ extension MailFilter {
         }
         found += await lessons(ids: request.ids ?? [], isSpam: isSpam, by: by, quarantined: quarantined)
         if request.action == .undo {
-            if let teacher = request.by {
-                found += storedLessons.filter { $0.lesson.by == teacher }.map { .success($0.lesson) }
-            }
             found = found.map {
                 $0.flatMap {
                     undo($0.features.identity, by: by).map(Found.success) ?? .failure(Self.notTaught)
+                }
+            }
+            if let teacher = request.by {
+                found += storedLessons.filter { $0.lesson.by == teacher }.compactMap {
+                    undo($0.record.key, of: teacher, by: by).map(Found.success)
                 }
             }
             try await storeLessons()

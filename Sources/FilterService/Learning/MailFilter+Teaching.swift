@@ -42,15 +42,19 @@ extension MailFilter {
         try await storeLessons()
     }
 
-    /// Makes the message of a lesson unknown again.
-    package func undo(_ identity: UInt64, by: String) -> Lesson? {
-        let removed = [learning.taught, learning.answered].compactMap { table -> Lesson? in
-            guard let lesson = table?[identity].flatMap({ Lesson(octets: $0.value) }) else { return nil }
-            table?.set([], for: identity)
+    /// Removes one lesson about a message. If a person's lesson had overridden an answer, the answer counts again.
+    ///
+    /// - Parameter teacher: if given, only a lesson of this teacher is removed.
+    package func undo(_ identity: UInt64, of teacher: String? = nil, by: String) -> Lesson? {
+        for case let table? in [learning.taught, learning.answered] {
+            guard let lesson = table[identity].flatMap({ Lesson(octets: $0.value) }),
+                teacher == nil || lesson.by == teacher
+            else { continue }
+            table.set([], for: identity)
+            record("undo", identity, by: by)
             return lesson
         }
-        if !removed.isEmpty { record("undo", identity, by: by) }
-        return removed.first
+        return nil
     }
 
     /// Somebody has released a message that the filter took for spam.

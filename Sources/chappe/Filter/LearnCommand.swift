@@ -166,7 +166,8 @@ struct LessonOptions: ParsableArguments {
             form, Answer(results: rows), rows: rows, brief: done.compactMap(\.lesson),
             page: lines
                 + (rows.count > 1
-                    ? ["\(done.count) of \(Wording.count(rows.count, "message")) \(verb)."] : []))
+                    ? ["\(Wording.count(done.count)) of \(Wording.count(rows.count, "message")) \(verb)."]
+                    : []))
         return done.count == rows.count ? .ok : .partial
     }
 }
