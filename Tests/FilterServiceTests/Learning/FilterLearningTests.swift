@@ -1,0 +1,198 @@
+import AdminProtocol
+import ClusterSharing
+import ConfigurationSupport
+import FilterPolicy
+import FilterValues
+import MailValues
+import MessageAnalysis
+import NodeConfiguration
+import QueueEngine
+import SpamModel
+import TestSupport
+import Testing
+
+@testable import FilterService
+
+@Suite("Learning in the filter")
+struct FilterLearningTests {
+    private static let (ann, carla) = ("ann@example.org", "carla@club.example")
+    private static let id = "01MASBP76ZTQPMY6W9S3S60WT8"
+    private let cluster = FakeCluster(members: 2)
+
+    private func environment(_ member: Int = 0, store: any QueueStore = MemoryQueue()) -> FilterEnvironment {
+        var environment = FilterEnvironment { [cluster] in cluster.clock.now }
+        (environment.cluster, environment.store) = (cluster[member], store)
+        return environment
+    }
+
+    private func configuration(_ learning: String = "") throws -> Configuration {
+        try ConfigurationFixture.parse(
+            ConfigurationFixture.text(
+                "filter: {mode: on, model: {mode: off}, learning: {\(learning)}, reject-by-score: on,"
+                    + " thresholds: {incoming: {greylist: off, tag: 5, quarantine: 7, reject: 9}}}"))
+    }
+
+    private func filter(
+        _ member: Int = 0, _ learning: String = "", store: any QueueStore = MemoryQueue()
+    ) throws -> MailFilter {
+        let environment = environment(member, store: store)
+        let filter = MailFilter(environment, parts: [], senders: SenderPart(environment))
+        filter.adopt(try configuration(learning))
+        return filter
+    }
+
+    private func text(from: String = carla, _ fields: String = "") -> [UInt8] {
+        Array(
+            "From: \(from)\r\nSubject: Library\r\nMessage-ID: <1@club.example>\r\n\(fields)\r\nIt moves.\r\n"
+                .utf8)
+    }
+
+    /// Mail from example.org is outgoing.
+    private func message(from: String = carla, to: [String] = [ann], _ fields: String = "") -> ExaminedMessage
+    {
+        var context = MailContext(receivedAt: cluster.clock.now)
+        (context.id, context.recipients) = (QueueID(Self.id), to.compactMap(Mailbox.init(written:)))
+        context.reversePath = Mailbox(written: from).map(ReversePath.mailbox) ?? .null
+        context.direction = from.hasSuffix("@example.org") ? .outgoing : .incoming
+        let octets = MessageOctets(text(from: from, fields))
+        return ExaminedMessage(context: context, octets: octets, view: MessageView(octets))
+    }
+
+    private func pass(_ message: ExaminedMessage, through filter: MailFilter) async -> Assessment {
+        await filter.assessAndCount(message.octets, message.context)
+    }
+
+    private func answer(to: String = carla, _ fields: String = "") -> ExaminedMessage {
+        message(from: Self.ann, to: [to], "In-Reply-To: <1@club.example>\r\n" + fields)
+    }
+
+    private func teachers(_ filter: MailFilter) -> [String] {
+        filter.lessonList(limit: 10, withContent: false).lessons.map(\.by).sorted()
+    }
+
+    @Test(
+        "a recent message of another member is taught, cannot cause a rejection, and is undone without a trace"
+    )
+    func teachAndUndo() async throws {
+        let (first, second) = (try filter(), try filter(1))
+        _ = await pass(message(), through: second)
+        let taught = try await first.learn(LearnRequest(.spam, ids: [Self.id, "x"]), by: "root") { _, _ in nil
+        }
+        #expect(taught.results.map(\.was) == [0, nil] && taught.results.map(\.now) == [10, nil])
+        let verdict = await first.assess(message()).verdict
+        #expect(verdict.sheet.score == 10 && verdict.action == .quarantine)
+        let file = String(decoding: Base64.encode(text()), as: UTF8.self)
+        let undone = try await first.learn(LearnRequest(.undo, messages: [file, file, "?"]), by: "root") {
+            _, _ in nil
+        }
+        #expect(undone.results.map(\.now) == [0, nil, nil] && first.learning.model == .empty)
+    }
+
+    @Test("teaching fails if learning is off, if the store fails, or with too many ids")
+    func refusals() async throws {
+        let many = [String](repeating: Self.id, count: MailFilter.idsMost + 1)
+        let file = String(decoding: Base64.encode(text()), as: UTF8.self)
+        let cases: [(MailFilter, [String], AdminProblem.Code)] = [
+            (try filter(0, "mode: off"), [], .refused), (try filter(), many, .badRequest),
+            (try filter(store: FaultyStore(MemoryQueue(), failingCall: 1)), [], .unavailable),
+        ]
+        for (filter, ids, code) in cases {
+            let problem = await #expect(throws: AdminProblem.self) {
+                try await filter.learn(LearnRequest(.spam, messages: [file], ids: ids), by: "root") { _, _ in
+                    nil
+                }
+            }
+            #expect(problem?.code == code)
+        }
+    }
+
+    @Test(
+        "only a person's answer to the author teaches a message",
+        arguments: [
+            ("", carla, "", true), ("", "abuse@club.example", "", false),
+            ("", carla, "Auto-Submitted: auto-replied\r\n", false), ("from-answers: false", carla, "", false),
+            ("recent: 0", carla, "", false),
+        ])
+    func answers(settings: String, to: String, fields: String, teaches: Bool) async throws {
+        let filter = try filter(0, settings)
+        for each in [message(), answer(to: to, fields)] { _ = await pass(each, through: filter) }
+        #expect(teachers(filter) == (teaches ? ["answer"] : []))
+    }
+
+    @Test(
+        "undoing one teacher's lesson keeps the other lesson about the message",
+        arguments: ["answer", "root"])
+    func undoByTeacher(teacher: String) async throws {
+        let filter = try filter()
+        for each in [message(), answer()] { _ = await pass(each, through: filter) }
+        try await filter.teach([filter.lesson(from: text(), isSpam: true, by: "root")])
+        _ = try await filter.learn(LearnRequest(.undo, by: teacher), by: "root") { _, _ in nil }
+        #expect(teachers(filter) == ["answer", "root"].filter { $0 != teacher })
+    }
+
+    @Test(
+        "a release is counted for each finding, and teaches unless that is switched off",
+        arguments: [true, false])
+    func releases(teaches: Bool) async throws {
+        let filter = try filter(0, "from-releases: \(teaches)")
+        let record = QuarantineRecord(
+            reason: "", score: 8, subject: "", author: "", findings: ["a.b: seen"], isAdministratorOnly: false
+        )
+        filter.released(record, content: text(), by: "root")
+        #expect(teachers(filter) == (teaches ? ["release by root"] : []))
+        #expect(await filter.statistics.outcomesOfCluster().rules["a.b"]?.released == 1)
+    }
+
+    @Test("the oldest recent message makes room, and each message is answered once")
+    func recent() throws {
+        let features = try filter().lesson(from: text(), isSpam: false, by: "").features
+        let id = try #require(QueueID(Self.id))
+        var recent = RecentMessages()
+        recent.capacity = 2
+        for key: UInt64 in 1...3 {
+            recent.add(
+                .init(id: id, features: features, score: 0, subject: "", findings: [], answerKeys: [key]))
+        }
+        #expect([1, 2, 3, 3].map { recent.takeAnswered($0) != nil } == [false, true, true, false])
+    }
+
+    private func known(
+        _ message: ExaminedMessage, _ part: CorrespondentPart, isAuthenticated: Bool = true
+    ) -> [String] {
+        var result = CheckResult()
+        if isAuthenticated { result.circumstances = .authenticated }
+        part.examine(message, result: &result)
+        part.decided(message, result: result, score: 0, actions: [.accept])
+        return result.findings.map(\.name) + (result.circumstances.contains(.knownSender) ? ["domain"] : [])
+    }
+
+    @Test("a correspondent must be authenticated, and is forgotten after its lifetime")
+    func correspondents() throws {
+        let part = CorrespondentPart(environment())
+        part.adopt(try configuration())
+        _ = known(answer(), part)
+        #expect(known(message(), part) == ["known.correspondent", "domain"])
+        #expect(known(message(to: [Self.ann, "bob@example.org"]), part) == ["known.address", "domain"])
+        #expect(known(message(), part, isAuthenticated: false) == [])
+        #expect(known(message(from: "x@new.example"), part) == [])
+        cluster.clock.advance(by: CorrespondentPart.probation)
+        #expect(known(message(from: "x@new.example"), part) == ["domain"])
+        cluster.clock.advance(by: CorrespondentPart.lifetime)
+        #expect(known(message(), part) == ["domain"])
+    }
+
+    @Test("automatic mail and mailings add no correspondents, and one author adds a bounded number each hour")
+    func correspondentLimits() throws {
+        let part = CorrespondentPart(environment())
+        part.adopt(try configuration())
+        let people = (0...CorrespondentPart.additionsMost).map { "p\($0)@club.example" }
+        _ = known(answer("Auto-Submitted: auto-replied\r\n"), part)
+        _ = known(message(from: Self.ann, to: Array(people[...CorrespondentPart.recipientsMost])), part)
+        #expect(part.count == 0)
+        for person in people { _ = known(answer(to: person), part) }
+        #expect(part.count == 2 * CorrespondentPart.additionsMost + 1)
+        cluster.clock.advance(by: .seconds(3600))
+        _ = known(answer(), part)
+        #expect(part.count == 2 * CorrespondentPart.additionsMost + 3)
+    }
+}

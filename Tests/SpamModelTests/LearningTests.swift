@@ -1,0 +1,82 @@
+import FilterValues
+import MailValues
+import MessageAnalysis
+import Testing
+
+@testable import SpamModel
+
+@Suite("Lessons and the learned model")
+struct LearningTests {
+    private static let offer =
+        "We ship garden furniture of teak and rattan to your warehouse, order 4711 today"
+    private static let minutes = "The committee met on Tuesday and agreed to move the library upstairs"
+
+    private func features(
+        _ body: String, from: String = "x@shop.example", fields: String = ""
+    ) -> LessonFeatures {
+        let view = MessageView(MessageOctets(Array("\(fields)From: \(from)\r\n\r\n\(body)\r\n".utf8)))
+        let context = MailContext(receivedAt: Timestamp(seconds: 0))
+        return LessonFeatures(MessageFeatures(view, context: context), view)
+    }
+
+    private func lesson(_ features: LessonFeatures, isSpam: Bool, score: Double) -> [UInt64: Lesson] {
+        [features.identity: Lesson(features, isSpam: isSpam, score: score, by: "ann", subject: "")]
+    }
+
+    @Test("a lesson in the first stored form opens, also with a field of a later version")
+    func storedForm() throws {
+        let octets: [UInt8] = [
+            0x0A, 0x06, 0x01, 0x02, 0x03, 0xFF, 0xFF, 0xFE, 0x0A, 0x00, 0x0A, 0x03, 0x00, 0x00, 0x07, 0x0A,
+            0x00, 0x0A, 0x00, 0x0A, 0x03, 0x00, 0x00, 0x08, 0x10, 0x01, 0x1D, 0x00, 0x00, 0x20, 0x40, 0x22,
+            0x03, 0x61, 0x6E, 0x6E, 0x2A, 0x02, 0x48, 0x69,
+        ]
+        let lesson = try #require(Lesson(octets: octets))
+        let groups: [[UInt32]] = [[0x010203, 0xFFFFFE], [], [7], [], [], [8]]
+        #expect(
+            lesson
+                == Lesson(LessonFeatures(groups: groups), isSpam: true, score: 2.5, by: "ann", subject: "Hi"))
+        #expect(lesson.octets == octets && Lesson(octets: octets + [0x30, 1]) == lesson)
+        #expect(Lesson(octets: []) == nil && Lesson(octets: Array(octets.dropLast())) == nil)
+    }
+
+    @Test("a message keeps the name under which its lesson is stored")
+    func storedName() {
+        #expect(Lesson.name(features(Self.offer).identity) == "aa6eca84750adb1f")
+    }
+
+    @Test("added header fields and other digits give the same lesson; another author or link does not")
+    func identity() {
+        let identity = features(Self.offer).identity
+        #expect(features(Self.offer, fields: "Received: by mx\r\nX-Spam-Flag: YES\r\n").identity == identity)
+        #expect(features(Self.offer.replacing("4711", with: "1234")).identity == identity)
+        #expect(features(Self.offer, from: "y@shop.example").identity != identity)
+        #expect(features("https://a.example/").identity != features("https://b.example/").identity)
+    }
+
+    @Test("texts, scores and keys of a lesson are bounded")
+    func limits() throws {
+        let keys = [UInt32](repeating: 1, count: LessonFeatures.keysPerGroupMost + 1)
+        let long = String(repeating: "é", count: Lesson.textLongest + 1)
+        let features = LessonFeatures(groups: Array(repeating: keys, count: 7))
+        let lesson = try #require(
+            Lesson(octets: Lesson(features, isSpam: true, score: .nan, by: long, subject: long).octets))
+        #expect(lesson.features.groups == Array(repeating: Array(keys.dropLast()), count: 6))
+        #expect(lesson.score == 0 && lesson.by == long.dropLast() && lesson.subject == lesson.by)
+    }
+
+    @Test("similar mail gets bounded points, other mail none, and a person's word overrides an answer")
+    func points() throws {
+        let (spam, good) = (features(Self.offer), features(Self.minutes, from: "carla@club.example"))
+        let model = LearnedModel(
+            taught: lesson(spam, isSpam: true, score: -900),
+            answered: lesson(spam, isSpam: false, score: 0).merging(lesson(good, isSpam: false, score: 900)) {
+                $1
+            })
+        #expect(model.finding(for: spam)?.name == "learned.spam")
+        #expect(model.finding(for: features(Self.offer + " please"))?.weight == 6)
+        let answered = try #require(model.finding(for: good))
+        #expect(answered.name == "learned.words" && answered.weight == -8)
+        #expect(model.finding(for: features("Dinner at eight?", from: "bob@home.example")) == nil)
+        #expect(LearnedModel.empty.finding(for: spam) == nil)
+    }
+}
