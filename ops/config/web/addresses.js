@@ -17,8 +17,8 @@ function sources(overview) {
   const blocked = refusal => Date.parse(refusal.until) > Date.now() && line(badge(refusal.provider, 'warn'), ' until ', time(refusal.until), ': ', text(refusal.reply));
   return [
     table([
-      ['Address', row => [text(row.address), line(h('span', {class: 'soft'}, text(Object.keys(row.pools).join(', '))))]], ['Node', row => text(row.node ?? 'all')],
-      ['State', row => badge(row.state === 'returning' ? `returning ${row.percent}%` : row.state, row.state === 'active' ? 'good' : 'warn')],
+      ['Address', row => text(row.address)], ['Pools', row => text(Object.keys(row.pools).join(', '))], ['Node', row => text(row.node ?? 'all')],
+      ['State', row => badge(row.state === 'returning' ? `returning ${row.percent}%` : row.state, {active: 'good', listed: 'bad'}[row.state] ?? 'warn')],
       ['Listed or blocked', row => [row.listings.map(listed), row.refusals.map(blocked), row.orders.map(order => line(text(`${order.text}: ${order.reason}`))),
         row.missingOn.length > 0 && line('Not on an interface of ', text(row.missingOn.join(', ')))]],
       ...['Delivered', 'Deferred', 'Bounced'].map(title => [`${title} today`, row => count(today(row)[title.toLowerCase()]), 'number']),
@@ -32,8 +32,11 @@ function sources(overview) {
 
 function destinations({members, warmUpPlan, warmUpAddresses}) {
   const rows = Object.entries(members).flatMap(([node, overview]) => overview.rows.map(row => ({...row, node})));
-  const warming = rows.filter(row => row.warmUpDay != null), planned = row => warmUpPlan[Math.min(row.warmUpDay, warmUpPlan.length) - 1];
-  const sent = row => Math.max(0, ...row.rates.map(use => use.count));
+  // The plan is for the whole cluster, and each node counts its own messages.
+  const groups = Map.groupBy(rows.filter(row => row.warmUpDay != null), row => `${row.source} ${row.provider}`);
+  const warming = [...groups.values()].map(group => ({...group[0], group, warmUpDay: Math.max(...group.map(row => row.warmUpDay))}));
+  const planned = row => warmUpPlan[Math.min(row.warmUpDay, warmUpPlan.length) - 1];
+  const sent = ({group}) => group.reduce((sum, row) => sum + (row.rates.find(use => use.rate.endsWith('/d'))?.count ?? 0), 0);
   return [
     table([
       ['Provider', row => text(row.provider)], ['Source', row => text(row.source)], ['Node', row => text(row.node)],
@@ -45,7 +48,7 @@ function destinations({members, warmUpPlan, warmUpAddresses}) {
       h('h3', {}, 'Warm-up'), h('p', {class: 'soft'}, `${warmUpAddresses.join(', ')}. Messages per day and provider: ${warmUpPlan.map(count).join(', ')}.`),
       table([
         ['Address', row => text(row.source)], ['Provider', row => text(row.provider)], ['Day', row => `${row.warmUpDay} of ${warmUpPlan.length}`, 'short'],
-        ['Sent', row => `${count(sent(row))} of ${count(planned(row))}`, 'number'],
+        ['Sent in 24 hours', row => `${count(sent(row))} of ${count(planned(row))}`, 'number'],
         ['Against the plan', row => bar([[0, sent(row), 'accent']], 0, 1.1 * Math.max(planned(row), sent(row)), {mark: planned(row)}), 'graph'],
       ], warming, 'These addresses have not sent yet.'),
     ],

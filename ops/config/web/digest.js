@@ -1,5 +1,5 @@
 // The page behind the link in a digest. Opening it changes nothing, because virus scanners open links too.
-import {empty, facts, fill, h, request, text, time} from './dom.js';
+import {empty, facts, fill, h, request, text, time, visible} from './dom.js';
 
 const status = document.querySelector('[role=status]'), list = document.getElementById('messages');
 
@@ -20,7 +20,7 @@ async function show(release) {
 const card = message => h('section', {class: 'card'},
   h('h2', {}, text(message.subject) ?? '(no subject)'),
   facts([['From', text(message.author)], ['Received', time(message.receivedAt)], ['Reason', text(message.reason)], ['Kept until', time(message.expires)]]),
-  h('button', {class: 'primary', onclick: () => show(message.id)}, 'Release'));
+  h('button', {class: 'primary', 'aria-description': visible(message.subject, 100), onclick: () => show(message.id)}, 'Release'));
 
 addEventListener('hashchange', () => show());
 show();

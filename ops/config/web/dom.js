@@ -23,7 +23,11 @@ export function visible(value, longest = 160) {
 }
 
 /** Text that may come from a message. */
-export const text = (value, longest) => value == null || value === '' ? null : h('bdi', {}, visible(value, longest));
+export function text(value, longest) {
+  const shown = visible(value, longest);
+  // Only a very long word may be broken to fit a column; otherwise tables would break every address.
+  return shown === '' ? null : h('bdi', {class: /\S{32}/.test(shown) && 'long'}, shown);
+}
 
 /** Text of the node, in which `this` is a command. */
 export const advice = value => visible(value, 1000).split('`').map((part, index) => index % 2 ? h('code', {}, part) : part);
@@ -37,17 +41,20 @@ export const empty = sentence => h('p', {class: 'soft'}, sentence);
 
 export function time(moment) {
   if (!moment) return null;
-  const date = new Date(moment), isToday = date.toDateString() === new Date().toDateString();
-  const day = isToday ? {} : {month: 'short', day: 'numeric'};
-  return h('time', {datetime: moment, title: moment, class: 'short'}, date.toLocaleString([], {...day, hour: '2-digit', minute: '2-digit', second: '2-digit'}));
+  const [date, now] = [new Date(moment), new Date()];
+  const day = date.toDateString() === now.toDateString() ? {second: '2-digit'}
+    : {year: date.getFullYear() === now.getFullYear() ? undefined : 'numeric', month: 'short', day: 'numeric'};
+  return h('time', {datetime: moment, title: moment, class: 'short'}, date.toLocaleString([], {...day, hour: '2-digit', minute: '2-digit'}));
 }
 
-/** Each column is [title, function of a row, class]. */
+/** Each column is [title, function of a row, class]. A column without any value is left out. */
 export function table(columns, rows, ifEmpty) {
   if (!rows.length) return empty(ifEmpty);
+  const used = columns.map(([title, cell, kind]) => ({title, kind, cells: rows.map(row => h('div', {}, cell(row)))}))
+    .filter(({cells}) => cells.some(cell => cell.hasChildNodes()));
   return h('table', {},
-    h('thead', {}, h('tr', {}, columns.map(([title, , kind]) => h('th', {scope: 'col', class: kind}, title)))),
-    h('tbody', {}, rows.map(row => h('tr', {}, columns.map(([title, cell, kind]) => h('td', {'data-label': title, class: kind}, h('div', {}, cell(row))))))));
+    h('thead', {}, h('tr', {}, used.map(({title, kind}) => h('th', {scope: 'col', class: kind}, title)))),
+    h('tbody', {}, rows.map((_, index) => h('tr', {}, used.map(({title, kind, cells}) => h('td', {'data-label': title, class: kind}, cells[index]))))));
 }
 
 /** Pairs of a name and a value; those without a value are left out. */

@@ -32,7 +32,7 @@ const byHits = ({rows, messages, since}) => [
 const byMistakes = ({rows}) => [
   h('p', {class: 'soft'}, 'Findings that gave points to mail that was later released, answered or allowed.'),
   table([name, weight, ['Good mail', rule => `${count(rule.good)} of ${count(rule.hits)}`, 'number'], ['Share', rule => share(rule.good, Math.max(rule.hits, rule.good), 'bad'), 'graph']],
-    top(rows.filter(rule => rule.weight > 0), 'good'), 'No mistake is known.'),
+    top(rows.filter(rule => rule.weight > 0), 'good'), 'There are none so far.'),
 ];
 
 const entries = list => [
@@ -44,17 +44,17 @@ const entries = list => [
 ];
 
 const drop = row => action('Delete held mail', 'administrator', {
-  tone: 'danger', explanation: 'Deletes the messages that are held for this campaign, on all nodes. This cannot be undone.',
+  about: row.fingerprint, tone: 'danger', explanation: 'Deletes the messages that are held for this campaign, on all nodes. This cannot be undone.',
   run: async ({reason}) => `${plural(Object.values((await post('verdicts/drop', {fingerprint: row.fingerprint, reason})).deleted).reduce((sum, number) => sum + number, 0), 'message')} deleted.`,
 });
 
 const campaigns = list => table([
   ['Fingerprint', row => h('code', {}, row.fingerprint.slice(0, row.fingerprint.indexOf(':') + 13))], ['By', row => text(row.order?.by ?? row.origins.map(origin => origin.name).join(', '))],
   ['First seen', row => time(row.first)], ['Held on this node', row => count(row.heldMessages), 'number'], ['Reason', row => text(row.order?.reason)], ['Action', drop],
-], list.verdicts.filter(row => row.consequence !== 'none').slice(0, 200), 'No campaign is known.');
+], list.verdicts.filter(row => row.consequence !== 'none').slice(0, 200), 'There are no campaigns.');
 
 const undo = row => action('Undo', 'help-desk', {
-  explanation: 'The filter forgets this lesson on all nodes.',
+  about: row.subject, explanation: 'The filter forgets this lesson on all nodes.',
   run: ({reason}) => post('learning', {action: 'undo', ids: [row.lesson], reason}).then(() => 'Undone.'),
 });
 

@@ -1,6 +1,7 @@
 // Our own hosts and accounts.
 import {badge, count, h, plural, points, table, text, time} from './dom.js';
 import {action, choice, get, link, panel, post, searchForm, field} from './page.js';
+import {blocking, unblocking} from './orders.js';
 import {bar} from './plots.js';
 
 const states = {none: ['normal', 'good'], unusual: ['unusual', 'warn'], slow: ['slowed down', 'warn'], hold: ['held', 'bad'], isolate: ['isolated', 'bad']};
@@ -21,13 +22,13 @@ export const hosts = () => [
       ['Sender', row => h('a', {href: link('host', {sender: row.sender})}, text(row.sender, 80))], ['State', state],
       ['Messages', row => count(row.lastHour.messages), 'number'], ['Like spam', row => count(row.lastHour.spam), 'number'],
       ['Recipients', row => count(row.lastHour.recipients), 'number'], ['Against the limit', row => against(row.lastHour.recipients, row.recipientLimit), 'graph'],
-      ['Why', row => text(row.reasons.join('; '), 300)],
+      ['Reason', row => text(row.reasons.join('; '), 300)],
     ], list.hosts, 'No host or account of our own has sent mail in the last hour.'),
   ], 5),
-  panel('Blocked hosts, networks and accounts', () => get('blocks'), list => table([
-    ['Subject', row => text(row.subject)], ['Action', row => badge(row.consequence, 'bad')], ['By', row => text(row.order?.by ?? row.origins.join(', '))],
-    ['Until', row => time(row.order?.expires)], ['Reason', row => text(row.order?.reason ?? row.evidence.join(' '), 300)],
-  ], list.blocks.filter(row => row.consequence !== 'none').slice(0, 200), 'Nothing is blocked.')),
+  panel('Blocked hosts, networks and accounts', () => get('blocks'), list => [h('div', {class: 'row'}, blocking()), table([
+    ['Client', row => text(row.subject)], ['Effect', row => badge(row.consequence, 'bad')], ['By', row => text(row.order?.by ?? row.origins.join(', '))],
+    ['Until', row => time(row.order?.expires)], ['Reason', row => text(row.order?.reason ?? row.evidence.join(' '), 300)], ['Action', row => unblocking(row.subject)],
+  ], list.blocks.filter(row => row.consequence !== 'none').slice(0, 200), 'Nothing is blocked.')]),
 ];
 
 export const host = ({sender}) => panel(null, () => get('hosts/report', {sender: sender?.trim()}), report);
@@ -41,8 +42,8 @@ function report({host: row, history, nodes}) {
     ['Unknown recipients', hour.unknownRecipients], ['Messages like spam', hour.spam], ['Viruses', hour.viruses], ['Messages to traps', hour.traps],
   ];
   return [
-    h('h2', {}, text(row.sender), ' ', state(row)), row.reasons.map(reason => h('p', {}, text(reason, 300))), h('div', {class: 'row'}, changes(row)),
-    h('h3', {}, `Last hour: ${plural(hour.messages, 'message')}`), !usual && h('p', {class: 'soft'}, 'It has no habits yet. They apply from its second day.'),
+    h('h2', {}, text(row.sender), ' ', state(row)), row.reasons.map(reason => h('p', {}, 'Reason: ', text(reason, 300))), h('div', {class: 'row'}, changes(row)),
+    h('h3', {}, `Last hour: ${plural(hour.messages, 'message')}`), !usual && h('p', {class: 'soft'}, 'There is nothing to compare with yet. The usual values apply from its second day.'),
     table([
       ['Measure', ([name]) => name], ['Last hour', ([, value]) => count(value), 'number'], ['Busiest hour before today', ([, , peak]) => peak != null && count(peak), 'number'],
       ['Comparison', ([, value, peak]) => peak != null && against(value, peak), 'graph'],
@@ -62,7 +63,7 @@ function report({host: row, history, nodes}) {
 }
 
 function changes(row) {
-  const change = (label, verb, done, explanation, more = {}) => action(label, 'administrator', {explanation, ...more, async run({reason, seconds}) {
+  const change = (label, verb, done, explanation, more = {}) => action(label, 'administrator', {about: row.sender, explanation, ...more, async run({reason, seconds}) {
     const answer = await post(`hosts/${verb}`, {sender: row.sender, reason, seconds: seconds && Number(seconds)});
     return done ? `${plural(Object.values(answer.messages).reduce((sum, number) => sum + number, 0), 'queued message')} ${done}.` : 'Done.';
   }});
@@ -72,6 +73,6 @@ function changes(row) {
     isHeld && change('Release and delete its mail', 'drop', 'deleted', 'Ends the restriction, and deletes the queued mail. This cannot be undone.', {tone: 'danger'}),
     (row.restriction !== 'isolate' || row.isWatched) && change('Isolate', 'isolate', 'held', 'Holds the queued mail and defers new mail, on all nodes.', {tone: 'danger'}),
     change('Lift limits', 'lift', null, 'For an announced mailing. Viruses and clear spam still count.',
-      {fields: () => choice('For how long', 'seconds', [[86400, '1 day'], [7 * 86400, '7 days'], [0, 'End a lift']])}),
+      {fields: () => choice('For how long', 'seconds', [[86400, '1 day'], [7 * 86400, '7 days'], [0, 'Apply the limits again']])}),
   ];
 }

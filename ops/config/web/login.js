@@ -3,6 +3,7 @@ import {request} from './dom.js';
 const form = document.querySelector('form');
 form.addEventListener('submit', async event => {
   event.preventDefault();
+  form.querySelector('[role=alert]').textContent = '';
   try {
     await request('login', {name: form.account.value.trim(), password: form.password.value});
     location.reload();

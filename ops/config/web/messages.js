@@ -5,6 +5,7 @@ import {bar} from './plots.js';
 import {senderEntries} from './orders.js';
 
 const tones = {delivered: 'good', released: 'good', refused: 'bad', bounced: 'bad', deferred: 'warn', held: 'warn', quarantined: 'warn'};
+const endings = {delivery: 'delivered', relayed: 'delivered', bounce: 'bounced', expiration: 'bounced', deletion: 'deleted'};
 const pageSize = 50;
 
 export function search(given) {
@@ -73,12 +74,15 @@ function story({id, entry, events, queuedOn}) {
 
 function outcome(entry, events, isQuarantined) {
   const last = events.at(-1) ?? {};
-  if (isQuarantined) return [badge('quarantined', 'warn'), ' ', text(events[0].reason), '.'];
+  if (isQuarantined) return [badge('quarantined', 'warn'), ' Reason: ', text(events[0].reason), '.'];
   if (last.kind === 'rejection') return [badge('refused', 'bad'), ' ', text(last.reply, 400)];
-  if (!entry) return [badge('done'), ' It is not in the queue.'];
+  if (!entry) {
+    const ends = new Set(events.map(event => endings[event.kind]).filter(Boolean));
+    return [[...ends].map(state => [badge(state, tones[state]), ' ']), 'It is not in the queue.'];
+  }
   if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(hold.by, 40), ': ', text(hold.reason, 400), '. '])];
   const cause = entry.obstacle ?? entry.recipients.find(each => each.state === 'waiting')?.lastReply;
-  return [badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' It waits because of: ', text(cause, 400)]];
+  return [badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' Cause: ', text(cause, 400)]];
 }
 
 function changes(id, entry) {
@@ -106,7 +110,7 @@ export function scoreSheet(event) {
   const lines = (title, some) => some?.length > 0 && [title, h('ul', {class: 'plain'}, some.map(line => h('li', {}, text(line, 400))))];
   return [
     h('h3', {}, 'What the filter found'),
-    table([
+    rows.length === 1 ? h('p', {}, `Nothing. The score is ${points(event.score)}.`) : table([
       ['Finding', row => row.name, 'short'], ['Points', row => row.weight.toFixed(2), 'number'],
       ['Sum', row => bar([[row.from, row.to, row.tone ?? (row.weight > 0 ? 'bad' : 'good')]], lowest, highest, {mark: 0}), 'graph'],
       ['Evidence', row => text(row.evidence, 300)],
@@ -115,10 +119,10 @@ export function scoreSheet(event) {
   ];
 }
 
-const titles = {reception: 'Accepted', rejection: 'Refused', delivery: 'Delivered', deferral: 'Deferred', bounce: 'Bounced', expiration: 'Expired', hold: 'Held',
+const titles = {reception: 'Accepted', rejection: 'Refused', delivery: 'Delivered', relayed: 'Delivered', deferral: 'Deferred', bounce: 'Bounced', expiration: 'Expired', hold: 'Held',
   release: 'Released', deletion: 'Deleted', amendment: 'Changed', handover: 'Moved to another node', filter: 'Checked for another server', dsn: 'Report sent'};
 const shownElsewhere = ['at', 'kind', 'id', 'member', 'reply', 'from', 'subject', 'message_id', 'size', 'score', 'findings', 'decision', 'authentication', 'not_checked',
-  'rcpt_to', 'session', 'fingerprints', 'copies', 'copy_of', 'recipients'];
+  'rcpt_to', 'session', 'fingerprints', 'copies', 'copy_of', 'recipients', 'age_ms'];
 
 const step = event => h('li', {},
   h('b', {}, titles[event.kind] ?? event.kind), ' ', h('span', {class: 'soft'}, time(event.at), event.member && [' on ', text(event.member)]),

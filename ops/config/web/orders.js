@@ -2,7 +2,7 @@
 import {h, visible} from './dom.js';
 import {action, choice, field, get, post, user} from './page.js';
 
-const entryKind = 19;
+const blockKind = 16, entryKind = 19;
 /** As in `OrderedTable`. */
 const senderTable = {number: 1, name: 'senders'}, addressTable = {number: 3, name: 'source-addresses'};
 /** As in OrderedEntries.swift. */
@@ -39,21 +39,51 @@ async function keyField() {
   return h('label', {}, 'The operator’s key file. The browser signs with it, and does not send it.', h('input', {type: 'file', name: 'key', required: true}));
 }
 
-async function orderEntry(table, entry, {reason, key}, seconds, isLifted = false) {
+/** A node that is in no cluster has no operator's key, and gets `local` instead of a signed order. */
+async function order({kind, subject, payload = [], local}, {reason, key}, seconds, isLifted) {
   const cluster = await get('cluster');
-  if (!cluster.cluster) return post('orders', {kind: 'entry', subject: `${table.name} ${entry}`, isLifted, reason, seconds: seconds || undefined});
+  if (!cluster.cluster) return post('orders', {...local, isLifted, reason, seconds: seconds || undefined});
   signer ??= await readKey(key, cluster);
-  const subject = [table.number, ...new Uint8Array(await crypto.subtle.digest('SHA-256', new Uint8Array(utf8(entry))))];
   const fields = [
     ...numberField(1, Math.max(Date.now(), (cluster.newestOrder ?? 0) + 1)), ...numberField(2, Number(isLifted)), ...octetsField(3, utf8(`web:${user.name}`)),
-    ...octetsField(4, utf8(visible(reason.trim().replace(/\s+/g, ' '), 120))), ...octetsField(5, utf8(entry)), ...numberField(6, seconds && Date.now() + seconds * 1000),
+    ...octetsField(4, utf8(visible(reason.trim().replace(/\s+/g, ' '), 120))), ...octetsField(5, payload), ...numberField(6, seconds && Date.now() + seconds * 1000),
   ];
   const clusterID = cluster.cluster.match(/../g).map(pair => parseInt(pair, 16));
-  const signed = [...utf8('chappe order 1\0'), ...part(clusterID), ...long(entryKind), ...part(subject), ...part(fields)];
+  const signed = [...utf8('chappe order 1\0'), ...part(clusterID), ...long(kind), ...part(subject), ...part(fields)];
   const signature = new Uint8Array(await crypto.subtle.sign('Ed25519', signer.key, new Uint8Array(signed)));
-  const order = [...fields, ...octetsField(7, [...signature, ...signer.grants]), ...numberField(8, entryKind), ...octetsField(9, subject)];
-  return post('cluster/orders', {order: btoa(String.fromCharCode(...order)), reason});
+  const octets = [...fields, ...octetsField(7, [...signature, ...signer.grants]), ...numberField(8, kind), ...octetsField(9, subject)];
+  return post('cluster/orders', {order: btoa(String.fromCharCode(...octets)), reason});
 }
+
+async function orderEntry(table, entry, values, seconds, isLifted = false) {
+  // Without HTTPS there is no `crypto.subtle`. A local order needs no digest, and `readKey` refuses any other.
+  const digest = new Uint8Array(await crypto.subtle?.digest('SHA-256', new Uint8Array(utf8(entry))));
+  const local = {kind: 'entry', subject: `${table.name} ${entry}`};
+  return order({kind: entryKind, subject: [table.number, ...digest], payload: utf8(entry), local}, values, seconds, isLifted);
+}
+
+/** The octets of an IP address, or none. */
+function addressOctets(written) {
+  const host = URL.parse(written.includes(':') ? `http://[${written}]` : `http://${written}`)?.hostname ?? '';
+  if (!host.startsWith('[')) return host === written && /^(\d+\.){3}\d+$/.test(host) ? host.split('.').map(Number) : [];
+  const [head, tail = []] = host.slice(1, -1).split('::').map(half => half.split(':').filter(Boolean).map(group => parseInt(group, 16)));
+  return [...head, ...Array(8 - head.length - tail.length).fill(0), ...tail].flatMap(group => [group >> 8, group & 255]);
+}
+
+/** An address, a network or an account, in the form and within the limits of `BlockSubject`. */
+function blockSubject(client) {
+  if (/^account \S+$/.test(client)) return [5, ...utf8(client.slice('account '.length).toLowerCase().normalize('NFKC'))];
+  const [, address = '', written] = client.match(/^([\da-f.:]+)(?:\/(\d+))?$/i) ?? [];
+  const octets = addressOctets(address), isV4 = octets.length === 4, length = Number(written ?? 8 * octets.length);
+  const hasHostBits = octets.some((octet, index) => octet & 255 >> Math.min(8, Math.max(0, length - 8 * index)));
+  if (length < (isV4 ? 16 : 32) || length > 8 * octets.length || hasHostBits) {
+    throw new Error('Write an IP address, `account NAME`, or a network such as 192.0.2.0/24. The largest network is a /16, or a /32 for IPv6.');
+  }
+  return [isV4 ? 4 : 6, length, ...octets];
+}
+
+const orderBlock = (client, values, isLifted) =>
+  order({kind: blockKind, subject: blockSubject(client), local: {kind: 'block', subject: client}}, values, Number(values.seconds), isLifted);
 
 /** An address or a domain, in the form of AddressScope.swift. */
 function scope(written) {
@@ -66,7 +96,7 @@ function scope(written) {
 const day = 86400;
 const explanations = {
   allow: 'Mail from this sender passes whatever its score is, if SPF or DKIM proves the sender. Viruses are still stopped.',
-  block: 'Mail from this sender is refused.',
+  block: 'All nodes refuse incoming mail from this sender.',
 };
 
 export const senderEntries = sender => ['allow', 'block'].map(kind => action(kind === 'allow' ? 'Allow sender' : 'Block sender', 'administrator', {
@@ -83,25 +113,45 @@ export const senderEntries = sender => ['allow', 'block'].map(kind => action(kin
 }));
 
 export const removal = entry => action('Remove', 'administrator', {
-  explanation: `Removes “${visible(entry)}” on all nodes.`, fields: keyField,
+  about: entry, explanation: 'Removes this entry on all nodes.', fields: keyField,
   run: values => orderEntry(senderTable, entry, values, removalSeconds, true).then(() => 'Removed.'),
 });
 
 /** The entries have the form of SourceOrder.swift. */
 export function addressOrders({address, state, orders}) {
-  const suspensions = orders.filter(order => order.text.startsWith('suspend '));
+  const suspensions = orders.filter(each => each.text.startsWith('suspend '));
   return [
     state !== 'suspended' && action('Suspend', 'administrator', {
-      explanation: `No node sends from ${address}. Its mail moves to the other addresses of its pool.`,
+      about: address, explanation: 'No node sends from this address. Its mail moves to the other addresses of its pool.',
       fields: async () => [choice('For how long', 'seconds', [[day, '1 day'], [7 * day, '7 days'], [0, 'Until it is resumed']]), await keyField()],
       run: values => orderEntry(addressTable, `suspend ${address}`, values, Number(values.seconds)).then(() => `${address} is suspended.`),
     }),
     suspensions.length > 0 && action('Resume', 'administrator', {
-      explanation: `Ends all suspensions of ${address}. If it is listed or blocked, it returns when that ends.`, fields: keyField,
+      about: address, explanation: 'Ends all suspensions of this address. If it is listed or blocked, it returns when that ends.', fields: keyField,
       async run(values) {
-        for (const order of suspensions) await orderEntry(addressTable, order.text, values, removalSeconds, true);
+        for (const each of suspensions) await orderEntry(addressTable, each.text, values, removalSeconds, true);
         return `The suspension of ${address} has ended.`;
       },
     }),
   ];
 }
+
+export const blocking = () => action('Block a client', 'administrator', {
+  explanation: 'Blocks a host, network or account on all nodes. To stop one of our own hosts, isolate it instead.',
+  fields: async () => [
+    field('IP address, network, or: account NAME', 'client', '', {required: true}),
+    choice('For how long', 'seconds', [[day, '1 day'], [7 * day, '7 days'], [0, 'Until it is unblocked']]), await keyField(),
+  ],
+  async run(values) {
+    const client = values.client.trim(), {protection} = await orderBlock(client, values, false);
+    if (!protection) return `${client} is blocked.`;
+    return protection.isWhole ? `${client} is not blocked on this node, because it is in gate.protected.`
+      : `${client} is blocked, except for the networks in gate.protected.`;
+  },
+});
+
+export const unblocking = client => action('Unblock', 'administrator', {
+  about: client, explanation: 'Ends this block on all nodes. Separate blocks of hosts inside a network stay.',
+  fields: async () => [choice('No automatic block for', 'seconds', [[day, '1 day'], [7 * day, '7 days'], [0, 'An unlimited time']]), await keyField()],
+  run: values => orderBlock(client, values, true).then(() => `${client} is unblocked.`),
+});

@@ -38,8 +38,8 @@ function traffic() {
     span = name;
     for (const button of buttons) button.setAttribute('aria-pressed', button === event.target);
     section.update();
-  }}, `Last ${name}`));
-  section.firstChild.after(h('div', {class: 'row'}, buttons));
+  }}, name[0].toUpperCase() + name.slice(1)));
+  section.firstChild.after(h('div', {class: 'row', role: 'group', 'aria-label': 'Period'}, buttons));
   return section;
 }
 
@@ -53,7 +53,7 @@ function queue({rows, total, ageBoundsMinutes}) {
     h('p', {}, `${count(sum(total.ages))} waiting, of which ${count(total.held)} held.`),
     h('div', {class: 'row legend'}, names.map((name, index) => h('span', {}, h('span', {class: `age${index}`, 'aria-hidden': 'true'}, '■ '), `${name}: ${count(total.ages[index])}`))),
     table([
-      ['Destination', row => text(row.domain, 60)], ['Waiting', row => count(sum(row.ages)), 'number'], ['Held', row => count(row.held), 'number'], ['Age', ages, 'graph'],
+      ['Destination', row => h('a', {href: link('messages', {recipient: `@${row.domain}`})}, text(row.domain, 60))], ['Waiting', row => count(sum(row.ages)), 'number'], ['Held', row => count(row.held), 'number'], ['Age', ages, 'graph'],
       ['Examples', row => row.samples.slice(0, 5).map((id, index) => [h('a', {href: link('message', {id}), 'aria-label': `Message ${id}`}, `#${index + 1}`), ' '])],
     ], rows.slice(0, 15)),
   ];
@@ -61,9 +61,10 @@ function queue({rows, total, ageBoundsMinutes}) {
 
 function refusals({reasons}) {
   const rows = Object.entries(reasons).sort((first, second) => second[1] - first[1]).slice(0, 12);
+  const total = Object.values(reasons).reduce((sum, number) => sum + number, 0);
   const search = reason => link('messages', {refused: 'true', text: reason.split('…')[0].trim().slice(0, 80)});
   return table([
     ['Reply', ([reason]) => h('a', {href: search(reason)}, text(reason))], ['Count', ([, number]) => count(number), 'number'],
-    ['Share', ([, number]) => share(number, rows[0][1], 'bad'), 'graph'],
+    ['Share', ([, number]) => share(number, total, 'bad'), 'graph'],
   ], rows, 'Nothing was refused since the nodes started.');
 }

@@ -21,7 +21,7 @@ export const get = (path, parameters = {}) => api(query(parameters) ? `${path}?$
 export const post = api;
 
 export const missing = unanswered => (Array.isArray(unanswered) ? unanswered.map(each => [each.node, each.reason]) : Object.entries(unanswered ?? {}))
-  .map(([name, reason]) => h('p', {class: 'warn'}, 'Without ', text(name), ': ', text(reason), '.'));
+  .map(([name, reason]) => h('p', {class: 'warn'}, 'The data of ', text(name), ' is missing: ', text(reason), '.'));
 
 /**
  * A section that loads by itself, so that a slow one delays no other.
@@ -73,14 +73,15 @@ function notice(sentence) {
 
 /**
  * A button that asks for a reason and then makes a change. `run` gets the values of the form and returns what to tell.
- * Afterwards the page is drawn again, or the page `then`.
+ * Afterwards the page is drawn again, or the page `then`. `about` names what the change applies to.
  */
-export function action(label, role, {explanation, fields = () => [], run, then, tone}) {
+export function action(label, role, {about, explanation, fields = () => [], run, then, tone}) {
   if (!may(role)) return null;
   async function submit(event) {
     event.preventDefault();
     const form = event.target, button = form.querySelector('button');
     button.disabled = true;
+    fill(form.querySelector('[role=alert]'));
     try {
       notice(await run(Object.fromEntries(new FormData(form))));
       form.parentElement.close();
@@ -91,18 +92,18 @@ export function action(label, role, {explanation, fields = () => [], run, then, 
     }
   }
   async function ask() {
-    const dialog = h('dialog', {'aria-labelledby': 'dialog-title', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
-      h('h2', {id: 'dialog-title'}, label), h('p', {}, explanation), await fields(),
+    const dialog = h('dialog', {'aria-labelledby': 'dialog-title', 'aria-describedby': 'dialog-text', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
+      h('h2', {id: 'dialog-title'}, label), about && h('p', {}, h('b', {}, text(about, 100))), h('p', {id: 'dialog-text'}, explanation), await fields(),
       field('Reason, recorded with your name', 'reason', '', {required: true}), h('p', {role: 'alert', class: 'bad'}),
       h('div', {class: 'row'}, h('button', {class: tone ?? 'primary'}, label), h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'))));
     document.body.append(dialog);
     dialog.showModal();
   }
-  return h('button', {class: tone, onclick: () => ask().catch(error => notice(error.message))}, label);
+  return h('button', {class: tone, 'aria-description': about && visible(about, 100), onclick: () => ask().catch(error => notice(error.message))}, label);
 }
 
 export const teaching = id => [['spam', 'Teach as spam'], ['ham', 'Teach as good']].map(([kind, label]) => action(label, 'help-desk', {
-  explanation: 'The filter of all nodes learns from this message. The page Filter can undo it.',
+  explanation: 'The filter of all nodes learns from this message. You can undo this on the Filter page.',
   async run({reason}) {
     const [result] = (await post('learning', {action: kind, ids: [id], reason})).results;
     if (result.problem) throw new Error(result.problem);

@@ -19,7 +19,7 @@ export function quarantine(given) {
       table([
         ['Received', entry => time(entry.receivedAt)], ['From', entry => text(entry.author || entry.sender, 80)], ['To', entry => text(entry.recipients.join(', '), 80)],
         ['Subject', entry => h('a', {href: link('quarantined', {id: entry.id})}, text(entry.subject, 100) ?? '(no subject)')],
-        ['Score', entry => points(entry.score), 'number'], ['Reason', reason], ['Action', entry => release(entry)],
+        ['Score', entry => points(entry.score), 'number'], ['Reason', entry => [reason(entry), findings(entry)]], ['Action', entry => release(entry)],
       ], page.entries, 'No message in the quarantine matches.'),
       page.next && h('p', {}, h('a', {href: link('quarantine', {...given, cursor: page.next})}, 'Older messages')),
     ]),
@@ -28,10 +28,15 @@ export function quarantine(given) {
 
 const reason = entry => [entry.isAdministratorOnly && [badge('dangerous', 'bad'), ' '], text(entry.reason)];
 
+const findings = entry => h('div', {class: 'soft'}, text(entry.findings.slice(0, 3).map(line => line.split(':')[0]).join(', ')));
+
+/** The author may lack an address, or be cut before it. */
+const address = entry => entry.author.match(/(?:^|<)([^<>\s]+@[^<>\s]+)>?\s*$/)?.[1] ?? entry.sender;
+
 function change(label, verb, role, entry, options) {
-  const recipients = [['', 'All recipients'], ...entry.recipients.slice(0, 200).map(address => [address, visible(address, 80)])];
+  const recipients = [['', 'All recipients'], ...entry.recipients.slice(0, 200).map(each => [each, visible(each, 80)])];
   return action(label, role, {
-    ...options,
+    ...options, about: entry.subject,
     fields: () => entry.recipients.length > 1 && choice('For', 'recipient', recipients),
     async run({reason, recipient}) {
       const body = {ids: [entry.id], reason, recipient: recipient || undefined, allowDangerous: entry.isAdministratorOnly};
@@ -52,10 +57,10 @@ export function quarantined({id}) {
     panel(null, () => get(`quarantine/${path}`), entry => [
       h('h2', {}, text(entry.subject, 200) ?? '(no subject)'),
       facts([
-        ['Author', text(entry.author, 200)], ['Sender', text(entry.sender || '<>')], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
-        ['Received', [time(entry.receivedAt), ' on ', text(entry.node), '; ', h('a', {href: link('message', {id: entry.id})}, 'its story')]], ['Kept until', time(entry.expires)],
+        ['From', text(entry.author, 200)], ['Envelope sender', text(entry.sender || '<>')], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
+        ['Received', [time(entry.receivedAt), ' on ', text(entry.node), '; ', h('a', {href: link('message', {id: entry.id})}, 'time line')]], ['Kept until', time(entry.expires)],
       ]),
-      h('div', {class: 'row'}, release(entry, then), teaching(entry.id), senderEntries(entry.author.match(/<([^<>]+)>\s*$/)?.[1] ?? (entry.author || entry.sender)),
+      h('div', {class: 'row'}, release(entry, then), teaching(entry.id), senderEntries(address(entry)),
         change('Delete', 'delete', 'administrator', entry, {then, tone: 'danger', explanation: 'Deletes the message and tells nobody. This cannot be undone.'})),
     ]),
     may('help-desk') && panel('Content', () => get(`quarantine/${path}/preview`), preview),
@@ -66,8 +71,8 @@ export function quarantined({id}) {
 const preview = content => [
   h('p', {class: 'soft'}, 'Only the text is shown. Pictures are not loaded, and links do not work.'),
   h('pre', {tabindex: 0}, visible(content.text, 70000), content.isCut && '\n…'),
-  content.links.length > 0 && [h('h3', {}, 'Links'), table([['Shown as', each => text(each.shown)], ['Leads to', each => h('code', {}, text(each.target, 300))]], content.links)],
+  content.links.length > 0 && [h('h3', {}, 'Links'), table([['Shown as', each => text(each.shown) ?? '(no text)'], ['Leads to', each => h('code', {}, text(each.target, 300))]], content.links)],
   h('h3', {}, 'Parts'),
-  table([['Type', part => ['· '.repeat(part.depth), text(part.type, 80)]], ['Name', part => text(part.name)], ['Size', part => part.sizeOctets > 0 && size(part.sizeOctets), 'number']], content.parts),
+  table([['Type', part => ['· '.repeat(part.depth), text(part.type, 80)], 'short'], ['Name', part => text(part.name)], ['Size', part => part.sizeOctets > 0 && size(part.sizeOctets), 'number']], content.parts),
   h('details', {}, h('summary', {}, 'Header'), h('pre', {tabindex: 0}, visible(content.header, 70000))),
 ];
