@@ -15,6 +15,15 @@ package struct HTTPHead: Sendable, Equatable {
         }
         return url.dropFirst(scheme.count).drop { $0 != "/" }
     }
+
+    /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
+    package var forwardedFor: Substring? { fields["x-forwarded-for"]?.split { $0 == "," || $0 == " " }.last }
+
+    package func cookie(_ name: String) -> String? {
+        fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(name + "=") }.map {
+            String($0.dropFirst(name.count + 1))
+        }
+    }
 }
 
 /// Reads HTTP/1.1 requests from the octets of one connection (RFC 9112). After an error it must not be used again.

@@ -103,18 +103,13 @@ struct WebRequest {
         let isProxy = settings.proxies.contains(facts.client)
         isSecure = facts.tls != nil || isProxy && head.fields["x-forwarded-proto"] != "http"
         guard isProxy else { return }
-        // Only the last entry is the proxy's own. Its certificate is not the user's.
-        let named = head.fields["x-forwarded-for"]?.split { $0 == "," || $0 == " " }.last
-        self.facts.client = named.flatMap { IPAddress($0) } ?? ConnectionFacts.unknownClient
+        self.facts.client = head.forwardedFor.flatMap { IPAddress($0) } ?? ConnectionFacts.unknownClient
+        // The proxy's certificate is not the user's.
         self.facts.tls?.forgetPeer()
     }
 
     /// Browsers share cookies between the ports of one host.
     var cookieName: String { "chappe-\(facts.localPort)" }
 
-    var token: String? {
-        head.fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(cookieName + "=") }.map {
-            String($0.dropFirst(cookieName.count + 1))
-        }
-    }
+    var token: String? { head.cookie(cookieName) }
 }

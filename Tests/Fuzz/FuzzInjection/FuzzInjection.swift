@@ -9,7 +9,9 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     _ = try? TokenFile(octets)
     var reader = HTTPReader(bodyOctetsMost: 1000)
     reader.take(octets)
-    while let head = try? reader.head(), (try? reader.body()) != nil { _ = try? head.login() }
+    while let head = try? reader.head(), (try? reader.body()) != nil {
+        _ = (try? head.login(), head.cookie("a"), head.forwardedFor)
+    }
 
     guard let request = try? InjectRequest(octets, limits: SessionLimits()) else { return 0 }
     for recipient in request.recipients {
