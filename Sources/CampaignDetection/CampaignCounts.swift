@@ -43,8 +43,13 @@ package struct CampaignCounts: Sendable {
 
     /// - Parameter isOwn: this node has received the message. Only then can it complete a campaign.
     package mutating func add(_ sighting: Sighting, isOwn: Bool, now: Timestamp) -> Outcome {
-        let counted = sighting.fingerprints.compactMap { fingerprint in
-            slot(of: fingerprint, now: now) ?? (sighting.rating == .good ? nil : start(fingerprint, now: now))
+        var counted: [Int] = []
+        for fingerprint in sighting.fingerprints {
+            let known = slot(of: fingerprint, now: now)
+            guard known != nil || sighting.rating != .good else { continue }
+            let slot = known ?? start(fingerprint, now: now)
+            // A message with the same attachment twice is one message.
+            if !counted.contains(slot) { counted.append(slot) }
         }
         for slot in counted { tallies[slot]?.add(sighting) }
         let all = counted.compactMap { tallies[$0] }

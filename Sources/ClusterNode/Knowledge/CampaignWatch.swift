@@ -85,7 +85,7 @@ package final class CampaignWatch: Sendable {
     }
 
     private func look(at fingerprint: Fingerprint, _ again: inout [Fingerprint: Int], isFirst: Bool) async {
-        let opinion = knowledge.opinion(of: [fingerprint])
+        let opinion = knowledge.opinion(ofCampaign: fingerprint)
         let isAgainDue: Bool
         do {
             let isBusy =
@@ -108,9 +108,12 @@ package final class CampaignWatch: Sendable {
         guard !ids.isEmpty else { return false }
         let order = OperationOrder(
             .hold, by: "\(Dispatcher.verdictHold)\(fingerprint)", reason: opinion.reason)
-        let report = try await carryOut(order, ids) { [rule] item in
-            item.envelope.fingerprints.contains(where: fingerprint.matches)
-                && [.hold, .reject].contains(rule(item.envelope.origin.listener).action(about: opinion))
+        let report = try await carryOut(order, ids) { [rule, knowledge] item in
+            let envelope = item.envelope
+            return envelope.fingerprints.contains(where: fingerprint.matches)
+                && [.hold, .reject].contains(rule(envelope.origin.listener).action(about: opinion))
+                // A revocation of another of its fingerprints may cover the message.
+                && knowledge.opinion(of: envelope.fingerprints).decision != .none
         }
         metrics.verdictsHeld.increment(by: report.changed)
         return report.busy > 0

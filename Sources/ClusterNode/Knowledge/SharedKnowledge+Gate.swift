@@ -98,12 +98,14 @@ extension SharedKnowledge.State {
         let revoked = revoked(now: now)
         for fingerprint in fingerprints.flatMap(campaigns.matching) {
             let opinion = opinion(of: fingerprint, among: fingerprints, revoked, now: now)
-            if opinion.decision > worst.decision { worst = opinion }
+            // A listener that only notes reports still follows an order.
+            let isOrderFirst = opinion.decision == worst.decision && opinion.isOrder && !worst.isOrder
+            if opinion.decision > worst.decision || isOrderFirst { worst = opinion }
         }
         return worst
     }
 
-    private func opinion(
+    func opinion(
         of fingerprint: Fingerprint, among all: [Fingerprint], _ revoked: Set<NodeID>, now: Timestamp
     ) -> CampaignOpinion {
         let (ordered, order) = campaigns.order(fingerprint, now: now)

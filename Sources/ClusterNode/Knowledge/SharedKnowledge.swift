@@ -92,7 +92,7 @@ package final class SharedKnowledge: Sendable {
         }
     }
 
-    /// Sets this node's id and publisher, and publishes its own blocks. Call it for each new incarnation.
+    /// Sets this node's id and publisher, and publishes its own reports. Call it for each new incarnation.
     package func join(as node: NodeID, publisher: any FactPublisher) {
         let now = clock().uptime
         let reports: [(subject: BlockSubject, fact: BlockFact, lifetime: Duration)] = state.withLock {
@@ -113,6 +113,10 @@ package final class SharedKnowledge: Sendable {
         }
         for report in reports {
             publisher.publish(report.fact, about: report.subject, lifetime: report.lifetime)
+        }
+        for (fingerprint, said) in state.withLock({ $0.campaigns.reports }) {
+            guard let report = said[node], let until = report.until, until > now else { continue }
+            publisher.publish(report.fact, about: fingerprint, lifetime: until - now)
         }
     }
 

@@ -26,12 +26,16 @@ final class CampaignPart: FilterPart {
     private let environment: FilterEnvironment
     private let state = Mutex(State())
     private let broadcast: Broadcast?
+    private let reports: StoredReports?
     private let wakeup = Wakeup()
     private let recognised: Counter
 
     init(_ environment: FilterEnvironment) {
         self.environment = environment
         broadcast = environment.cluster.map { Broadcast("campaigns/sightings", cluster: $0) }
+        reports = environment.store.flatMap { store in
+            environment.campaigns.map { StoredReports(store: store, register: $0) }
+        }
         recognised = environment.metrics.counter(
             "chappe_campaigns_recognised_total",
             "Campaigns that this node has recognised, also in watch mode.")
@@ -53,8 +57,14 @@ final class CampaignPart: FilterPart {
     }
 
     func run() async {
-        await wakeup.run(pause: .milliseconds(100)) {
-            broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) })
+        let settings = state.withLock { $0.settings }
+        await reports?.restore(
+            lifetime: settings.mode == .on ? settings.holdTime : .zero, now: environment.clock())
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.reports?.run() }
+            await wakeup.run(pause: .milliseconds(100)) {
+                broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) })
+            }
         }
     }
 
@@ -111,6 +121,7 @@ final class CampaignPart: FilterPart {
             band: UInt8(clamping: Int(assessment.verdict.sheet.score / 10)), first: tally.first, last: now,
             isCertain: false)
         environment.campaigns?.observe(fact, about: tally.fingerprint, lifetime: settings.holdTime)
+        reports?.keep(fact, about: tally.fingerprint)
     }
 }
 
