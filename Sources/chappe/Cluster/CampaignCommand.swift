@@ -97,10 +97,11 @@ enum CampaignPage {
             ("FIRST", .right),
             ("BY", .left), ("UNTIL", .left), ("REASON", .left),
         ])
+        let digits = digitsNeeded(rows.map(\.fingerprint))
         for row in rows {
             let order = row.revocation ?? row.order
             table.add([
-                wide ? row.fingerprint : brief(row.fingerprint),
+                wide ? row.fingerprint : brief(row.fingerprint, digits: digits),
                 row.consequence == .none ? "-" : action(row), Wording.count(row.heldMessages),
                 Wording.count(row.seen), row.first.map { Wording.age(of: $0, now: now) } ?? "-",
                 row.revocation.map { "revoked by \(OrderAuthor.person($0.by))" }
@@ -116,10 +117,18 @@ enum CampaignPage {
         row.consequence == .act ? "block" : row.consequence.rawValue
     }
 
-    /// Kind and twelve digits: enough to tell campaigns apart, and to name one.
-    static func brief(_ fingerprint: String) -> String {
+    /// Twelve, or more if that is needed to tell the fingerprints apart. Those of similar texts often begin alike.
+    static func digitsNeeded(_ fingerprints: [String]) -> Int {
+        let sorted = fingerprints.sorted()
+        return zip(sorted, sorted.dropFirst()).reduce(12) { digits, pair in
+            let shared = zip(pair.0, pair.1).prefix { $0 == $1 }
+            return max(digits, shared.drop { $0.0 != ":" }.count)
+        }
+    }
+
+    private static func brief(_ fingerprint: String, digits: Int) -> String {
         guard let colon = fingerprint.firstIndex(of: ":") else { return fingerprint }
-        return String(fingerprint[...colon]) + fingerprint[fingerprint.index(after: colon)...].prefix(12)
+        return String(fingerprint[...colon]) + fingerprint[fingerprint.index(after: colon)...].prefix(digits)
     }
 
     static func revoked(_ origin: VerdictList.RevokedOrigin) -> String {
