@@ -14,6 +14,8 @@ package struct SpamdRequest: Sendable, Equatable {
     package let headOctets: Int
     /// Nil if the message ends with the connection.
     package let length: Int?
+    /// The client uses version 1.2 or older.
+    private let isOld: Bool
 
     /// Nil while the head is incomplete.
     package init?(_ input: [UInt8]) throws(NeighbourFailure) {
@@ -36,6 +38,7 @@ package struct SpamdRequest: Sendable, Equatable {
         }
         let pairs = lines.dropFirst().map { $0.split(separator: ":", maxSplits: 1) }.filter { $0.count == 2 }
         self.method = method
+        isOld = (Int(words[1].dropFirst("SPAMC/1.".count)) ?? 0) < 3
         fields = Dictionary(
             pairs.map { ($0[0].lowercased(), $0[1].split(separator: " ").joined(separator: " ")) }
         ) { $1 }
@@ -46,11 +49,12 @@ package struct SpamdRequest: Sendable, Equatable {
 
     package static let pong = Array("SPAMD/1.5 0 PONG\r\n".utf8)
 
-    /// Exim reads the fields in this order only.
-    package static func answer(isSpam: Bool, score: String, required: String, body: [UInt8]?) -> [UInt8] {
+    /// As in spamd, an old client gets only one of the two fields. Exim is one, and cannot parse a report with both.
+    package func answer(isSpam: Bool, score: String, required: String, body: [UInt8]?) -> [UInt8] {
         let length = body.map { ["Content-length: \($0.count)"] } ?? []
-        return answer(fields: length + ["Spam: \(isSpam ? "True" : "False") ; \(score) / \(required)"])
-            + (body ?? [])
+        let verdict = ["Spam: \(isSpam ? "True" : "False") ; \(score) / \(required)"]
+        let fields = !isOld ? length + verdict : method == .process || method == .headers ? length : verdict
+        return Self.answer(fields: fields) + (body ?? [])
     }
 
     package static func answer(fields: [String]) -> [UInt8] {

@@ -79,7 +79,7 @@ extension FilterServer {
             verdict.isSpam
             ? max(verdict.sheet.score, verdict.required) : min(verdict.sheet.score, verdict.required - 0.1)
         func text(_ points: Double) -> String { "\((points * 10).rounded() / 10)" }
-        return SpamdRequest.answer(
+        return request.answer(
             isSpam: verdict.isSpam, score: text(score), required: text(verdict.required), body: body(verdict))
     }
 
