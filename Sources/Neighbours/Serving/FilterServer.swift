@@ -38,12 +38,14 @@ package final class FilterServer: Sendable {
     var plan: Plan { current.withLock { $0 } }
 
     package func adopt(_ plan: NodePlan) {
-        let new = Plan(
-            settings: plan.configuration.filter.serve,
-            messageOctets: plan.configuration.intake.limits.messageOctets,
-            headerRules: plan.intake.headerRules)
-        current.withLock { $0 = new }
+        adopt(
+            Plan(
+                settings: plan.configuration.filter.serve,
+                messageOctets: plan.configuration.intake.limits.messageOctets,
+                headerRules: plan.intake.headerRules))
     }
+
+    func adopt(_ plan: Plan) { current.withLock { $0 = plan } }
 
     /// Serves listening sockets, which it then owns, until the task is cancelled.
     package func run(_ sockets: [(dialect: ServeConfiguration.Dialect, descriptor: CInt)]) async throws {

@@ -44,6 +44,7 @@ final class IntakeFixture: Sendable {
         var judge: (any MessageJudge)?
         var responder: (any MailResponder)?
         var bounces: (any BounceHandler)?
+        var milters: (any MilterSource)?
         var holdsMessages = false
         var pools: PoolChoice?
         var signer = DKIMSigner()
@@ -72,7 +73,8 @@ final class IntakeFixture: Sendable {
                 accounts: wishes.accounts, serverSecret: [UInt8](repeating: 7, count: 32),
                 workers: ImpatientWorkers()),
             resolver: wishes.resolver, budget: budget, census: census, ids: QueueIDSource(using: &random),
-            gate: wishes.gate, responder: wishes.responder, bounces: wishes.bounces, slowing: wishes.slowing,
+            gate: wishes.gate, responder: wishes.responder, bounces: wishes.bounces, milters: wishes.milters,
+            slowing: wishes.slowing,
             clock: { [clock] in clock.now })
     }
 

@@ -1,0 +1,117 @@
+import ConfigurationSupport
+import FilterService
+import FilterValues
+import MailValues
+import MessageFormat
+import NeighbourProtocols
+import NodeConfiguration
+import Testing
+
+@testable import Neighbours
+
+/// Finds much in each message, and shows the envelope that it got.
+private final class EnvelopePart: FilterPart {
+    func adopt(_ configuration: Configuration) {}
+
+    func query(for message: ExaminedMessage) -> Query? {
+        let evidence = "\(message.context.client?.description ?? "-") \(message.context.recipients.count)"
+        return {
+            CheckResult(findings: [
+                Finding("test.envelope", weight: 50, evidence: evidence, hardReason: .test)
+            ])
+        }
+    }
+}
+
+@Suite("The filter for other mail servers")
+struct FilterServerTests {
+    private static let message = "X-Spam-Status: No\r\nSubject: x\r\n\r\nbody\r\n"
+    private static let length = "Content-Length: \(message.utf8.count)\r\n\r\n"
+
+    private func answer(
+        _ dialect: ServeConfiguration.Dialect, _ request: [UInt8], serve: String = ""
+    ) async throws -> String {
+        let text = ConfigurationFixture.text("filter: {mode: on, model: {mode: off}, serve: {\(serve)}}")
+        let configuration = try ConfigurationFixture.parse(
+            text, files: ConfigurationFixture.files(contents: ["/etc/chappe/password": "sesame\n"]))
+        let clock: @Sendable () -> Timestamp = { Timestamp(seconds: 1000) }
+        let filter = MailFilter(FilterEnvironment(clock: clock), more: [EnvelopePart()])
+        filter.adopt(configuration)
+        let (server, port) = (FilterServer(filter, clock: clock), Loopback())
+        var plan = FilterServer.Plan(settings: configuration.filter.serve, messageOctets: 1000)
+        plan.headerRules.removesSpamFields = true
+        server.adopt(plan)
+        return try await withThrowingTaskGroup { group in
+            group.addTask { try await server.run([(dialect, port.descriptor)]) }
+            defer { group.cancelAll() }
+            let socket = try await PeerSocket.connect(to: port.address, timeout: .seconds(60))
+            try? await socket.write(request)
+            var octets: [UInt8] = []
+            while let more = await socket.read() { octets += more }
+            return String(decoding: octets, as: UTF8.self)
+        }
+    }
+
+    @Test(
+        "answers as rspamd",
+        arguments: [
+            ("GET /ping HTTP/1.1\r\n\r\n", "pong"),
+            (
+                "POST /checkv2 HTTP/1.1\r\nIP: 192.0.2.1\r\nRcpt: <a@b.test>\r\nRcpt: c@b.test\r\n" + length
+                    + message, "[\"192.0.2.1 2\"]"
+            ),
+            ("POST /checkv2 HTTP/1.1\r\nFile: /no/such/file\r\n" + length + message, "\"action\":\"reject\""),
+            ("POST /checkv2 HTTP/1.1\r\nPath: /no/such/file\r\n\r\n", "File, Path and Shm are ignored"),
+            ("POST /checkv2 HTTP/1.1\r\nCompression: zstd\r\n" + length + message, "is damaged"),
+            ("POST /checkv2 HTTP/1.1\r\nContent-Length: 1001\r\n\r\n", "HTTP/1.1 413"),
+            (
+                "POST /learnham HTTP/1.1\r\nOrigin: null\r\nPassword: sesame\r\n" + length + message,
+                "web pages"
+            ),
+            ("POST /learnham HTTP/1.1\r\nPassword: other\r\n" + length + message, "the password is wrong"),
+        ])
+    func http(request: String, expected: String) async throws {
+        let text = try await answer(.rspamd, Array(request.utf8), serve: "password-file: password")
+        #expect(text.contains(expected))
+    }
+
+    @Test(
+        "answers as spamd",
+        arguments: [
+            ("PING SPAMC/1.5\r\n\r\n", "PONG"), ("CHECK SPAMC/1.5\r\n" + length + message, "Spam: True"),
+            ("SYMBOLS SPAMC/1.5\r\n" + length + message, "test.envelope"),
+            ("PROCESS SPAMC/1.5\r\n" + length + message, "*\r\nSubject: x\r\n\r\nbody"),
+            ("CHECK SPAMC/1.5\r\nContent-length: 1001\r\n\r\n", "76 the message is larger"),
+            (
+                "TELL SPAMC/1.5\r\nMessage-class: ham\r\nSet: local\r\n" + length + message,
+                "77 teaching needs a password"
+            ),
+        ])
+    func spamd(request: String, expected: String) async throws {
+        let text = try await answer(.spamd, Array(request.utf8), serve: "password-file: password")
+        #expect(text.contains(expected))
+    }
+
+    @Test("answers as a milter")
+    func milter() async throws {
+        let packets = [
+            MilterOptions.all.packet, MilterPacket(command: .endOfMessage, Array(Self.message.utf8)),
+            MilterPacket(command: .quit),
+        ]
+        #expect(try await answer(.milter, packets.flatMap(\.octets)).contains("y550 5.7.1"))
+    }
+
+    @Test("does not answer a client outside `clients`")
+    func stranger() async throws {
+        #expect(
+            try await answer(.spamd, Array("PING SPAMC/1.5\r\n\r\n".utf8), serve: "clients: [192.0.2.1]")
+                .isEmpty)
+    }
+
+    @Test("unpacks no more than the size limit")
+    func zlib() throws {
+        let packed: [UInt8] = [120, 156, 75, 76, 164, 61, 0, 0, 122, 71, 37, 229]
+        #expect(try Decompression.zlib(packed, octetsMost: 100) == Array(repeating: 0x61, count: 100))
+        #expect(throws: NeighbourFailure.self) { try Decompression.zlib(packed, octetsMost: 99) }
+    }
+}
