@@ -1,5 +1,5 @@
 // Our own hosts and accounts.
-import {badge, count, h, plural, points, table, text, time} from './dom.js';
+import {badge, count, facts, h, plural, points, table, text, time} from './dom.js';
 import {action, choice, get, link, panel, post, searchForm, field} from './page.js';
 import {blocking, unblocking} from './orders.js';
 import {bar} from './plots.js';
@@ -44,7 +44,7 @@ function report({host: row, history, nodes}) {
   return [
     h('h2', {}, text(row.sender), ' ', state(row)), row.reasons.map(reason => h('p', {}, 'Reason: ', text(reason, 300))), h('div', {class: 'row'}, changes(row)),
     h('h3', {}, `Last hour: ${plural(hour.messages, 'message')}`), !usual && h('p', {class: 'soft'}, 'There is nothing to compare with yet. The usual values apply from its second day.'),
-    table([
+    !usual ? facts(measures.map(([name, value]) => [name, count(value)])) : table([
       ['Measure', ([name]) => name], ['Last hour', ([, value]) => count(value), 'number'], ['Busiest hour before today', ([, , peak]) => peak != null && count(peak), 'number'],
       ['Comparison', ([, value, peak]) => peak != null && against(value, peak), 'graph'],
     ], measures),
