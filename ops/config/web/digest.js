@@ -6,7 +6,7 @@ const status = document.querySelector('[role=status]'), list = document.getEleme
 async function show(release) {
   try {
     const page = await request('digest', {token: location.hash.slice(1), release});
-    const result = !release ? '' : page.isReleased ? 'The message is on its way to you. ' : 'The message could not be released. ';
+    const result = !release ? '' : page.isHeld ? 'The message is released, but it also needs the approval of your administrator. ' : page.isReleased ? 'The message is on its way to you. ' : 'The message could not be released. ';
     status.textContent = result + (page.isComplete ? '' : 'Some messages cannot be listed now; try again later.');
     fill(list, page.messages.length ? page.messages.map(card) : empty('Nothing of this digest is in quarantine. A link works for 14 days.'));
   } catch (error) {
