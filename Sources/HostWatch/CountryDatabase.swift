@@ -2,7 +2,7 @@ internal import CMaxMind
 import Glibc
 import MailValues
 
-/// A MaxMind database, mapped into memory.
+/// A MaxMind database in memory.
 final class CountryDatabase: @unchecked Sendable {
     // @unchecked: libmaxminddb(3) allows lookups from several threads.
 
@@ -12,13 +12,31 @@ final class CountryDatabase: @unchecked Sendable {
     struct Failure: Error, CustomStringConvertible { let description: String }
 
     init(path: String) throws(Failure) {
+        // The library maps the file, and `cp` over a mapped file would end the process with SIGBUS. So it gets a copy.
+        let copy = try Self.copyToMemory(path)
+        defer { close(copy) }
         let handle = UnsafeMutablePointer<MMDB_s>.allocate(capacity: 1)
-        let status = MMDB_open(path, UInt32(MMDB_MODE_MMAP), handle)
+        let status = MMDB_open("/proc/self/fd/\(copy)", UInt32(MMDB_MODE_MMAP), handle)
         guard status == MMDB_SUCCESS else {
             handle.deallocate()
             throw Failure(description: String(cString: MMDB_strerror(status)))
         }
         self.handle = handle
+    }
+
+    private static func copyToMemory(_ path: String) throws(Failure) -> CInt {
+        let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard file >= 0 else { throw Failure(description: String(cString: strerror(errno))) }
+        defer { close(file) }
+        let closeOnExec: UInt32 = 1
+        let copy = memfd_create("countries", closeOnExec)
+        var count = copy < 0 ? -1 : 1
+        while count > 0 { count = sendfile(copy, file, nil, 1 << 20) }
+        guard count == 0 else {
+            defer { close(copy) }
+            throw Failure(description: String(cString: strerror(errno)))
+        }
+        return copy
     }
 
     deinit {

@@ -83,7 +83,7 @@ extension HostWatch: FilterPart {
             1, context.recipients.count, result.newRecipients.count
         )
         if message.isBulk { activity.bulkRecipients = context.recipients.count }
-        if score >= plan.spamPoints { activity.spam = 1 }
+        if score >= plan.spamPoints, !message.passesSpamOn { activity.spam = 1 }
         if actions.contains(where: { $0 != .accept && $0 != .tag }) { activity.stopped = 1 }
         if result.findings.contains(where: { $0.hardReason == .virus && !$0.isWatched }) {
             activity.viruses = 1
@@ -253,5 +253,20 @@ extension HostWatch.Plan {
         case .host(let address): settings.exemptNetworks.contains(address)
         case .account(let name): settings.exemptAccounts.contains(name)
         }
+    }
+}
+
+extension ExaminedMessage {
+    /// A report to an abuse desk, or a mailbox server that forwards. One user's spam must not stop that server.
+    fileprivate var passesSpamOn: Bool {
+        if context.recipients.allSatisfy({ ["abuse", "postmaster"].contains($0.localPart.lowercased()) }) {
+            return true
+        }
+        guard context.account == nil, view.field("received") != nil else { return false }
+        let sender = context.reversePath?.mailbox?.localPart.lowercased() ?? ""
+        return sender.hasPrefix("srs0") || sender.hasPrefix("srs1")
+            || view.fields.contains {
+                ["resent-from", "delivered-to", "x-sieve-redirected-from"].contains($0.name)
+            }
     }
 }

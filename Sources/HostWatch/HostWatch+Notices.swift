@@ -53,6 +53,8 @@ extension HostWatch {
         let held = [
             "If the mail is good:      chappe host release \(host.sender) --for 1d",
             "After you have fixed it:  chappe host release \(host.sender) --drop",
+            "--drop deletes all its held mail. If this is a mail server with many users,",
+            "release it instead, and list it in filter.hosts.exempt-networks.",
         ]
         let other = [
             "If this is expected:  chappe host lift \(host.sender)",

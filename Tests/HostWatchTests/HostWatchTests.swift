@@ -1,7 +1,10 @@
 import AdminProtocol
 import ClusterSharing
+import FilterService
+import FilterValues
 import HostProfiles
 import MailValues
+import MessageAnalysis
 import QueueEngine
 import Synchronization
 import TestSupport
@@ -201,5 +204,25 @@ struct HostWatchTests {
         }
         world.send()
         #expect(world.nodes[0].state.withLock { $0.profiles.count } == HostWatch.profilesMost)
+    }
+
+    @Test(
+        "spam that a host forwards, or reports to an abuse desk, is no sign",
+        arguments: [
+            ("bob", "", true), ("abuse", "", false),
+            ("bob", "Received: x\r\nResent-From: a@b.test\r\n", false),
+        ])
+    func forwarding(recipient: String, fields: String, isIsolated: Bool) throws {
+        let world = try HostWatchFixture()
+        var context = MailContext(receivedAt: world.cluster.clock.now)
+        (context.direction, context.client, context.recipients) = (
+            .outgoing, client, [HostWatchFixture.mailbox(recipient)]
+        )
+        let octets = MessageOctets(Array("\(fields)Subject: Cheap pills\r\n\r\ntext\r\n".utf8))
+        let message = ExaminedMessage(context: context, octets: octets, view: MessageView(octets))
+        for _ in 1...10 {
+            world.nodes[0].decided(message, result: CheckResult(), score: 20, actions: [.accept])
+        }
+        #expect(world.nodes[0].defers(client, account: nil) == isIsolated)
     }
 }
