@@ -23,6 +23,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     private(set) var kind: ClientIdentity.ListenerKind
     var facts: ConnectionFacts
     var clientName: String?
+    private(set) var nameLookup: Task<String?, Never>?
     var helloName: String?
     /// EHLO, not HELO (RFC 3848).
     var isExtended = false
@@ -182,13 +183,14 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         return refusal(ofAccount: name.text).map(Answer.refuse) ?? .accept
     }
 
-    /// The name of the client, confirmed forward (RFC 8601 §2.7.3 `iprev`); nobody waits for it.
+    /// The name of the client, confirmed forward (RFC 8601 §2.7.3 `iprev`). Only milters wait for it.
     private func lookUpName(_ lane: any Lane) {
         guard let resolver = flow.resolver else { return }
         let address = facts.client
-        Task {
-            guard let name = await confirmedName(of: address, resolver) else { return }
+        nameLookup = Task {
+            guard let name = await confirmedName(of: address, resolver) else { return nil }
             lane.run { self.clientName = name }
+            return name
         }
     }
 

@@ -53,6 +53,12 @@ final class PeerSocket: Sendable {
         try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).childChannelOption(
             .autoRead, value: false
         )
+        // Without it, the loop spins while the process has no free descriptors.
+        .serverChannelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture {
+                try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler())
+            }
+        }
         // spamc and Exim close their side after the request.
         .childChannelOption(.allowRemoteHalfClosure, value: true)
         .childChannelInitializer { channel in

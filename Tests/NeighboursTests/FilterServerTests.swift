@@ -63,6 +63,7 @@ struct FilterServerTests {
             ("POST /checkv2 HTTP/1.1\r\nFile: /no/such/file\r\n" + length + message, "\"action\":\"reject\""),
             ("POST /checkv2 HTTP/1.1\r\nPath: /no/such/file\r\n\r\n", "File, Path and Shm are ignored"),
             ("POST /checkv2 HTTP/1.1\r\nCompression: zstd\r\n" + length + message, "is damaged"),
+            ("POST /checkv2 HTTP/1.1\r\nContent-Encoding: gzip\r\n" + length + message, "HTTP/1.1 415"),
             ("POST /checkv2 HTTP/1.1\r\nContent-Length: 1001\r\n\r\n", "HTTP/1.1 413"),
             (
                 "POST /learnham HTTP/1.1\r\nOrigin: null\r\nPassword: sesame\r\n" + length + message,
@@ -113,5 +114,25 @@ struct FilterServerTests {
         let packed: [UInt8] = [120, 156, 75, 76, 164, 61, 0, 0, 122, 71, 37, 229]
         #expect(try Decompression.zlib(packed, octetsMost: 100) == Array(repeating: 0x61, count: 100))
         #expect(throws: NeighbourFailure.self) { try Decompression.zlib(packed, octetsMost: 99) }
+    }
+
+    @Test("reads Exim's envelope and client, and hides the server's own Received fields from the rules")
+    func envelopeFromHeader() throws {
+        let clock: @Sendable () -> Timestamp = { Timestamp(seconds: 1000) }
+        let server = FilterServer(MailFilter(FilterEnvironment(clock: clock), more: []), clock: clock)
+        let sent =
+            "Received: from pc ([10.0.0.1]) by mail.a.test\r\nX-Envelope-To: forged@b.test\r\n\r\nbody\r\n"
+        let added = """
+            X-Envelope-From: <ann@a.test>
+            X-Envelope-To: bob@b.test, carl@b.test
+            Received: from localhost ([127.0.0.1]) by mx.b.test
+            Received: from mail.a.test ([192.0.2.1]) by mx.b.test with esmtp (Exim 4.96)
+
+            """
+        let (octets, context) = server.envelope(fromHeaderOf: HandedMessage(Array((added + sent).utf8)))
+        #expect(context.client == IPAddress("192.0.2.1") && context.reverseName == .confirmed("mail.a.test"))
+        #expect(context.reversePath?.description == "ann@a.test")
+        #expect(context.recipients.map(\.description) == ["bob@b.test", "carl@b.test"])
+        #expect(String(decoding: octets.piece(0) ?? [], as: UTF8.self).hasSuffix("carl@b.test\r\n" + sent))
     }
 }

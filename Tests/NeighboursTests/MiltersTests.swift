@@ -134,4 +134,18 @@ struct MiltersTests {
             try await send(to: port.address) { $0.timeout = .milliseconds(50) }.refusal
                 == MilterVerdict.deferred)
     }
+
+    @Test("waits for the client's name, but not for ever")
+    func clientName() async throws {
+        let host = try #require(IPAddress("192.0.2.1"))
+        var client = MilterClient(
+            facts: ConnectionFacts(session: 1, client: host, clientPort: 1, local: host, localPort: 25),
+            direction: .incoming)
+        client.nameLookup = Task { "mail.a.test" }
+        #expect(await MilterLink.withName(client, wait: .seconds(600)).name == "mail.a.test")
+        let (silence, feed) = AsyncStream.makeStream(of: String.self)
+        defer { feed.finish() }
+        client.nameLookup = Task { await silence.first { _ in true } }
+        #expect(await MilterLink.withName(client, wait: .zero).name == nil)
+    }
 }

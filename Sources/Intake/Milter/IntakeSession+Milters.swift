@@ -9,6 +9,7 @@ extension IntakeSession {
         var client = MilterClient(
             facts: facts, direction: transaction.map(direction) ?? direction(of: clientIdentity))
         (client.name, client.helloName, client.account) = (clientName, helloName, account)
+        client.nameLookup = nameLookup
         return client
     }
 

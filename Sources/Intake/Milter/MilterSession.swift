@@ -30,6 +30,8 @@ package struct MilterClient: Sendable {
     package var facts: ConnectionFacts
     package var direction: MailDirection
     package var name: String?
+    /// Gives the name, which is usually not known yet at connect.
+    package var nameLookup: Task<String?, Never>?
     package var helloName: String?
     package var account: String?
 

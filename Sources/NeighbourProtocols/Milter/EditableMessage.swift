@@ -151,7 +151,10 @@ package struct EditableMessage: Sendable {
     /// Nil for `<>`.
     private func address(in packet: MilterPacket) throws(NeighbourFailure) -> Mailbox? {
         var path = packet.texts().first ?? []
-        if path.first == 0x3C, path.last == 0x3E { path = path.dropFirst().dropLast() }
+        // A display name may come first.
+        if path.last == 0x3E, let open = path.firstIndex(of: 0x3C) {
+            path = path[open...].dropFirst().dropLast()
+        }
         guard !path.isEmpty else { return nil }
         let at = path.lastIndex(of: 0x40) ?? path.endIndex
         let (local, domain) = (path[..<at], path[at...].dropFirst())

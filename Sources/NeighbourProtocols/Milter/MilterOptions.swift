@@ -24,8 +24,8 @@ package struct MilterOptions: Sendable, Equatable {
         ]
     }
 
-    /// Version 6 with all changes and all flags, except for larger packets.
-    package static let all = MilterOptions(version: 6, changes: 0x1FF, flags: Flags(rawValue: 0x1F_FFFF))
+    /// Version 6 with all changes and all flags, except for larger packets and refused recipients.
+    package static let all = MilterOptions(version: 6, changes: 0x1FF, flags: Flags(rawValue: 0x1F_F7FF))
     /// `SMFIF_ADDHDRS`, `SMFIF_CHGHDRS` and `SMFIF_QUARANTINE`.
     package static let headersAndQuarantine: UInt32 = 0x31
 

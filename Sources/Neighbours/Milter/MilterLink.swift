@@ -16,6 +16,8 @@ final class MilterLink {
         case failed(NeighbourFailure)
     }
 
+    static let nameWait = Duration.seconds(3)
+
     private let settings: MilterSettings
     private let listener: ListenerName
     private let milters: Milters
@@ -143,6 +145,7 @@ final class MilterLink {
     private func introduce(_ client: MilterClient) async throws(NeighbourFailure) -> Reply? {
         var verdict = MilterVerdict.proceed
         if connection == nil, let address = settings.address {
+            let client = await Self.withName(client)
             connection = try await MilterConnection(address, timeout: settings.timeout)
             verdict = try await send(.connect, Self.connectData(client), macros: connectMacros(client))
             // The milter must get the chance to refuse the next attempt too.
@@ -159,6 +162,21 @@ final class MilterLink {
         if verdict == .accept { hasAcceptedSession = true }
         if case .refuse(let reply) = verdict { return reply }
         return nil
+    }
+
+    /// rspamd and other milters read the client's name only at connect.
+    static func withName(_ client: MilterClient, wait: Duration = nameWait) async -> MilterClient {
+        guard client.name == nil, let lookup = client.nameLookup else { return client }
+        let (names, feed) = AsyncStream.makeStream(of: String?.self)
+        Task { feed.yield(await lookup.value) }
+        let timer = Task {
+            try await Task.sleep(for: wait)
+            feed.yield(nil)
+        }
+        defer { timer.cancel() }
+        var named = client
+        named.name = await names.first { _ in true } ?? nil
+        return named
     }
 
     private func mail(

@@ -65,17 +65,20 @@ extension FilterServer {
         guard head.fields["origin"] == nil else {
             throw RequestError(403, "requests from web pages are refused")
         }
-        guard !body.isEmpty else {
-            throw RequestError(400, "send the message as the body; File, Path and Shm are ignored")
-        }
         var message = body
-        if head.fields["compression"] ?? head.fields["content-encoding"] ?? "identity" != "identity" {
+        switch (head.fields["compression"] ?? head.fields["content-encoding"] ?? "identity").lowercased() {
+        case "identity": break
+        case "zstd":
             do { message = try Decompression.zstd(body, octetsMost: plan.messageOctets) } catch {
                 throw RequestError(400, error.description)
             }
+        default: throw RequestError(415, "send the message as it is, or compressed with zstd")
+        }
+        guard !message.isEmpty else {
+            throw RequestError(400, "send the message as the body; File, Path and Shm are ignored")
         }
         guard path != "/checkv2" else {
-            return await check(MessageOctets(saved: message), head.fields, name: name)
+            return await check(HandedMessage(message), head.fields, name: name)
         }
         if let password = plan.settings.password,
             !isEqualInConstantTime(
@@ -90,7 +93,8 @@ extension FilterServer {
         return Self.json(["success": true])
     }
 
-    private func check(_ octets: MessageOctets, _ fields: [String: String], name: String) async -> HTTPReply {
+    private func check(_ message: HandedMessage, _ fields: [String: String], name: String) async -> HTTPReply
+    {
         let recipients = (fields["rcpt"] ?? fields["deliver-to"] ?? "").split { $0 == "," || $0 == " " }.map(
             String.init)
         var context = context(
@@ -101,10 +105,11 @@ extension FilterServer {
         if let host = fields["hostname"], !host.isEmpty, host != "unknown", host.first != "[" {
             context.reverseName = .confirmed(host.lowercased())
         }
+        let hasOwnHop = context.client != nil && message.view.newestHop?.address == context.client
         let verdict = await filter.verdict(
-            forNeighbour: octets, context,
+            forNeighbour: message.octets(withoutHops: hasOwnHop ? 1 : 0), context,
             askedBy: name + (fields["queue-id"].map { ", queue id \($0)" } ?? ""))
-        return Self.json(CheckAnswer(verdict, MessageView(octets)))
+        return Self.json(CheckAnswer(verdict, message.view))
     }
 
     private static func json(_ value: some Encodable, status: Int = 200) -> HTTPReply {

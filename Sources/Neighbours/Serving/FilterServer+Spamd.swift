@@ -68,9 +68,8 @@ extension FilterServer {
             }
         case .process, .headers: body = { self.tagged(message, $0, withBody: request.method == .process) }
         }
-        let octets = MessageOctets(saved: message)
-        let verdict = await filter.verdict(
-            forNeighbour: octets, context(fromHeaderOf: MessageView(octets)), askedBy: name)
+        let (octets, context) = envelope(fromHeaderOf: HandedMessage(message))
+        let verdict = await filter.verdict(forNeighbour: octets, context, askedBy: name)
         if verdict.action == .tempfail {
             return SpamdRequest.failure(Exit.unavailable, "the message could not be checked")
         }
@@ -83,18 +82,24 @@ extension FilterServer {
             isSpam: verdict.isSpam, score: text(score), required: text(verdict.required), body: body(verdict))
     }
 
-    /// The protocol has no envelope. As in SpamAssassin, the client is the first host that is not ours.
-    private func context(fromHeaderOf view: MessageView) -> MailContext {
-        let hop = view.hops.first {
-            $0.address.map { !filter.isInRelayNetworks($0) && $0.specialPurpose != .loopback } == true
-        }
+    /// The protocol has no envelope. As in SpamAssassin, the client is the first host that is not ours. Without one,
+    /// the message comes from inside.
+    func envelope(fromHeaderOf message: HandedMessage) -> (MessageOctets, MailContext) {
+        let hops = message.view.hops
+        let index =
+            hops.firstIndex {
+                $0.address.map { !filter.isInRelayNetworks($0) && $0.specialPurpose != .loopback } == true
+            } ?? hops.firstIndex { $0.address != nil }
+        let hop = index.map { hops[$0] }
+        let recipients = message.envelopeField("x-envelope-to") ?? hop?.recipient ?? ""
         var context = context(
-            client: hop?.address, account: nil, sender: view.field("return-path")?.text,
-            recipients: [hop?.recipient].compactMap { $0 })
+            client: hop?.address, account: nil,
+            sender: message.envelopeField("x-envelope-from") ?? message.view.field("return-path")?.text,
+            recipients: recipients.split { $0 == "," || $0.isWhitespace }.map(String.init))
         context.helloName = hop?.helloName
         if hop?.isAuthenticated == true { context.direction = .submission }
-        if let name = hop?.reverseName { context.reverseName = .confirmed(name) }
-        return context
+        if let name = index.flatMap(message.reverseName) { context.reverseName = .confirmed(name) }
+        return (message.octets(withoutHops: index.map { $0 + 1 } ?? 0), context)
     }
 
     /// The message keeps its line ends.
