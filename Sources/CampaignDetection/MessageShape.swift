@@ -14,10 +14,15 @@ package enum MessageShape {
     private static let sharedDomains: Set = [
         "google.com", "youtube.com", "youtu.be", "goo.gl", "forms.gle", "microsoft.com", "office.com",
         "live.com",
-        "1drv.ms", "aka.ms", "dropbox.com", "github.com", "facebook.com", "instagram.com", "linkedin.com",
+        "1drv.ms", "dropbox.com", "github.com", "facebook.com", "instagram.com", "linkedin.com",
         "twitter.com",
         "x.com", "t.co", "t.me", "wa.me", "bit.ly", "tinyurl.com", "is.gd", "ow.ly", "cutt.ly", "zoom.us",
         "amazon.com",
+    ]
+
+    /// Mail programs and virus scanners add links to these to every message.
+    private static let footerDomains: Set = [
+        "aka.ms", "avast.com", "avg.com", "avcdn.net", "yahoo.com", "yho.com", "proton.me",
     ]
 
     /// The most specific first.
@@ -47,7 +52,9 @@ package enum MessageShape {
     private static func links(_ view: MessageView, besides provenDomain: String?) -> Fingerprint? {
         var targets: Set<[UInt8]> = []
         for link in view.links where link.isWeb && targets.count < linkHostsMost {
-            guard let host = link.host, host.registrableDomain != provenDomain else { continue }
+            guard let host = link.host, host.registrableDomain != provenDomain,
+                !footerDomains.contains(host.registrableDomain)
+            else { continue }
             let isShared = sharedDomains.contains(host.registrableDomain)
             targets.insert(isShared ? link.url : Array(host.registrableDomain.utf8))
         }

@@ -20,6 +20,7 @@ struct MessageShapeTests {
         arguments: [
             ("https://x.one.com/1 https://two.com/", "http://two.com/2 https://y.one.com/", true),
             ("https://one.com/", "https://two.com/", false),
+            ("https://one.com/ https://aka.ms/o0ukef", "https://one.com/", true),
             ("https://bit.ly/1", "https://bit.ly/2", false),
             ("https://one.com/ https://own.com/", "https://one.com/", true),
         ])

@@ -87,7 +87,6 @@ listeners:                         # [restart if a listener is added, removed or
     # - note: only record it, but hold the message if the operator added the campaign;
     # - hold: accept the message and hold it;
     # - reject: refuse the message, but hold it if only one other node reported the campaign.
-    # Nodes do not detect campaigns by themselves yet.
     verdicts: reject
 
     greeting: ESMTP                # text after the host name in the greeting

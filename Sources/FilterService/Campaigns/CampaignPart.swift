@@ -139,6 +139,12 @@ extension Assessment {
         let proven = result.circumstances.contains(.authenticated) ? authorDomain : nil
         let all = MessageShape.fingerprints(
             of: message.view, wordHashes: message.features.wordHashes, provenDomain: proven)
+        let names = Set(result.findings.filter { !$0.isWatched }.map(\.name))
+        if names.contains(LearnedModel.good.name) { return [] }
+        // Spam also has the links of common footers.
+        if names.contains(LearningConfiguration.correspondent.name), verdict.sheet.score < 0 {
+            return all.filter { $0.kind == .file }
+        }
         // A forger copies the text and the structure of a known sender's mail.
         return isFromKnownSender ? all.filter { $0.kind == .file || $0.kind == .links } : all
     }

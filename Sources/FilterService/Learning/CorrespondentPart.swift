@@ -22,6 +22,11 @@ final class CorrespondentPart: FilterPart {
     /// Further recipients of one message count as new.
     private static let lookupsMost = 100
 
+    /// Anybody can get an address at these, so only single addresses become known.
+    private static let freeMailers = Set(
+        ("gmail googlemail yahoo ymail hotmail outlook live msn aol icloud me gmx web mail yandex qq 163 126 "
+            + "protonmail proton zoho naver t-online orange libero").split(separator: " "))
+
     private struct State {
         var mode = CheckMode.off
         var spamPoints = 5.0
@@ -69,10 +74,13 @@ final class CorrespondentPart: FilterPart {
         // Anybody can put the address of a correspondent into From.
         guard result.circumstances.contains(.authenticated), message.view.from.count == 1 else { return }
         let firstGood = domains?[TableRecord.key(for: host.registrableDomain)]?.writtenAt
-        if has(host.registrableDomain) || firstGood.map({ clock() - $0 >= Self.probation }) == true {
+        if !Self.freeMailers.contains(host.registrableDomain.prefix { $0 != "." }),
+            has(host.registrableDomain) || firstGood.map({ clock() - $0 >= Self.probation }) == true
+        {
             result.circumstances.insert(.knownSender)
         }
         guard has(author.address) else { return }
+        result.circumstances.insert(.knownSender)
         let haveAllWritten =
             (1...Self.recipientsMost).contains(context.recipients.count)
             && context.recipients.indices.allSatisfy { index in
@@ -106,7 +114,7 @@ final class CorrespondentPart: FilterPart {
     /// An out-of-office notice must not make a spammer a correspondent.
     private func remember(_ indices: [Int], of message: ExaminedMessage, _ own: String) {
         let recipients = message.context.recipients
-        guard !indices.isEmpty, recipients.count <= Self.recipientsMost, !message.isAutomatic,
+        guard !indices.isEmpty, recipients.count <= Self.recipientsMost, message.isWrittenWillingly,
             mayAdd(indices.count, for: own)
         else { return }
         for recipient in indices.map({ recipients[$0] }) {

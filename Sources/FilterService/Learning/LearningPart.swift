@@ -1,5 +1,6 @@
 import ClusterSharing
 import Dispatch
+import FilterPolicy
 package import FilterValues
 import MailValues
 import MessageAnalysis
@@ -16,6 +17,7 @@ package final class LearningPart: FilterPart {
 
     struct State {
         var settings = LearningConfiguration()
+        var spamPoints = 5.0
         var model = LearnedModel.empty
         var recent = RecentMessages()
         var onAnswer: (@Sendable (_ findings: [String]) -> Void)?
@@ -64,6 +66,7 @@ package final class LearningPart: FilterPart {
         var settings = configuration.filter.learning
         if configuration.filter.mode == .off { settings.mode = .off }
         state.withLock { ($0.settings, $0.recent.capacity) = (settings, settings.recentMessages) }
+        state.withLock { $0.spamPoints = configuration.filter.spamPoints }
         hasReportAddress.store(settings.spamAddress ?? settings.goodAddress != nil, ordering: .releasing)
     }
 
@@ -106,11 +109,18 @@ package final class LearningPart: FilterPart {
     }
 
     package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
-        let (mode, model) = state.withLock { ($0.settings.mode, $0.model) }
+        let (mode, model, spamPoints) = state.withLock { ($0.settings.mode, $0.model, $0.spamPoints) }
         guard mode != .off, !model.isEmpty,
             var finding = model.finding(for: LessonFeatures(message.features, message.view))
         else { return }
         finding.isWatched = mode == .watch
+        // Invoice fraud copies the words of real invoices.
+        if finding.weight < 0, result.isProbablyForged { return }
+        // Users report login codes that they did not ask for. The other users must still get theirs.
+        if finding.weight > 0, result.circumstances.contains(.knownSender) {
+            let others = result.findings.reduce(0) { $1.isWatched ? $0 : $0 + $1.weight }
+            finding.weight = min(finding.weight, max(0, spamPoints + 1 - others))
+        }
         result.findings.append(finding)
     }
 
@@ -123,7 +133,7 @@ package final class LearningPart: FilterPart {
         guard message.context.direction == .incoming else {
             // A message that is forwarded to somebody else, such as an abuse desk, is not answered.
             guard settings.learnsFromAnswers, isDelivered, let original = view.field("in-reply-to"),
-                !message.isAutomatic
+                message.isWrittenWillingly
             else { return }
             let recipients = message.context.recipients.prefix(CorrespondentPart.recipientsMost).map(
                 CorrespondentPart.text)
@@ -180,5 +190,28 @@ package final class LearningPart: FilterPart {
                     subject: entry.subject
                 ).octets
         }
+    }
+}
+
+extension CheckResult {
+    private static let failures = Set(
+        [SenderFinding.spfFail, .spfFailDirect, .spfSoftFail, .dmarcFail, .dmarcQuarantine, .dmarcReject].map(
+            \.rawValue))
+
+    fileprivate var isProbablyForged: Bool {
+        circumstances.isDisjoint(with: [.authenticated, .mailingList, .forwarded])
+            && findings.contains { Self.failures.contains($0.name) }
+    }
+}
+
+extension ExaminedMessage {
+    private static let refusals: Set<Substring> = ["stop", "unsubscribe", "remove", "spam", "abmelden"]
+
+    /// False for automatic mail, and for a reply that starts with a request to stop writing.
+    var isWrittenWillingly: Bool {
+        guard !isAutomatic else { return false }
+        guard view.field("in-reply-to") != nil, let text = view.texts.first?.visible else { return true }
+        let start = String(decoding: text.prefix(200).prefix { $0 != 0x3E }, as: UTF8.self).lowercased()
+        return Self.refusals.isDisjoint(with: start.split { !$0.isLetter }.prefix(8))
     }
 }

@@ -14,8 +14,12 @@ package final class ReportReader: MailResponder {
     static let messagesMost = 50
 
     private let filter: MailFilter
+    private let senders: any SenderWatch
 
-    package init(_ filter: MailFilter) { self.filter = filter }
+    package init(_ filter: MailFilter, senders: any SenderWatch) {
+        self.filter = filter
+        self.senders = senders
+    }
 
     package var name: String { "the filter's lessons" }
 
@@ -30,6 +34,13 @@ package final class ReportReader: MailResponder {
                 550, EnhancedStatus(5, 7, 1), "Only users of this site may send reports")
             return judgement
         }
+        let client = message.client
+        guard senders.hold(for: client.address, account: client.account, since: message.receivedAt) == nil
+        else {
+            judgement.refusal = Reply(
+                550, EnhancedStatus(5, 7, 1), "A sender whose mail is held cannot teach the filter")
+            return judgement
+        }
         let octets = (0..<message.octets.pieceCount).flatMap { message.octets.piece($0) ?? [] }
         let by = "report by \(message.client.account ?? message.reversePath.description)"
         let lessons = EnclosedMessages.of(octets).prefix(Self.messagesMost).compactMap {
@@ -39,7 +50,9 @@ package final class ReportReader: MailResponder {
             try await filter.teach(lessons)
             if lessons.isEmpty {
                 judgement.refusal = Reply(
-                    550, EnhancedStatus(5, 6, 0), "Nothing was learned. Forward the message as an attachment")
+                    550, EnhancedStatus(5, 6, 0),
+                    "Nothing was learned. Forward the message as an attachment; saved .eml and .msg files do not count"
+                )
             }
         } catch {
             judgement.refusal = Reply(

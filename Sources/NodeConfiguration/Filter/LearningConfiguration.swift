@@ -43,6 +43,13 @@ package struct LearningConfiguration: Sendable, Equatable {
                 "ham-address", optional: \.goodAddress, .mailbox, "The same for good mail.",
                 .example("ham@mail.example.org"))
             Setting<Self>(step: { section, learning in
+                for (name, address) in [
+                    ("spam-address", learning.spamAddress), ("ham-address", learning.goodAddress),
+                ]
+                where ["postmaster", "abuse"].contains(address?.localPart.lowercased()) {
+                    section.error(
+                        name, "would refuse mail from outside to that address; use an address of its own")
+                }
                 guard learning.goodAddress != nil, learning.goodAddress == learning.spamAddress else {
                     return
                 }
@@ -53,6 +60,15 @@ package struct LearningConfiguration: Sendable, Equatable {
             Setting(
                 "learning", section: \.learning, table,
                 "Learn from `chappe learn`, and remember who writes to whom; see runbooks/learning.md.")
+            Setting<FilterConfiguration>(step: { section, filter in
+                guard filter.learning.spamAddress ?? filter.learning.goodAddress != nil,
+                    filter.mode == .off || filter.learning.mode == .off
+                else { return }
+                section.warning(
+                    "learning",
+                    "has a report address, but `filter.mode` or `filter.learning.mode` is off, so reports get 451"
+                )
+            })
         }
     }
 }

@@ -162,7 +162,6 @@ extension ListenerConfiguration {
                 - note: only record it, but hold the message if the operator added the campaign;
                 - hold: accept the message and hold it;
                 - reject: refuse the message, but hold it if only one other node reported the campaign.
-                Nodes do not detect campaigns by themselves yet.
                 """)
             Setting("greeting", \.greeting, greeting, "text after the host name in the greeting")
             Setting(

@@ -247,7 +247,7 @@ package final class RelayNode: Sendable {
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine, bounces: bounces,
-            reports: ReportReader(filter), senders: hosts, milters: milters,
+            reports: ReportReader(filter, senders: hosts), senders: hosts, milters: milters,
             clock: { WallClock.now() })
         injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
         campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {

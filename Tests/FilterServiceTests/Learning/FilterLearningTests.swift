@@ -195,4 +195,33 @@ struct FilterLearningTests {
         _ = known(answer(), part)
         #expect(part.count == 2 * CorrespondentPart.additionsMost + 3)
     }
+
+    @Test("at a free mail provider, only the address that somebody wrote to is known")
+    func freeMail() throws {
+        let part = CorrespondentPart(environment())
+        part.adopt(try configuration())
+        _ = known(answer(to: "mum@gmail.com"), part)
+        #expect(known(message(from: "mum@gmail.com"), part) == ["known.correspondent", "domain"])
+        #expect(known(message(from: "crook@gmail.com"), part) == [])
+    }
+
+    @Test(
+        "a request to stop is no answer",
+        arguments: [("Stop sending me this.", false), ("Thanks!\r\n> Unsubscribe", true)])
+    func requestToStop(body: String, counts: Bool) {
+        let octets = MessageOctets(Array("In-Reply-To: <1@club.example>\r\n\r\n\(body)\r\n".utf8))
+        let reply = ExaminedMessage(context: answer().context, octets: octets, view: MessageView(octets))
+        #expect(reply.isWrittenWillingly == counts)
+    }
+
+    @Test("a lesson only tags a known sender's mail, and does not help a forgery", arguments: [true, false])
+    func guards(isSpam: Bool) async throws {
+        let filter = try filter()
+        try await filter.teach([filter.lesson(from: text(), isSpam: isSpam, by: "root")])
+        await filter.learning.train()
+        var result = CheckResult(findings: [Finding("spf.fail", weight: 2, evidence: "")])
+        if isSpam { result.circumstances = [.authenticated, .knownSender] }
+        filter.learning.examine(message(), result: &result)
+        #expect(result.findings.map(\.weight) == (isSpam ? [2, 4] : [2]))
+    }
 }
