@@ -95,6 +95,9 @@ struct RspamdImportTests {
             "settings.conf", "s { rcpt = \"@example.org\"; apply { actions { \"add header\" = 10 } } }",
             gives: "recipients: example.org: tag: 8.5"),
         file(
+            "settings.conf", "s { rcpt = \"@example.org\"; apply { actions { add_header = 10 } } }",
+            ["local.d/actions.conf": "rewrite_subject = 8"], gives: "recipients: example.org: tag: 6.8"),
+        file(
             "settings.conf", "s { rcpt = a@example.org; ip = 192.0.2.1; want_spam = yes }",
             gives: "not-taken 1 s: the import cannot convert a rule with `ip`"),
         file(

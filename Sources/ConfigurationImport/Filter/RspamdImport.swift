@@ -142,6 +142,12 @@ package struct RspamdImport {
                 draft.threshold(action, points, for: recipient, origin)
             }
         }
+        // The lower one may be a general setting, which a recipient's rule inherits.
+        if recipient != nil, !own.contains(where: { names[$0.key] == "tag" && $0.value == tag }),
+            let origin = (found["add_header"] ?? found["rewrite_subject"])?.origin
+        {
+            draft.threshold("tag", tag, for: recipient, origin)
+        }
         if all["rewrite_subject", default: nil] != nil {
             draft.steps.append(
                 "Chappe does not change the subject. Let your mail server sort by X-Spam-Flag.")
