@@ -89,9 +89,11 @@ struct LedgerSearch {
             }
         }
         let isMatch =
-            matches(query.sender, "from") && matches(query.recipient, "to")
+            matches(query.sender, "from", "header_from") && matches(query.recipient, "to")
             && matches(query.subject, "subject")
-            && matches(query.text, "id", "from", "to", "subject", "message_id", "client", "account", "reply")
+            && matches(
+                query.text, "id", "from", "header_from", "to", "subject", "message_id", "client", "account",
+                "reply")
         return isMatch ? event : nil
     }
 

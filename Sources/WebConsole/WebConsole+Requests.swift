@@ -17,7 +17,9 @@ extension WebConsole {
     func answer(_ request: WebRequest, lane: any Lane) async -> HTTPReply {
         let (head, user) = (request.head, user(of: request))
         guard head.method == "GET" || head.method == "POST" else {
-            return Self.problem(405, "the method must be GET or POST")
+            var reply = Self.problem(405, "the method must be GET or POST")
+            reply.fields.append("Allow: GET, HEAD, POST")
+            return reply
         }
         // Another site cannot set this field without the node's consent, so it cannot act with the user's login.
         guard head.method == "GET" || head.fields["x-requested-with"] == "chappe" else {

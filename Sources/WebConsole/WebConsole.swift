@@ -65,14 +65,16 @@ package final class WebConsole: Sendable {
         var isLast = !isAdmitted
         while !isLast {
             var reply: HTTPReply
+            var hasBody = true
             do {
-                guard let (head, body) = try await Self.request(from: stream, &reader) else { return }
+                guard var (head, body) = try await Self.request(from: stream, &reader) else { return }
+                if head.method == "HEAD" { (head.method, body, hasBody) = ("GET", [], false) }
                 reply = await answer(
                     WebRequest(head, body: body, facts: stream.facts, settings), lane: stream.lane)
-                isLast = head.isLast || head.method == "HEAD" || stream.isDraining
+                isLast = head.isLast || stream.isDraining
             } catch { (reply, isLast) = (Self.problem(error.status, error.description), true) }
             reply.fields += Self.securityFields
-            await stream.write(reply.octets(isLast: isLast), timeout: Self.timeout)
+            await stream.write(reply.octets(isLast: isLast, withBody: hasBody), timeout: Self.timeout)
         }
     }
 

@@ -8,12 +8,14 @@ struct FindCommand: NodeCommand {
     static let configuration = CommandConfiguration(
         commandName: "find",
         abstract: "Find accepted and refused messages in the history of all nodes, newest first.",
-        discussion: "Texts match anywhere, in any case. Subjects are recorded only with admin.web.subjects.")
+        discussion:
+            "Texts match anywhere, in any case. Subjects and From fields are recorded only with admin.web.subjects."
+    )
 
     @Argument(
         help: "Text in the sender, a recipient, the subject, the Message-ID, the id, the client or the reply."
     ) var text: String?
-    @Option(help: "Text in the envelope sender.") var from: String?
+    @Option(help: "Text in the envelope sender or the From field.") var from: String?
     @Option(help: "Text in one of the first 20 recipients.") var to: String?
     @Option(help: "Text in the subject.") var subject: String?
     @Option(help: "Only messages of the last 90m, 4h or 2d.") var youngerThan: Span?

@@ -66,6 +66,8 @@ final class IncomingMessage: @unchecked Sendable {
     var messageID: String?
     /// Only if the policy records subjects.
     var subject: String?
+    /// The From field, under the same condition.
+    var author: String?
     /// Nil if the listener ignores campaigns.
     var fingerprints: FingerprintReader?
 

@@ -84,6 +84,7 @@ extension IntakeSession {
         event.add("size", .number(Int64(envelope.sizeOctets)))
         event.add("message_id", message.messageID)
         event.add("subject", message.subject)
+        event.add("header_from", message.author)
         event.add(
             "right", transaction.right.map(text(of:)) ?? transaction.provisional.map { _ in "shared network" }
         )

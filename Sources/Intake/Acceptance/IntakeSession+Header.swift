@@ -21,6 +21,7 @@ extension IntakeSession {
         message.messageID = edit.messageID
         if policy.headerRules.recordsSubjects {
             message.subject = edit.values(of: "Subject").first.map(Self.subject)
+            message.author = edit.values(of: "From").first.map(Self.subject)
         }
         message.waivesTLS = edit.waivesTLS
         if let reply = headerRefusal(edit, transaction, isWhole: isWhole) {

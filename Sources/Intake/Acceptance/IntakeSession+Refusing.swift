@@ -29,6 +29,7 @@ extension IntakeSession {
             reply, id: message.id, sender: transaction?.mail.reversePath, to: transaction?.recipients ?? [])
         event.add("message_id", message.messageID)
         event.add("subject", message.subject)
+        event.add("header_from", message.author)
         event.add("reason", refusal.reason)
         judgement.describe(in: &event)
         let line = event.encoded()

@@ -23,6 +23,8 @@ struct DigestPage: Encodable, Sendable {
     var schema = AdminAPI.schema
     var messages: [Row]
     var isReleased: Bool
+    /// The released message has another hold, which only an administrator can remove.
+    var isHeld: Bool
     var isComplete: Bool
 }
 
@@ -40,12 +42,13 @@ extension QuarantineService {
             throw AdminProblem(.unavailable, "the node is busy", advice: "try again")
         }
         let reply = DigestReply(allOf: request.token)
-        var isReleased = false
+        var (isReleased, isHeld) = (false, false)
         if let id = request.release {
             let change = QuarantineChange(ids: [id], reason: "link in a digest")
             let answer = await perform(
                 LocalQuarantine.Order(action: .release, change: change, by: "recipient", reply: reply))
             isReleased = answer.results.contains { $0.problem == nil }
+            isHeld = answer.results.contains { $0.heldBy != nil }
         }
         var found = QuarantinePage()
         repeat {
@@ -56,6 +59,7 @@ extension QuarantineService {
                 id: $0.id, receivedAt: $0.receivedAt, expires: $0.expires,
                 author: $0.author.isEmpty ? $0.sender : $0.author, subject: $0.subject, reason: $0.reason)
         }
-        return DigestPage(messages: rows, isReleased: isReleased, isComplete: found.unanswered.isEmpty)
+        return DigestPage(
+            messages: rows, isReleased: isReleased, isHeld: isHeld, isComplete: found.unanswered.isEmpty)
     }
 }

@@ -24,7 +24,7 @@ export function search(given) {
         cursor = page.next;
         rows.push(...page.messages);
         const isPaused = cursor && rows.length >= goal;
-        fill(status, !cursor ? `${plural(rows.length, 'result')}; the search is complete.` : [isPaused ? 'Searched' : 'Searching,', ' back to ', time(page.searchedTo), `: ${plural(rows.length, 'result')}.`]);
+        fill(status, !cursor ? `${plural(rows.length, 'result')}; ${Object.keys(page.unanswered ?? {}).length ? 'not all nodes were searched' : 'the search is complete'}.` : [isPaused ? 'Searched' : 'Searching,', ' back to ', time(page.searchedTo), `: ${plural(rows.length, 'result')}.`]);
         fill(list, missing(page.unanswered), rows.length > 0 && results(rows), isPaused && h('button', {onclick(event) { event.target.remove(); find(cursor); }}, 'Show older'));
         section.removeAttribute('aria-busy');
       } while (cursor && rows.length < goal && section.isConnected);

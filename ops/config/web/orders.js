@@ -43,6 +43,8 @@ async function keyField() {
 async function order({kind, subject, payload = [], local}, {reason, key}, seconds, isLifted) {
   const cluster = await get('cluster');
   if (!cluster.cluster) return post('orders', {...local, isLifted, reason, seconds: seconds || undefined});
+  // An order's number is its time. One far in the future would use up the numbers of later orders.
+  if (cluster.newestOrder > Date.now() + 3650 * 86400e3) throw new Error('The node reports an order from more than ten years ahead. Check the clocks, and use the command line.');
   signer ??= await readKey(key, cluster);
   const fields = [
     ...numberField(1, Math.max(Date.now(), (cluster.newestOrder ?? 0) + 1)), ...numberField(2, Number(isLifted)), ...octetsField(3, utf8(`web:${user.name}`)),
@@ -62,9 +64,14 @@ async function orderEntry(table, entry, values, seconds, isLifted = false) {
   return order({kind: entryKind, subject: [table.number, ...digest], payload: utf8(entry), local}, values, seconds, isLifted);
 }
 
+/** The host of a URL in its usual form, or an empty text. */
+function hostOf(url) {
+  try { return new URL(url).hostname; } catch { return ''; }
+}
+
 /** The octets of an IP address, or none. */
 function addressOctets(written) {
-  const host = URL.parse(written.includes(':') ? `http://[${written}]` : `http://${written}`)?.hostname ?? '';
+  const host = hostOf(written.includes(':') ? `http://[${written}]` : `http://${written}`);
   if (!host.startsWith('[')) return host === written && /^(\d+\.){3}\d+$/.test(host) ? host.split('.').map(Number) : [];
   const [head, tail = []] = host.slice(1, -1).split('::').map(half => half.split(':').filter(Boolean).map(group => parseInt(group, 16)));
   return [...head, ...Array(8 - head.length - tail.length).fill(0), ...tail].flatMap(group => [group >> 8, group & 255]);
@@ -88,7 +95,7 @@ const orderBlock = (client, values, isLifted) =>
 /** An address or a domain, in the form of AddressScope.swift. */
 function scope(written) {
   const [, local, domain] = written.trim().toLowerCase().match(/^<?(?:\*?@|([^\s\0-\x1f@*<>,;:"]+@))?([^\s@*<>,;:"/\\?#%]+?)\.?>?$/) ?? [];
-  const name = domain && URL.parse(`http://${domain}`)?.hostname;
+  const name = domain && hostOf(`http://${domain}`);
   if (!name || !/^([a-z0-9_-]+\.)+[a-z0-9_-]*[a-z][a-z0-9_-]*$/.test(name)) throw new Error(`“${visible(written, 80)}” is not a mail address or a domain.`);
   return (local ?? '') + name;
 }

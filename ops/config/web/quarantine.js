@@ -49,7 +49,7 @@ function change(label, verb, role, entry, options) {
 
 const release = (entry, then) => entry.isAdministratorOnly
   ? change('Release anyway', 'release', 'administrator', entry, {then, tone: 'danger', explanation: 'This message may harm the computer of its recipient.'})
-  : change('Release', 'release', 'help-desk', entry, {then, explanation: 'Delivers the message unchanged.'});
+  : change('Release', 'release', 'help-desk', entry, {then, explanation: 'Delivers the message unchanged. If learning is on, it also teaches the filter that such mail is good.'});
 
 export function quarantined({id}) {
   const path = encodeURIComponent(id), then = link('quarantine');
