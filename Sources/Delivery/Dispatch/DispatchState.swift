@@ -73,7 +73,9 @@ struct DispatchState: ~Copyable, Sendable {
     var unrecordedNext = Timestamp(milliseconds: .min)
 
     /// Messages whose envelope a queue operation is rewriting. Other operations skip them.
-    var amending: Set<QueueID> = []
+    var amending: Set<QueueID> = [] { didSet { amendingVersion &+= 1 } }
+    /// While it stays the same, no rewriting has begun or ended.
+    private(set) var amendingVersion = 0
 
     /// The sizes of the messages in quarantine. They are not in the schedule.
     var quarantined: [QueueID: Int] = [:]

@@ -15,6 +15,30 @@ extension Dispatcher {
     ) async throws(OperationError) -> OperationReport {
         guard !state.withLock({ $0.scheduler.isRebuilding }) else { throw .notYetRead }
         var report = OperationReport()
+        guard case .ids(let ids) = selection else {
+            var meant = try select(selection, for: order, &report, where: fits)
+            while !meant.isEmpty {
+                let batch = Array(meant.suffix(Self.operationBatch))
+                meant.removeLast(batch.count)
+                try await carryOut(order, on: batch, readAt: nil, &report)
+            }
+            return report
+        }
+        // A batch that is changed right after it was read seldom has to be read again.
+        let sorted = ids.sorted()
+        for start in stride(from: 0, to: sorted.count, by: Self.operationBatch) {
+            let version = state.withLock { $0.amendingVersion }
+            let part = QueueSelection.ids(Array(sorted[start...].prefix(Self.operationBatch)))
+            let batch = try select(part, for: order, &report, where: fits)
+            if !batch.isEmpty { try await carryOut(order, on: batch, readAt: version, &report) }
+        }
+        return report
+    }
+
+    private func select(
+        _ selection: QueueSelection, for order: OperationOrder, _ report: inout OperationReport,
+        where fits: (QueueItem) -> Bool
+    ) throws(OperationError) -> [Envelope] {
         var meant: [Envelope] = []
         do throws(StoreError) {
             try look(at: selection) { item in
@@ -34,20 +58,16 @@ extension Dispatcher {
         } catch {
             throw .store(error)
         }
-        while !meant.isEmpty {
-            let batch = Array(meant.suffix(Self.operationBatch))
-            meant.removeLast(batch.count)
-            try await carryOut(order, on: batch, &report)
-        }
-        return report
+        return meant
     }
 
+    /// - Parameter version: the `amendingVersion` from before the batch was read.
     private func carryOut(
-        _ order: OperationOrder, on batch: [Envelope], _ report: inout OperationReport
+        _ order: OperationOrder, on batch: [Envelope], readAt version: Int?, _ report: inout OperationReport
     ) async throws(OperationError) {
         switch order.operation {
-        case .hold: try await hold(batch, order, &report)
-        case .release: try await release(batch, order, &report)
+        case .hold: try await hold(batch, readAt: version, order, &report)
+        case .release: try await release(batch, readAt: version, order, &report)
         case .retry: try await retry(batch, order, &report)
         case .bounce: try await bounce(batch, order, &report)
         case .delete: try await delete(batch, order, &report)
@@ -55,18 +75,22 @@ extension Dispatcher {
     }
 
     private func hold(
-        _ batch: [Envelope], _ order: OperationOrder, _ report: inout OperationReport
+        _ batch: [Envelope], readAt version: Int?, _ order: OperationOrder, _ report: inout OperationReport
     ) async throws(OperationError) {
         let now = seams.clock.wallTime
         // First in memory: what is held must not set out while the disk is written, and cannot be removed
         // meanwhile.
-        let held = state.withLock { state in
-            batch.filter { state.mayAmend($0.id) && state.hold($0.id) }.amended(in: &state)
+        let (isCurrent, held) = state.withLock { state in
+            (
+                state.amendingVersion == version,
+                batch.filter { state.mayAmend($0.id) && state.hold($0.id) }.amended(in: &state)
+            )
         }
         defer { state.withLock { state in for envelope in held { state.amending.remove(envelope.id) } } }
         report.busy += batch.count - held.count
         do throws(OperationError) {
-            let current = try readAgain(held, &report) { _, current in order.applies(to: current) }
+            let current =
+                isCurrent ? held : try readAgain(held, &report) { _, current in order.applies(to: current) }
             try await record(current, order, .hold, now: now) { envelope in
                 var held = envelope
                 held.add(Envelope.Hold(by: order.by, reason: order.reason, since: now))
@@ -85,18 +109,24 @@ extension Dispatcher {
     }
 
     private func release(
-        _ batch: [Envelope], _ order: OperationOrder, _ report: inout OperationReport
+        _ batch: [Envelope], readAt version: Int?, _ order: OperationOrder, _ report: inout OperationReport
     ) async throws(OperationError) {
         let now = seams.clock.now
         let wallTime = seams.clock.wallTime
-        let held = state.withLock { state in
-            batch.filter { state.mayAmend($0.id) && state.isHeld($0.id) }.amended(in: &state)
+        let (isCurrent, held) = state.withLock { state in
+            (
+                state.amendingVersion == version,
+                batch.filter { state.mayAmend($0.id) && state.isHeld($0.id) }.amended(in: &state)
+            )
         }
         defer { state.withLock { state in for envelope in held { state.amending.remove(envelope.id) } } }
         report.busy += batch.count - held.count
-        let current = try readAgain(held, &report) {
-            order.releasedHold(of: $0) == order.releasedHold(of: $1)
-        }
+        let current =
+            isCurrent
+            ? held
+            : try readAgain(held, &report) {
+                order.releasedHold(of: $0) == order.releasedHold(of: $1)
+            }
         try await record(current, order, .release, now: wallTime) { envelope in
             var released = envelope
             let overruled = order.overruled(in: envelope)

@@ -17,6 +17,9 @@ extension RelayNode {
     private static let dropCall = "campaigns/drop"
 
     var filterOperations: [AdminOperation] {
+        let reports = AdminOperation(.get, "verdicts/reports") { [self] _ in
+            .json(try await verdicts(nil, countsHeld: false))
+        }
         let drop = AdminOperation(.post, CampaignDrop.resource) { [cluster] request in
             var drop = try await request.body(CampaignDrop.self)
             drop.reason = try request.checkedReason(drop.reason)
@@ -27,7 +30,7 @@ extension RelayNode {
                     deleted: Dictionary(all.answers.map { ($0.member, $0.answer) }) { $1 },
                     unanswered: all.unanswered))
         }
-        return filter.operations + [drop]
+        return filter.operations + [reports, drop]
             + filter.learningOperations { [quarantine] in try? await quarantine.content(of: $0, by: $1) }
     }
 

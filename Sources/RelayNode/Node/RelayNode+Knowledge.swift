@@ -31,10 +31,15 @@ extension RelayNode {
 
     /// - Parameter fingerprint: one of them, or its beginning; nil: all.
     package func verdicts(_ fingerprint: String?) async throws(AdminProblem) -> VerdictList {
+        try await verdicts(fingerprint, countsHeld: true)
+    }
+
+    /// Counting the held messages reads each of them.
+    func verdicts(_ fingerprint: String?, countsHeld: Bool) async throws(AdminProblem) -> VerdictList {
         var rows: [VerdictRow] = []
         for campaign in knowledge.campaigns() {
             guard fingerprint.map({ "\(campaign.fingerprint)".hasPrefix($0) }) ?? true else { continue }
-            rows.append(try await row(campaign))
+            rows.append(try await row(campaign, countsHeld: countsHeld))
         }
         var revoked: [VerdictList.RevokedOrigin] = []
         for (origin, order) in knowledge.revokedOrigins() {
@@ -44,7 +49,7 @@ extension RelayNode {
         return VerdictList(rows, revokedOrigins: revoked)
     }
 
-    private func row(_ campaign: KnownCampaign) async throws(AdminProblem) -> VerdictRow {
+    private func row(_ campaign: KnownCampaign, countsHeld: Bool) async throws(AdminProblem) -> VerdictRow {
         var origins: [VerdictRow.Origin] = []
         for report in campaign.reports {
             let mark = try? await cluster.mark(of: report.origin.hex)
@@ -53,7 +58,7 @@ extension RelayNode {
                     node: report.origin.hex, name: await name(of: report.origin),
                     incarnation: mark?.incarnation ?? 0, counter: report.counter))
         }
-        let ids = dispatcher.bearers(of: campaign.fingerprint)
+        let ids = countsHeld ? dispatcher.bearers(of: campaign.fingerprint) : []
         let held =
             ids.isEmpty
             ? 0

@@ -190,7 +190,7 @@ struct CampaignRevokeCommand: NodeCommand {
     private func revoke(
         _ text: String, _ client: AdminClient, _ orders: OrderSender
     ) throws -> (Fingerprint, OrderAnswer) {
-        let row = try CampaignSearch.row(text, client)
+        let row = try CampaignSearch.row(text, client, countsHeld: false)
         guard let fingerprint = Fingerprint(row?.fingerprint ?? text.lowercased()) else {
             throw Complaint("no fingerprint has this prefix: see `chappe campaign ls`", .notFound)
         }

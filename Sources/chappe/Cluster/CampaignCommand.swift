@@ -71,13 +71,16 @@ struct CampaignShowCommand: NodeCommand {
 
 /// Finds a campaign by its fingerprint or a unique prefix.
 enum CampaignSearch {
-    static func row(_ text: String, _ client: AdminClient) throws -> VerdictRow? {
+    /// - Parameter countsHeld: if false, `heldMessages` may be 0, and the answer comes sooner.
+    static func row(_ text: String, _ client: AdminClient, countsHeld: Bool = true) throws -> VerdictRow? {
         let wanted = text.lowercased()
+        // An older node lacks the quick route.
+        let quick: VerdictList? = countsHeld ? nil : try? client.get("verdicts/reports")
         if Fingerprint(wanted) != nil {
-            let list: VerdictList = try client.get("verdicts", query: [("fingerprint", wanted)])
+            let list: VerdictList = try quick ?? client.get("verdicts", query: [("fingerprint", wanted)])
             return list.verdicts.first { $0.fingerprint == wanted }
         }
-        let rows = try (client.get("verdicts") as VerdictList).verdicts.filter {
+        let rows = try (quick ?? client.get("verdicts")).verdicts.filter {
             $0.fingerprint.hasPrefix(wanted)
                 || $0.fingerprint.drop { $0 != ":" }.dropFirst().hasPrefix(wanted)
         }
