@@ -158,6 +158,7 @@ extension HostWatch {
         let time = max(now, standing?.decision.map { $0.at.timestamp + .milliseconds(1) } ?? now)
         var ruling = Ruling(sender, kind, at: time, by: by, reasons: [change.reason])
         ruling.droppedUntil = kind == .dropped ? ruling.at : standing?.decision?.droppedUntil
+        ruling.releasedAt = kind == .released ? ruling.at : standing?.decision?.releasedAt
         switch kind {
         case .isolated: ruling.restriction = .isolate
         case .lifted:

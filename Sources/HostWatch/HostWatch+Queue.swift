@@ -113,6 +113,11 @@ extension HostWatch {
             let dropped = decision?.droppedUntil.map { $0.timestamp + Self.dropSlack }
             func isDropped(_ envelope: Envelope) -> Bool {
                 guard let dropped else { return false }
+                if let released = decision?.releasedAt?.timestamp, released < dropped - Self.dropSlack,
+                    envelope.holds.contains(where: { $0.isBySender && $0.since < released })
+                {
+                    return false
+                }
                 return envelope.acceptedAt
                     <= (envelope.holds.contains(where: \.isBySender) ? dropped : dropped - Self.dropSlack * 2)
             }

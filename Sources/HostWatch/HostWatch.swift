@@ -50,6 +50,8 @@ package final class HostWatch: Sendable {
         var settled: [InsideSender: Settled] = [:]
         var unannounced: Set<InsideSender> = []
         var dispatcher: Dispatcher?
+        /// A ruling that concerns queued mail has come after the stored ones.
+        var hasNewsSinceLoad = false
     }
 
     /// Senders that were active in the last hour. Further ones are not watched.
@@ -91,7 +93,10 @@ package final class HostWatch: Sendable {
     package func attach(_ dispatcher: Dispatcher) { state.withLock { $0.dispatcher = dispatcher } }
 
     /// Reads the stored rulings. Call it before the node accepts mail.
-    package func load() async { await rulings.load() }
+    package func load() async {
+        await rulings.load()
+        state.withLock { $0.hasNewsSinceLoad = false }
+    }
 
     package func run() async {
         await withDiscardingTaskGroup { group in
@@ -138,7 +143,9 @@ package final class HostWatch: Sendable {
                 }
             }
             // A second round finds the messages that were being stored or delivered.
-            if isNewDecision || ruling.restriction >= .hold { state.unsettled[sender] = 2 }
+            if isNewDecision || ruling.restriction >= .hold {
+                (state.unsettled[sender], state.hasNewsSinceLoad) = (2, true)
+            }
             if state.restriction(of: sender, now: now) >= .slow {
                 hasRestrictions.store(true, ordering: .releasing)
             }

@@ -225,4 +225,23 @@ struct HostWatchTests {
         }
         #expect(world.nodes[0].defers(client, account: nil) == isIsolated)
     }
+
+    @Test("a member that was down follows the rulings before it delivers, and keeps mail that was released")
+    func catchingUp() async throws {
+        let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue()])
+        func whileDown(_ kinds: Ruling.Kind...) async throws {
+            world.cluster.setAlive(false, member: 1)
+            for kind in kinds {
+                world.cluster.clock.advance(by: .seconds(10))
+                try await world.decide(kind)
+            }
+            world.cluster.setAlive(true, member: 1)
+            await world.nodes[1].catchUp()
+        }
+        world.enqueue(on: 1)
+        try await whileDown(.isolated)
+        #expect(world.queued == ["anna>bob!"])
+        try await whileDown(.released, .isolated, .dropped)
+        #expect(world.queued == ["anna>bob"])
+    }
 }

@@ -4,6 +4,7 @@ import Delivery
 package import GossipTransport
 package import HandoverProtocol
 import HostSystem
+import HostWatch
 import Intake
 package import MailValues
 package import Membership
@@ -47,7 +48,24 @@ extension RelayNode: ClusterHost {
 
     package func log(_ event: Event) { events.write(event.encoded()) }
 
-    package func allowDelivery(_ isAllowed: Bool) { dispatcher.pause(!isAllowed) }
+    package func allowDelivery(_ isAllowed: Bool) {
+        deliveryStart.withLock { start in
+            start.isAllowed = isAllowed
+            if isAllowed, !exchange(&start.wasEverAllowed, with: true), hosts.hasOtherMembers {
+                start.isCatchingUp = true
+                Task { await catchUp() }
+            }
+            dispatcher.pause(!isAllowed || start.isCatchingUp)
+        }
+    }
+
+    private func catchUp() async {
+        await hosts.catchUp()
+        deliveryStart.withLock { start in
+            start.isCatchingUp = false
+            dispatcher.pause(!start.isAllowed)
+        }
+    }
 
     /// Applies to clients and to leaving members.
     package func refuseMail(because obstacle: String?) {

@@ -63,6 +63,7 @@ package final class RelayNode: Sendable {
     let knowledge: SharedKnowledge
     let filter: MailFilter
     let hosts: HostWatch
+    let deliveryStart = Mutex((isAllowed: false, wasEverAllowed: false, isCatchingUp: false))
     let views: ClusterViews
     let page = Mutex<Page?>(nil)
     let milters: Milters
