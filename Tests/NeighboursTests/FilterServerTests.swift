@@ -119,7 +119,10 @@ struct FilterServerTests {
     @Test("reads Exim's envelope and client, and hides the server's own Received fields from the rules")
     func envelopeFromHeader() throws {
         let clock: @Sendable () -> Timestamp = { Timestamp(seconds: 1000) }
-        let server = FilterServer(MailFilter(FilterEnvironment(clock: clock), more: []), clock: clock)
+        let filter = MailFilter(FilterEnvironment(clock: clock), more: [])
+        filter.adopt(
+            try ConfigurationFixture.parse(ConfigurationFixture.text("filter: {model: {mode: off}}")))
+        let server = FilterServer(filter, clock: clock)
         let sent =
             "Received: from pc ([10.0.0.1]) by mail.a.test\r\nX-Envelope-To: forged@b.test\r\n\r\nbody\r\n"
         let added = """

@@ -19,6 +19,7 @@ struct ConfigurationExampleTests {
         let texts = ConfigurationFixture.files(
             contents: [
                 "/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n",
+                "/etc/chappe/secrets/learn": "sesame\n",
                 "/etc/chappe/secrets/dqs": "k3yk3yk3yk3yk3yk3yk3yk3yk3\n",
             ])
         return ConfigurationFiles(inspect: texts.inspect) { path, limit in
