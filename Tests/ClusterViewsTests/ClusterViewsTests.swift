@@ -178,7 +178,8 @@ struct ClusterViewsTests {
         arguments: [(100, 20), (900, 60)])
     func pause(costMilliseconds: Int, pauseSeconds: Int) {
         let clock = cluster.clock
-        let costly = CostlyValue(clock: { clock.now }) {
+        let now: @Sendable () -> Timestamp = { clock.now }
+        let costly = CostlyValue(clock: now) {
             clock.advance(by: .milliseconds(costMilliseconds))
             return clock.now
         }
