@@ -1,6 +1,7 @@
 package import AdminProtocol
 import Glibc
 import Hummingbird
+import HummingbirdCore
 import Logging
 import NIOCore
 import ServiceLifecycle
@@ -19,6 +20,8 @@ package final class AdminServer: Service {
         package var rawReaders: Set<UInt32> = [0]
         /// Silence after which a client is hung up on.
         package var idleTimeout: Duration = .seconds(60)
+        /// How long requests may still run after the server is told to stop.
+        package var grace: Duration = .seconds(5)
         package init(path: String = AdminAPI.socketPath) { self.path = path }
     }
 
@@ -59,13 +62,12 @@ package final class AdminServer: Service {
         defer { unlink(settings.path) }
         let application = Application(
             router: router(),
-            server: .http1(
-                configuration: .init(idleTimeout: .seconds(settings.idleTimeout.components.seconds))),
+            server: .guardedHTTP1(idleTimeout: settings.idleTimeout),
             configuration: ApplicationConfiguration(address: .unixDomainSocket(path: settings.path)),
             onServerRunning: { [self] channel in await admit(group: group, channel) },
             logger: .silent)
         do {
-            try await runUntilCancelled(application)
+            try await runUntilCancelled(application, grace: settings.grace)
         } catch {
             throw failure.withLock { $0 } ?? Self.failure(error, at: settings.path)
         }

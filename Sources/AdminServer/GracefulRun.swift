@@ -3,9 +3,6 @@ import ServiceLifecycle
 
 /// Runs a server. On cancellation, running requests finish first.
 ///
-/// If Hummingbird's server is cancelled directly, it can leak a newly accepted connection, which aborts the
-/// process.
-///
 /// - Parameter grace: how long running requests may take.
 func runUntilCancelled(_ service: some Service, grace: Duration = .seconds(5)) async throws {
     var configuration = ServiceGroupConfiguration(services: [service], logger: .silent)

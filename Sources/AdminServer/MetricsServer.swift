@@ -46,8 +46,7 @@ package final class MetricsServer: Service {
     package func run() async throws {
         let application = Application(
             router: router(),
-            server: .http1(
-                configuration: .init(idleTimeout: .seconds(settings.idleTimeout.components.seconds))),
+            server: .guardedHTTP1(idleTimeout: settings.idleTimeout),
             configuration: ApplicationConfiguration(
                 address: .hostname(settings.host, port: settings.port),
                 availableConnectionsDelegate: MaximumAvailableConnections(settings.connections)),

@@ -12,6 +12,30 @@ private func mode(of path: String) -> UInt32? {
     return lstat(path, &entry) == 0 ? entry.st_mode & 0o777 : nil
 }
 
+/// Returns a new socket, after `call` (`bind` or `connect`) has succeeded with `path`.
+private func socket(
+    at path: String, _ call: (CInt, UnsafePointer<sockaddr>?, socklen_t) -> CInt
+) throws -> CInt {
+    var address = sockaddr_un()
+    address.sun_family = sa_family_t(AF_UNIX)
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
+    let descriptor = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue), 0)
+    let result = withUnsafePointer(to: &address) { pointer in
+        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+            call(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+        }
+    }
+    try #require(result == 0)
+    return descriptor
+}
+
+/// Blocks until the server closes the connection, and returns whether it has sent nothing.
+private func endsWithoutReply(_ descriptor: CInt) -> Bool {
+    defer { close(descriptor) }
+    var octet: UInt8 = 0
+    return recv(descriptor, &octet, 1, 0) <= 0
+}
+
 @Suite("The socket's file")
 struct SocketTests {
     @Test("lets in owner and group, and goes when the server stops")
@@ -25,17 +49,8 @@ struct SocketTests {
     func stale() async throws {
         try await AdminHarness.inDirectory { directory in
             let path = "\(directory)/admin.sock"
-            var address = sockaddr_un()
-            address.sun_family = sa_family_t(AF_UNIX)
-            withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
-            let descriptor = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue), 0)
-            let bound = withUnsafePointer(to: &address) { pointer in
-                pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-                }
-            }
-            close(descriptor)
-            #expect(bound == 0 && mode(of: path) != nil)
+            close(try socket(at: path, bind))
+            #expect(mode(of: path) != nil)
             let version: VersionAnswer = try await AdminHarness.serving(FakeBackend(), { $0.path = path }) {
                 try $0.get("version")
             }
@@ -92,6 +107,35 @@ struct SocketTests {
             }
             try await AdminHarness.blocking { for _ in 0..<clients { ended.wait() } }
             #expect(mode(of: path) == nil)
+        }
+    }
+
+    /// On a busy machine, the grace time can end before the server has looked at a new connection.
+    @Test("closes a connection that it has accepted but not served when it stops")
+    func stopsBeforeServing() async throws {
+        try await AdminHarness.inDirectory { directory in
+            let path = "\(directory)/admin.sock"
+            var settings = AdminServer.Settings(path: path)
+            (settings.idleTimeout, settings.grace) = (.milliseconds(100), .zero)
+            let (running, signal) = AsyncStream<Void>.makeStream()
+            let server = AdminServer(settings, backend: FakeBackend()) {
+                signal.finish()
+                // The server serves nobody until it is cancelled.
+                for await _ in AsyncStream<Void>(Void.self, { _ in }) {}
+            }
+            let serving = Task { try await server.run() }
+            for await _ in running {}
+            let waiting = try await AdminHarness.blocking {
+                let waiting = try socket(at: path, connect)
+                let request = "GET /v1/version HTTP/1.1\r\nHost: x\r\n\r\n"
+                send(waiting, request, request.utf8.count, CInt(MSG_NOSIGNAL))
+                // When a later connection has timed out, the first one has been accepted.
+                _ = endsWithoutReply(try socket(at: path, connect))
+                return waiting
+            }
+            serving.cancel()
+            _ = await serving.result
+            #expect(try await AdminHarness.blocking { endsWithoutReply(waiting) })
         }
     }
 
