@@ -3,6 +3,9 @@ package struct SignRules: Sendable, Equatable {
     /// A sender may exceed its busiest hour by this factor.
     static let headroom = 3
 
+    /// Further recipients that isolate a sender whose mail is held because its recipients do not exist.
+    static let guessesWhileHeld = 10
+
     /// The learned limit is never lower.
     package var recipientsLeast = 500
     /// Above it, mail is held whatever is usual.
@@ -31,10 +34,10 @@ package struct SignRules: Sendable, Equatable {
                 hour.messages)
         }
         guard !isLifted else { return signs }
-        let (unknown, tried) = (hour.unknownRecipients, max(hour.recipients, hour.unknownRecipients))
+        let tried = max(hour.recipients, hour.unknownRecipients)
         add(
-            .unknownRecipients, Self.points(unknown, of: tried, [(15, 30, 2), (25, 50, 3), (35, 70, 4)]),
-            unknown, tried)
+            .unknownRecipients, Self.points(unknown: hour.unknownRecipients, of: tried),
+            hour.unknownRecipients, tried)
         signs += volume(hour, usual)
         // Without habits, many names are normal for a gateway that several machines share.
         let varieties: [(Sign.Kind, Int, Int?)] = [
@@ -56,11 +59,15 @@ package struct SignRules: Sendable, Equatable {
         return signs
     }
 
-    /// Held mail causes no more bounces, so a bot that guesses addresses would stay held and fill the disk.
+    /// A held sender that goes on would fill the disk.
+    ///
+    /// Held mail causes no more bounces, so a bot that guesses addresses cannot reach the last step of that sign.
     package func sign(recipientsWhileHeld count: Int, in hour: Activity, usual: Habits.Peak?) -> Sign? {
-        let limit = recipientLimit(usual)
+        let tried = max(hour.recipients - count, hour.unknownRecipients)
+        let isGuessing = Self.points(unknown: hour.unknownRecipients, of: tried) >= Restriction.hold.points
+        let limit = isGuessing ? Self.guessesWhileHeld : recipientLimit(usual)
         // A hold for volume alone stays a hold.
-        guard count > limit, hour.recipients <= recipientsMost ?? .max else { return nil }
+        guard count > limit, isGuessing || hour.recipients <= recipientsMost ?? .max else { return nil }
         return Sign(kind: .whileHeld, points: Restriction.isolate.points, count: count, base: limit)
     }
 
@@ -89,6 +96,10 @@ package struct SignRules: Sendable, Equatable {
 
     private static func limit(_ usual: Int?, least: Int) -> Int {
         max(least, headroom * min(max(usual ?? 0, 0), 1 << 40))
+    }
+
+    private static func points(unknown: Int, of tried: Int) -> Int {
+        points(unknown, of: tried, [(15, 30, 2), (25, 50, 3), (35, 70, 4)])
     }
 
     /// The points of the last step whose count and share are reached.

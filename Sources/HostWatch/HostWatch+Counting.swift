@@ -163,9 +163,14 @@ extension HostWatch: FilterPart {
             }
             let current = state.standings[sender]?.current(
                 now: now, includingWatched: state.plan.settings.mode == .watch)
+            let slowRate = state.plan.settings.slowPerMinute
             func update(_ profile: inout Profile) {
                 profile.recent.add(activity, now: now)
                 if current?.restriction == .hold { profile.whileHeld.add(activity) }
+                // The first recipient was counted at MAIL.
+                if isOwn, current?.restriction ?? .none >= .slow, activity.recipients > 1 {
+                    profile.addToBacklog(recipients: activity.recipients - 1, perMinute: slowRate, now: now)
+                }
                 profile.lastActive = now
                 note(&profile, current != nil)
             }

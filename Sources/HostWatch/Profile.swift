@@ -5,7 +5,7 @@ import MailValues
 struct Profile {
     /// Of the first suspicious messages, and of the latest, a report shows this many each.
     static let samplesMost = 5
-    /// A slowed sender may send this many messages at once.
+    /// A slowed sender may write to this many recipients at once.
     static let burst = 40.0
     /// Far below the 5 minutes that a client waits for the reply to MAIL.
     static let delayLongest = Duration.seconds(30)
@@ -17,7 +17,7 @@ struct Profile {
     var lastActive: Timestamp
     /// This node's part of a report.
     var report = HostReport.Node()
-    /// When the messages of a slowed sender so far would have been sent at the slow rate.
+    /// When the mail of a slowed sender so far would have been sent at the slow rate.
     private var slowedUntil: Timestamp?
 
     init(usual: Habits.Peak?, now: Timestamp) {
@@ -32,10 +32,18 @@ struct Profile {
     }
 
     mutating func nextDelay(perMinute: Int, now: Timestamp) -> Duration? {
+        let delay = addToBacklog(recipients: 1, perMinute: perMinute, now: now)
+        return delay > .zero ? delay : nil
+    }
+
+    /// Returns how far the sender is ahead of the slow rate and the burst.
+    @discardableResult
+    mutating func addToBacklog(recipients: Int, perMinute: Int, now: Timestamp) -> Duration {
         let interval = Duration.seconds(60) / perMinute
         let backlog = min(
-            max((slowedUntil ?? now) - now, .zero) + interval, interval * Self.burst + Self.delayLongest)
+            max((slowedUntil ?? now) - now, .zero) + interval * recipients,
+            interval * Self.burst + Self.delayLongest)
         slowedUntil = now + backlog
-        return backlog > interval * Self.burst ? backlog - interval * Self.burst : nil
+        return backlog - interval * Self.burst
     }
 }

@@ -112,6 +112,14 @@ struct HostWatchTests {
         }
     }
 
+    @Test("the slow rate counts recipients")
+    func slowRate() throws {
+        let world = try HostWatchFixture()
+        world.send(3, score: 20)
+        world.send(recipients: Int(Profile.burst) + 5)
+        #expect(world.nodes[0].delay(for: client, account: "anna") == .seconds(5))
+    }
+
     @Test("a day with abuse does not raise the limits", arguments: [0.0, 20])
     func learning(score: Double) throws {
         let world = try HostWatchFixture()
@@ -123,13 +131,17 @@ struct HostWatchTests {
         #expect(world.nodes[0].row(of: .account("anna")).recipientLimit == (score == 0 ? 1209 : 500))
     }
 
-    @Test("a held sender that goes on is isolated before it fills the disk")
-    func whileHeld() async throws {
+    @Test("a held sender that goes on is isolated, sooner if it guesses addresses", arguments: [true, false])
+    func whileHeld(isGuessing: Bool) async throws {
         let world = try HostWatchFixture()
         let envelope = world.enqueue()
-        world.send(recipients: 50)
-        for _ in 1...25 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
-        world.send(recipients: 500)
+        if isGuessing {
+            world.send(recipients: 50)
+            for _ in 1...25 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
+        } else {
+            world.send(5, score: 20)
+        }
+        world.send(isGuessing ? 10 : 500)
         #expect(world.restriction() == .hold)
         world.send()
         #expect(world.restriction() == .isolate)

@@ -366,7 +366,7 @@ filter:
     # Recipients per hour above which mail is held, whatever is usual. Default: no such limit.
     #hold-above: 5000
 
-    slow-rate: 60                  # messages per minute and node of a slowed sender
+    slow-rate: 60                  # recipients per minute and node of a slowed sender
     exempt-networks: []            # hosts that are never restricted automatically
     exempt-accounts: []            # the same for accounts
 

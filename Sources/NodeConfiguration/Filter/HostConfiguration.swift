@@ -41,7 +41,7 @@ package struct HostConfiguration: Sendable, Equatable {
                 .example("5000"))
             Setting(
                 "slow-rate", \.slowPerMinute, .count(1...60_000),
-                "messages per minute and node of a slowed sender")
+                "recipients per minute and node of a slowed sender")
             Setting(
                 "exempt-networks", list: \.exemptNetworks, .network,
                 "hosts that are never restricted automatically")
