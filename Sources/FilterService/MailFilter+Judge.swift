@@ -191,7 +191,8 @@ extension Assessment {
         let reason = recipient.reason.text + (unchecked.map { ", and \($0.check) gave no result" } ?? "")
         return QuarantineRecord(
             reason: harmful?.finding.evidence ?? reason, score: verdict.sheet.score,
-            subject: message.view.subject ?? "", author: message.view.field("from")?.text ?? "",
+            subject: message.view.displayText(of: "subject") ?? "",
+            author: message.view.displayText(of: "from") ?? "",
             findings: hard + others,
             isAdministratorOnly: harmful != nil || unchecked != nil || message.context.direction != .incoming)
     }

@@ -10,6 +10,14 @@ import Testing
 /// For each first word among those lines, the view must have exactly these lines. The word alone means none.
 @Suite("The view of a message")
 struct MessageViewTests {
+    @Test("a field with undeclared 8-bit text is displayed in the charset of the body")
+    func undeclared() {
+        let rest = " =?utf-8?q?=C3=A9?=\r\nContent-Type: text/plain; charset=windows-1251\r\n\r\ntext"
+        let view = MessageView(
+            MessageOctets(Array("Subject: ".utf8) + [0xD1, 0xF7, 0xE5, 0xF2] + Array(rest.utf8)))
+        #expect(view.displayText(of: "subject") == "Счет é")
+    }
+
     @Test(
         "the view is the same with LF, with CRLF and in small pieces",
         arguments: ["header", "html", "links", "parts"])

@@ -20,8 +20,8 @@ extension IntakeSession {
         }
         message.messageID = edit.messageID
         if policy.headerRules.recordsSubjects {
-            message.subject = edit.values(of: "Subject").first.map(Self.subject)
-            message.author = edit.values(of: "From").first.map(Self.subject)
+            message.subject = edit.values(of: "Subject").first.map { Self.text(of: $0, in: edit) }
+            message.author = edit.values(of: "From").first.map { Self.text(of: $0, in: edit) }
         }
         message.waivesTLS = edit.waivesTLS
         if let reply = headerRefusal(edit, transaction, isWhole: isWhole) {
@@ -44,13 +44,26 @@ extension IntakeSession {
     }
 
     private static let subjectOctetsLongest = 200
+    /// In a multipart message, the header of the first part is within so many octets of the body.
+    private static let charsetOctetsFarthest = 2048
 
-    private static func subject(_ value: [UInt8]) -> String {
+    private static func text(of value: [UInt8], in edit: HeaderEdit) -> String {
         var text = Array(value.prefix(4 * subjectOctetsLongest))
         if text.contains(where: { $0 == 0x3D || $0 >= 0x80 }) {
+            text = Charset.undeclared(text) { firstCharset(in: edit) }
             text = Charset.guess(EncodedWords.decoded(text) { Charset.decode($0, label: $1).utf8 })
         }
         return String(decoding: text.prefix(subjectOctetsLongest), as: UTF8.self)
+    }
+
+    private static func firstCharset(in edit: HeaderEdit) -> String? {
+        let mark = Array("charset=".utf8)
+        let pieces: [[UInt8]] = edit.values(of: "Content-Type") + [[0x0A]] + edit.body
+        let octets = Array(pieces.joined().prefix(charsetOctetsFarthest))
+        let text = Array(String(decoding: octets, as: UTF8.self).lowercased().utf8)
+        guard let start = text.indices.first(where: { text[$0...].starts(with: mark) }) else { return nil }
+        let label = text[(start + mark.count)...].drop { $0 == 0x22 }.prefix { $0 > 0x22 && $0 != 0x3B }
+        return String(decoding: label, as: UTF8.self)
     }
 
     /// The lines of the head that do not depend on the body.

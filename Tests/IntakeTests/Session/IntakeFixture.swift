@@ -46,6 +46,7 @@ final class IntakeFixture: Sendable {
         var bounces: (any BounceHandler)?
         var milters: (any MilterSource)?
         var holdsMessages = false
+        var recordsSubjects = false
         var pools: PoolChoice?
         var signer = DKIMSigner()
         var senderRewriting: SenderRewriting?
@@ -90,6 +91,7 @@ final class IntakeFixture: Sendable {
         var rules = HeaderRules(authenticationServiceIDs: [Self.host.name])
         rules.limits.sectionOctets = min(rules.limits.sectionOctets, wishes.chunkOctets)
         rules.controlField = wishes.pools?.header
+        rules.recordsSubjects = wishes.recordsSubjects
         return IntakePolicy(
             hostname: Self.host, postmaster: Self.postmaster,
             relay: RelayPolicy(Self.relay(wishes)), listeners: ["door": listener],
