@@ -141,6 +141,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         if accountAtProxy != nil { noteLoginAtProxy() }
         if let refusal = refusalOfClient() {
             flow.metrics.sessionsRefused[.policy].increment()
+            record(refusal: refusal, sender: nil)
             return .refuse(refusal)
         }
         switch flow.census.enter(facts.client, isTrusted: isTrusted, limits: policy.sessionLimits) {

@@ -5,6 +5,7 @@ import RoutingPolicy
 import SMTPProtocol
 import Synchronization
 import Telemetry
+import TestSupport
 import Testing
 
 @testable import Intake
@@ -124,6 +125,15 @@ struct GateTests {
                     Reply(
                         554, EnhancedStatus(5, 7, 1),
                         "Mail from 198.51.100.9 is blocked here; ask postmaster@example.test")))
+    }
+
+    @Test("a client that is refused at connect has an event, so that a search finds it")
+    func event() {
+        gate.think(of: GateOpinion(.refuse, .order))
+        let fixture = fixture(.slow)
+        fixture.guest(from: IntakeFixture.foreign).ask(.connection)
+        #expect(
+            fixture.events.lines.count { $0.contains(#""client":"198.51.100.9","reply":"554 5.7.1"#) } == 1)
     }
 
     @Test("a slow one waits for its greeting and for each transaction, and is served then")
