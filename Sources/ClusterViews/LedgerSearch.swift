@@ -43,14 +43,18 @@ struct LedgerSearch {
     mutating func run(
         refusals: [(number: Int, line: [UInt8])], timeLimit: Duration = timeLimit
     ) throws -> FoundMessages {
-        let end = ContinuousClock.now + timeLimit
+        let start = seams.clock()
+        // A range, so that a clock that is set back also ends the step.
+        let period = start..<start + timeLimit
         var (found, last, stop, count): ([(QueueID, EventRecord)], QueueID?, QueueID?, Int) = (
             [], nil, nil, 0
         )
         try seams.ledger(range.upperBound) { id, line in
             guard id >= range.lowerBound else { return false }
             count += 1
-            if id != last, let last, found.count >= FoundMessages.rowsMost || count >= 64 && .now > end {
+            if id != last, let last,
+                found.count >= FoundMessages.rowsMost || count >= 64 && !period.contains(seams.clock())
+            {
                 stop = last
                 return false
             }
@@ -79,9 +83,10 @@ struct LedgerSearch {
             EventLine.has(kind: "rejection", line)
             || !query.isRefused
                 && (EventLine.has(kind: "reception", line) || EventLine.has(kind: "filter", line))
-        guard isWanted, containsNeedle(line),
-            let event = try? JSONDecoder().decode(EventRecord.self, from: Data(line))
-        else { return nil }
+        guard isWanted else { return nil }
+        let isCopy = EventLine.isFromQuarantine(line)
+        guard isCopy || containsNeedle(line), var event = Self.record(line) else { return nil }
+        if isCopy { event.fields.merge(headerFields(ofOriginal: event)) { own, _ in own } }
         func matches(_ term: String?, _ names: String...) -> Bool {
             guard let term = term.map(Self.bare)?.lowercased() else { return true }
             return names.contains {
@@ -95,6 +100,18 @@ struct LedgerSearch {
                 query.text, "id", "from", "header_from", "to", "subject", "message_id", "client", "account",
                 "reply")
         return isMatch ? event : nil
+    }
+
+    /// Released mail is queued as a new message, whose event has nothing from the header.
+    private func headerFields(ofOriginal copy: EventRecord) -> [String: EventRecord.Value] {
+        guard let id = copy.fields["copy_of"].flatMap({ QueueID($0.description) }),
+            let original = (try? seams.store.ledger(id))?.first.flatMap({ Self.record($0.line) })
+        else { return [:] }
+        return original.fields.filter { ["subject", "header_from", "message_id"].contains($0.key) }
+    }
+
+    private static func record(_ line: some Sequence<UInt8>) -> EventRecord? {
+        try? JSONDecoder().decode(EventRecord.self, from: Data(line))
     }
 
     private mutating func containsNeedle(_ line: UnsafeRawBufferPointer) -> Bool {
@@ -119,9 +136,7 @@ struct LedgerSearch {
 
     /// The last few events. A message to thousands has as many.
     private func history(of id: QueueID) -> [EventRecord] {
-        ((try? seams.store.ledger(id)) ?? []).suffix(4).compactMap {
-            try? JSONDecoder().decode(EventRecord.self, from: Data($0.line))
-        }
+        ((try? seams.store.ledger(id)) ?? []).suffix(4).compactMap { Self.record($0.line) }
     }
 
     private static func row(_ event: EventRecord, key: QueueID, history: [EventRecord]) -> FoundMessages.Row {

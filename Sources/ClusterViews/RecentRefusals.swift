@@ -55,6 +55,8 @@ package final class RecentRefusals: EventSink {
 enum EventLine {
     /// Every line starts with `{"at":"2026-01-31T08:00:00.000+00:00","kind":"`.
     private static let (timeOffset, timeOctets, kindOffset) = (7, 29, 46)
+    /// In a reception, `reception","id":"` and 26 characters follow.
+    private static let idEnd = kindOffset + 17 + 26
 
     static func time(of line: [UInt8]) -> Moment? {
         Moment(String(decoding: line.dropFirst(timeOffset).prefix(timeOctets), as: UTF8.self))
@@ -64,6 +66,12 @@ enum EventLine {
         let end = kindOffset + kind.utf8CodeUnitCount
         return line.count > end && line[end] == 0x22
             && kind.withUTF8Buffer { line[kindOffset..<end].elementsEqual($0) }
+    }
+
+    /// In the reception of a message that the quarantine queued, the listener follows the id.
+    static func isFromQuarantine(_ line: UnsafeRawBufferPointer) -> Bool {
+        let mark: StaticString = #"","listener":"quarantine""#
+        return mark.withUTF8Buffer { line.dropFirst(idEnd).starts(with: $0) }
     }
 
     /// Up to the first quotation mark or bracket.

@@ -41,7 +41,7 @@ private final class Member: Sendable {
             kind, at: id.time, message: id,
             fields: [
                 ("from", .text("Anna\(second)@from.example")), ("to", .list(["bob@to.example"])),
-                ("subject", .text(subject)),
+                ("subject", .text(subject)), ("header_from", .text("Carla <carla\(second)@author.example>")),
             ])
         try await store.commit([.ledger(LedgerLine(id: id, at: id.time, line: event.encoded()))])
     }
@@ -100,7 +100,7 @@ struct ClusterViewsTests {
         arguments: [
             ("<anna1@FROM.example>", ["delivered"]), (#"say "yes""#, ["delivered"]), ("ПРИВЕТ", ["refused"]),
             ("no such user", ["refused"]), ("to.example", ["refused", "delivered"]), ("subject", []),
-            (Member.id(1).description, ["delivered"]),
+            (Member.id(1).description, ["delivered"]), ("carla2@author", ["refused"]),
         ])
     func search(text: String, states: [String]) async throws {
         let members = [Member(cluster), Member(cluster, 1)]
@@ -111,6 +111,21 @@ struct ClusterViewsTests {
         var query = MessageQuery()
         query.text = text
         #expect(await members[0].views.search(query).messages.map(\.state) == states)
+    }
+
+    @Test("mail released from quarantine is found by the subject and the author of its original")
+    func released() async throws {
+        let (member, copy) = (Member(cluster), Member.id(2))
+        try await member.record(.reception, 1, subject: "Invoice")
+        let event = Event(
+            .reception, at: copy.time, message: copy,
+            fields: [("listener", .text("quarantine")), ("copy_of", .text(Member.id(1).description))])
+        try await member.store.commit([.ledger(LedgerLine(id: copy, at: copy.time, line: event.encoded()))])
+        var query = MessageQuery()
+        (query.subject, query.sender) = ("invoice", "carla1@")
+        #expect(await member.views.search(query).messages.map(\.subject) == ["Invoice", "Invoice"])
+        query.subject = "other"
+        #expect(await member.views.search(query).messages.isEmpty)
     }
 
     @Test("the pages of a search list each message of each member once, newest first")
