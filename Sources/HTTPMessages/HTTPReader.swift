@@ -19,6 +19,9 @@ package struct HTTPHead: Sendable, Equatable {
     /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
     package var forwardedFor: Substring? { fields["x-forwarded-for"]?.split { $0 == "," || $0 == " " }.last }
 
+    /// RFC 9110 §10.1.1: the client waits for `HTTPReply.continueOctets` before it sends the body.
+    package var expectsContinue: Bool { fields["expect"]?.lowercased() == "100-continue" }
+
     package func cookie(_ name: String) -> String? {
         fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(name + "=") }.map {
             String($0.dropFirst(name.count + 1))

@@ -7,6 +7,8 @@ package struct HTTPReply: Sendable, Equatable {
         500: "Internal Server Error", 503: "Service Unavailable",
     ]
 
+    package static let continueOctets = Array("HTTP/1.1 100 Continue\r\n\r\n".utf8)
+
     package var status: Int
     /// Whole lines without CRLF. They must not contain text from a request.
     package var fields: [String]

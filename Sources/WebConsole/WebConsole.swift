@@ -67,29 +67,46 @@ package final class WebConsole: Sendable {
             var reply: HTTPReply
             var hasBody = true
             do {
-                guard var (head, body) = try await Self.request(from: stream, &reader) else { return }
+                guard var (head, body) = try await request(from: stream, &reader) else { return }
                 if head.method == "HEAD" { (head.method, body, hasBody) = ("GET", [], false) }
                 reply = await answer(
                     WebRequest(head, body: body, facts: stream.facts, settings), lane: stream.lane)
                 isLast = head.isLast || stream.isDraining
             } catch { (reply, isLast) = (Self.problem(error.status, error.description), true) }
-            reply.fields += Self.securityFields
+            reply.fields += Self.securityFields + [Self.dateField(clock())]
+            // RFC 9110 §15.5.2. Browsers do not know this scheme, so they show no dialog of their own.
+            if reply.status == 401 { reply.fields.append(#"WWW-Authenticate: Cookie realm="chappe""#) }
             await stream.write(reply.octets(isLast: isLast, withBody: hasBody), timeout: Self.timeout)
         }
     }
 
-    private static func request(
+    /// RFC 9110 §5.6.7: the date of mail, but with two digits for the day, and GMT.
+    private static func dateField(_ now: Timestamp) -> String {
+        var date: [UInt8] = []
+        now.appendMailDate(to: &date)
+        let words = String(decoding: date, as: UTF8.self).split(separator: " ").dropLast()
+        return "Date: \(words.map { $0.count == 1 ? "0\($0)" : String($0) }.joined(separator: " ")) GMT"
+    }
+
+    private func request(
         from stream: any ClientStream, _ reader: inout HTTPReader
     ) async throws(RequestError) -> (HTTPHead, [UInt8])? {
-        let end = ContinuousClock.now + timeout
+        let start = clock()
         var head: HTTPHead?
-        while .now < end {
-            if head == nil { head = try reader.head() }
+        while true {  // ends: with the connection or the timeout
+            if head == nil {
+                head = try reader.head()
+                if head?.expectsContinue == true {
+                    await stream.write(HTTPReply.continueOctets, timeout: Self.timeout)
+                }
+            }
             if let head, let body = try reader.body() { return (head, body) }
-            guard let octets = await stream.read(timeout: end - .now, isIdle: reader.isIdle) else { break }
+            let left = min(start + Self.timeout - clock(), Self.timeout)
+            guard left > .zero, let octets = await stream.read(timeout: left, isIdle: reader.isIdle) else {
+                return nil
+            }
             reader.take(octets)
         }
-        return nil
     }
 }
 

@@ -31,6 +31,38 @@ struct WebConsoleTests {
         #expect(answers.allSatisfy { $0.contains("Content-Security-Policy: default-src 'none'; ") })
     }
 
+    @Test("an answer has a date, and a 401 names a scheme for which browsers show no dialog")
+    func standardFields() async {
+        web.clock.advance(by: Timestamp(seconds: 4_102_444_805) - web.clock.now)
+        let (page, refusal) = await (web.send("/"), web.send("/session"))
+        #expect(page.contains("\r\nDate: Fri, 01 Jan 2100 00:00:05 GMT\r\n") && !page.contains("WWW-"))
+        #expect(refusal.contains("\r\nWWW-Authenticate: Cookie realm=\"chappe\"\r\n"))
+    }
+
+    @Test("HEAD gets the header of GET and no body")
+    func head() async {
+        let (head, whole) = await (web.send(raw: "HEAD / HTTP/1.1\r\n\r\n"), web.send("/"))
+        #expect(head.status == 200 && head.hasSuffix("\r\n\r\n") && whole.hasPrefix(head + "<!doctype"))
+    }
+
+    @Test("a client that waits for 100 Continue gets it, unless its body is too large")
+    func expectation() async {
+        let head = "POST /login HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: "
+        #expect(await web.send(raw: head + "2\r\n\r\n") == "HTTP/1.1 100 Continue\r\n\r\n")
+        #expect(await web.send(raw: head + "\(AdminAPI.requestOctets + 1)\r\n\r\n").status == 413)
+    }
+
+    @Test("the node stops reading a request that takes too long")
+    func timeout() async {
+        let reads = Counter()
+        await web.console.serve(
+            ScriptedStream("GET / HT", from: "192.0.2.1") {
+                reads.value.add(1, ordering: .relaxed)
+                web.clock.advance(by: WebConsole.timeout)
+            })
+        #expect(reads.value.load(ordering: .relaxed) == 1)
+    }
+
     @Test(
         "each role reaches its own routes and no others",
         arguments: [
