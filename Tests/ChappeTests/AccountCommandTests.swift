@@ -112,6 +112,21 @@ struct AccountCommandTests {
         }
     }
 
+    @Test("--no-sender makes an account without senders, which a new password leaves so")
+    func noSender() async throws {
+        try await AdminHarness.inDirectory { directory throws in
+            #expect(try add(directory, ["vera", "--no-sender"], password: "one").outcome == .ok)
+            #expect(try add(directory, ["vera"], password: "two").outcome == .ok)
+            #expect(
+                try AccountFileOptions.parse(["--file", "\(directory)/accounts"]).load().map(\.senders) == [
+                    []
+                ])
+            #expect(
+                try CommandRun.here(["account", "add", "vera", "--no-sender", "--sender", "*"]).outcome
+                    == .usage)
+        }
+    }
+
     @Test("senders that can be none are a mistake of usage", arguments: ["", "a b", "a@", "a,b@example.org"])
     func senders(_ sender: String) throws {
         #expect(try CommandRun.here(["account", "add", "alice", "--sender", sender]).outcome == .usage)

@@ -27,10 +27,13 @@ struct AccountAddCommand: ScreenCommand {
         help:
             """
             Allowed sender: user@example.org, @example.org (the domain), .example.org (its subdomains) or * \
-            (any). May be repeated. Required for a new account; replaces the list of an existing one.
+            (any). May be repeated. Replaces the list of an existing account. A new one needs this or --no-sender.
             """
     )
     var senders: [String] = []
+
+    @Flag(name: .long, help: "Allow no sender address, for an account that only logs in to the web page.")
+    var noSender = false
 
     @Option(name: .long, help: "Number of PBKDF2 iterations for hashing the password.")
     var iterations = ScramVerifier.iterationsDefault
@@ -40,6 +43,9 @@ struct AccountAddCommand: ScreenCommand {
             throw ValidationError(
                 "--iterations must be from \(ScramVerifier.iterationsLeast) to \(ScramVerifier.iterationsMost)"
             )
+        }
+        guard !noSender || senders.isEmpty else {
+            throw ValidationError("use either --sender or --no-sender")
         }
         for sender in senders where sender.hasPrefix("*@") {
             let meant = sender == "*@*" ? "'*'" : sender.dropFirst()
@@ -59,11 +65,11 @@ struct AccountAddCommand: ScreenCommand {
         let prepared = try AccountFileOptions.name(name)
         var accounts = access(file.path, F_OK) == 0 ? try file.load() : []
         let old = accounts.firstIndex { $0.name == prepared }
-        let kept = senders.isEmpty ? old.map { accounts[$0].senders } ?? [] : senders
-        guard !kept.isEmpty else {
+        guard let kept = senders.isEmpty && !noSender ? old.map({ accounts[$0].senders }) : senders else {
             let address = prepared.text.contains("@") ? prepared.text : "\(prepared.text)@…"
             throw Complaint(
-                "\(prepared.text) needs an allowed sender: add --sender \(address), or --sender '*'", .usage)
+                "\(prepared.text) needs an allowed sender: add --sender \(address), --sender '*', or --no-sender",
+                .usage)
         }
         guard let secret = OpaqueString(try password()) else {
             throw Complaint(
