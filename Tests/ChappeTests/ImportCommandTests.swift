@@ -77,6 +77,16 @@ final class ImportCommandTests {
         #expect(run.outcome == .ok && run.output.contains("hostname: old.example.org"))
     }
 
+    @Test("of the gateway's directory, only the settings and own scores are read")
+    func gateway() throws {
+        #expect(try CommandRun.here(["import", "pmg", folder]).errors.contains("has no pmg.conf"))
+        try write("pmg.conf", "section: spamquar\n\tlifetime 30")
+        try write("custom.cf", "score SPF_FAIL 2")
+        let run = try CommandRun.here(["import", "pmg", folder])
+        #expect(run.output.contains("retention: 30d") && run.output.contains("spf.fail: 2"))
+        #expect(!run.errors.contains("main.cf"))
+    }
+
     @Test("a failed import leaves no password behind")
     func cleansUp() throws {
         try write("main.cf", Self.main + "\nsmtp_helo_name = ${")

@@ -67,6 +67,7 @@ struct RspamdImportTests {
         file(
             "actions.conf", "add_header = 8; greylist = null",
             gives: "greylist: off quarantine: off reject: 12.75 tag: 6.8"),
+        file("actions.conf", "# nothing", gives: "quarantine: off reject: 12.75 tag: 5.1"),
         file("actions.conf", "reject = 30", ["override.d/actions.conf": "reject = 20"], gives: "reject: 17 "),
         file(
             "actions.conf", "rewrite_subject = 10",
@@ -140,6 +141,12 @@ struct RspamdImportTests {
         let text = everything(try rspamd(sample.files))
         #expect(text.contains(sample.expected), "\(text)")
     }
+
+    @Test("virus scanners and the default greylisting become steps")
+    func steps() throws {
+        let steps = try rspamd(["local.d/antivirus.conf": ""]).steps.joined()
+        #expect(steps.contains("no virus scanner") && steps.contains("greylist: 3.4"))
+    }
 }
 
 @Suite("Import: SpamAssassin and Proxmox Mail Gateway")
@@ -149,6 +156,8 @@ struct SpamAssassinImportTests {
         Case(
             "required_score 4\nrequired_hits 6.5",
             gives: "not-taken 1 required_score: it is overridden at local.cf:2"),
+        Case("# nothing", gives: "quarantine: off reject: off tag: 5"),
+        Case("score FSL_HELO_BARE_IP_1 2", gives: "helo.address: 2"),
         Case("required_score nan", gives: "not-taken 1"),
         Case("score SPF_FAIL 0 1 2 3", gives: "findings: spf.fail: 3"),
         Case("score SPF_FAIL (1)", gives: "it is relative"),
@@ -234,6 +243,14 @@ struct SpamAssassinImportTests {
     func convertsGateway(_ sample: Case) throws {
         let text = everything(try PMGImport.result(of: [SourceFile(sample.input, path: "input.cf")]))
         #expect(text.contains(sample.expected), "\(text)")
+    }
+
+    @Test(
+        "the gateway's ClamAV is on by default, and then needs a step",
+        arguments: ["", "clamav 1", "clamav 0"])
+    func clamAV(line: String) throws {
+        let result = try PMGImport.result(of: [SourceFile("section: admin\n\t" + line, path: "pmg.conf")])
+        #expect(result.steps.contains { $0.contains("filter.viruses.engines") } == (line != "clamav 0"))
     }
 
     @Test("a long list becomes several commands, which are comments at the end of the YAML")

@@ -84,7 +84,7 @@ final class FilterDraft {
         }
     }
 
-    /// `defaults` are the other filter's thresholds. They replace ours if the input sets any threshold.
+    /// `defaults` are the other filter's thresholds. They apply where the input sets none.
     func result(
         symbols: [String: String], defaults: [String: Double] = [:]
     ) throws(ImportError) -> ImportResult {
@@ -95,14 +95,20 @@ final class FilterDraft {
                 "the input has more than \(ImportLimits.filterSettings) settings and list entries; put long lists into `filter.lists.local`"
             )
         }
-        if values.keys.contains(where: { $0[0] == "thresholds" }) {
+        if !defaults.isEmpty || values.keys.contains(where: { $0[0] == "thresholds" }) {
+            var kept: [String] = []
             for action in ["tag", "quarantine", "reject"]
             where values[["thresholds", "incoming", action]] == nil {
                 let text = defaults[action].map(text(ofPoints:)) ?? "off"
                 values[["thresholds", "incoming", action]] = (text, nil)
-                steps.append(
-                    "The input does not set the threshold `\(action)`. It is \(text), as in \(product). Check it."
-                )
+                kept.append("`\(action): \(text)`")
+            }
+            if !kept.isEmpty {
+                let source =
+                    defaults.isEmpty
+                    ? "No imported rule sets these thresholds"
+                    : "These thresholds are the defaults of \(product)"
+                steps.append("\(source): \(kept.joined(separator: ", ")). Check them.")
             }
         } else {
             steps.append(

@@ -1,4 +1,6 @@
 /// The findings that test the same as a symbol of another filter.
+///
+/// The names are those of rspamd 3.4 and SpamAssassin 4.0. RCVD_IN_BRBL_LASTEXT exists only where a site has added it.
 enum KnownSymbols {
     /// The shipped DNS lists that are off by default.
     static let listsOff = ["barracuda", "blocklist-de", "dnswl", "ebl", "spamcop", "validity"]
@@ -62,7 +64,7 @@ enum KnownSymbols {
         "RCVD_IN_DNSWL_MED": "list.dnswl.medium", "RCVD_IN_DNSWL_HI": "list.dnswl.high",
         "RDNS_NONE": "host.no-reverse-name", "RDNS_DYNAMIC": "host.dynamic",
         "HELO_DYNAMIC_IPADDR": "helo.dynamic", "HELO_NO_DOMAIN": "helo.no-dot",
-        "HELO_LOCALHOST": "helo.localhost", "RCVD_NUMERIC_HELO": "helo.address",
+        "HELO_LOCALHOST": "helo.localhost", "FSL_HELO_BARE_IP_1": "helo.address",
         "NO_DNS_FOR_FROM": "sender.no-mail-host",
         "MISSING_DATE": "date.missing", "INVALID_DATE": "date.malformed",
         "INVALID_DATE_TZ_ABSURD": "date.impossible-zone", "DATE_IN_FUTURE_12_24": "date.future",

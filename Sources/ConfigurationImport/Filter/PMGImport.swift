@@ -10,6 +10,7 @@ package struct PMGImport {
         let run = PMGImport()
         var spamAssassin = SpamAssassinImport(run.draft, isGateway: true)
         var rules: [PMGRule] = []
+        var scanners = ["admin.clamav": true]
         for file in files {
             let lines =
                 try file.text().lines.lazy.map { (text: $0.text.trimmed, place: file.place($0.number)) }
@@ -22,7 +23,7 @@ package struct PMGImport {
             }
             let first = lines.first?.text ?? ""
             if first.hasPrefix("section:") {
-                run.settings(lines)
+                run.settings(lines, scanners: &scanners)
             } else if first.hasPrefix("RULE ") || first.hasPrefix("Found RULE ") {
                 rules += PMGRule.all(in: lines)
             } else if file.path.hasSuffix(".cf") || lines.isEmpty {
@@ -40,12 +41,26 @@ package struct PMGImport {
                 ? "Thresholds and lists are in the rule database. Save the output of `pmgdb dump`, and add that file."
                 : "The users' own lists and the mail proxy's welcomelist are not in the dump. Add them with `chappe allow add` and `chappe block add`."
         )
+        if !files.contains(where: { $0.path.hasSuffix(".cf") }) {
+            run.draft.steps.append(
+                "Own scores are in custom.cf and pmg-scores.cf. If the gateway has them, add its directory /etc/mail/spamassassin."
+            )
+        }
+        if scanners["admin.clamav"] == true {
+            run.draft.steps.append(
+                "The gateway scans with ClamAV, but this result has no virus scanner. Install clamav-daemon, and add `clamav: {servers: [/run/clamav/clamd.ctl]}` to `filter.viruses.engines`."
+            )
+        }
+        if scanners["admin.avast"] == true || scanners["admin.custom_check"] == true {
+            run.draft.steps.append(
+                "Chappe cannot call Avast or a check script. Use clamd, an ICAP server or a milter instead.")
+        }
         return try run.draft.result(symbols: KnownSymbols.spamAssassin)
     }
 
     typealias Line = (text: String, place: Place)
 
-    private func settings(_ lines: [Line]) {
+    private func settings(_ lines: [Line], scanners: inout [String: Bool]) {
         var section = ""
         var withoutLists: FilterDraft.Origin?
         for (text, place) in lines {
@@ -61,6 +76,10 @@ package struct PMGImport {
             case "spam.rbl_checks" where value == "0": withoutLists = origin
             case "spam.rbl_checks" where value == "1":
                 draft.report(origin, .taken, "DNS lists are on by default")
+            case "admin.clamav", "admin.avast", "admin.custom_check":
+                scanners[origin.name] = value.flag ?? true
+                draft.leave(origin, "scanners are not imported; see runbooks/filter-viruses.md")
+            case _ where section == "clamav": draft.leave(origin, "set ClamAV's own options in clamd.conf")
             case "spam.use_bayes": draft.leave(origin, FilterDraft.bayesReason)
             case "spam.clamav_heuristic_score":
                 guard let points = value.points else {

@@ -34,10 +34,19 @@ package struct RspamdImport {
             }
         }
         run.actions = run.thresholds(general, for: nil)
+        if !run.actions.keys.contains("greylist") {
+            run.draft.steps.append(
+                "By default, rspamd greylists from 4 points if it has Redis. For the same, set `filter.thresholds.incoming.greylist: \(run.draft.text(ofPoints: 4))`."
+            )
+        }
         run.dnsLists(settings["rbl"] ?? [])
         for rule in Rule.all(in: settings["settings"] ?? [], depth: 1) { run.recipientRule(rule) }
         for rule in Rule.all(in: settings["multimap"] ?? [], depth: 1) { run.multimap(rule) }
         run.whitelists(settings["whitelist"] ?? [], shipped: files[""] ?? [])
+        if paths.contains(where: { $0.fileName == "antivirus.conf" }) {
+            run.draft.steps.append(
+                "This result has no virus scanner. Add those of antivirus.conf to `filter.viruses.engines`.")
+        }
         let used = Set(run.maps)
         for path in files[""] ?? [] where !used.contains(path) {
             run.draft.leave(.init(Place(file: path), "the whole file"), reason(forFile: path.fileName))

@@ -30,6 +30,9 @@ package struct SpamAssassinImport {
         var run = SpamAssassinImport(FilterDraft("SpamAssassin"))
         for file in files { try run.read(file) }
         run.finish()
+        run.draft.steps.append(
+            "SpamAssassin only tags. If amavis, a milter or the mail server refused mail by its score, add that threshold as `reject`."
+        )
         return try run.draft.result(symbols: KnownSymbols.spamAssassin, defaults: ["tag": 5])
     }
 

@@ -79,14 +79,27 @@ struct ImportPMGCommand: ScreenCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "pmg.conf, the output of `pmgdb dump`, custom.cf and pmg-scores.cf.", valueName: "file"))
-    var files: [String]
+            "The output of `pmgdb dump`, and pmg.conf, custom.cf and pmg-scores.cf or their directories.",
+            valueName: "path"))
+    var paths: [String]
 
     func perform(on screen: Screen) throws -> Outcome {
         try ImportPage.reporting {
-            let result = try PMGImport.result(of: files.map(SourceFile.named))
+            let result = try PMGImport.result(of: paths.flatMap(Self.files))
             return try ImportPage(result).tell(form, onlyCommands: options.commands, on: screen)
         }
+    }
+
+    /// The gateway's directories also contain keys, passwords and generated files, which the import must not read.
+    private static func files(at path: String) throws -> [SourceFile] {
+        guard let all = try FilterFiles.inside(path) else { return [try SourceFile.named(path)] }
+        let files = ["pmg.conf", "custom.cf", "pmg-scores.cf"].map { "\(path)/\($0)" }.filter {
+            all.contains($0)
+        }
+        guard !files.isEmpty else {
+            throw Obstacle("\(path) has no pmg.conf, custom.cf or pmg-scores.cf; name the files")
+        }
+        return try files.map { try SourceFile.regular($0) }
     }
 }
 
