@@ -10,6 +10,8 @@ package struct EditableMessage: Sendable {
         package var value: [UInt8]
         /// The node's own Received field. As in Postfix and Sendmail, milters do not see it.
         package var isHidden = false
+        /// The current milter has added or changed it.
+        var isNew = false
 
         package var octets: [UInt8] { name + [0x3A] + value + [0x0D, 0x0A] }
     }
@@ -17,6 +19,8 @@ package struct EditableMessage: Sendable {
     /// The header section must fit the first piece in the store.
     package static let headerOctetsLongest = 300 * 1024
     package static let recipientsAddedMost = 1000
+    /// A name cannot be folded, and must leave room in its line for the start of the value.
+    static let nameOctetsLongest = 900
 
     package private(set) var fields: [Field]
     package private(set) var body: MessageOctets
@@ -81,6 +85,10 @@ package struct EditableMessage: Sendable {
     }
 
     package mutating func finishChanges() {
+        let folding = LineFolding(fields.filter(\.isNew))
+        for index in fields.indices where fields[index].isNew {
+            (fields[index].value, fields[index].isNew) = (folding.folded(fields[index]), false)
+        }
         guard let octets = partialBody.take() else { return }
         var lines = Self.withCRLF(octets[...], folding: false)
         if !lines.isEmpty, lines.last != 0x0A { lines += [0x0D, 0x0A] }
@@ -116,13 +124,13 @@ package struct EditableMessage: Sendable {
     private static func field(
         _ texts: [ArraySlice<UInt8>], _ options: MilterOptions
     ) throws(NeighbourFailure) -> Field {
-        guard texts.count == 2, !texts[0].isEmpty,
+        guard texts.count == 2, (1...nameOctetsLongest).contains(texts[0].count),
             texts[0].allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != 0x3A })
         else {
             throw NeighbourFailure("it sent a malformed header field")
         }
         let space: [UInt8] = options.flags.contains(.leadingSpace) ? [] : [0x20]
-        return Field(name: Array(texts[0]), value: space + withCRLF(texts[1], folding: true))
+        return Field(name: Array(texts[0]), value: space + withCRLF(texts[1], folding: true), isNew: true)
     }
 
     /// A bare CR or LF would let a milter's text, which may quote the sender, end the header or the message.

@@ -33,9 +33,6 @@ package struct MilterCollector: Sendable {
 
     package init(octetsMost: Int) { self.octetsMost = octetsMost }
 
-    /// No message is under way.
-    package var isIdle: Bool { message.sender == nil }
-
     package mutating func handle(_ packet: MilterPacket) throws(NeighbourFailure) -> Step {
         guard let command = packet.command else { throw NeighbourFailure("it sent an unknown command") }
         func text(_ index: Int) -> String? { packet.texts().dropFirst(index).first.map(Self.text) }

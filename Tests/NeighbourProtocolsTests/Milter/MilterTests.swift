@@ -85,6 +85,29 @@ struct EditableMessageTests {
         #expect(text.replacing("\r\n", with: ",") == expected)
     }
 
+    /// In a field, `~` stands for 600 octets without a blank.
+    @Test(
+        "are folded at 998 octets, but only where the milter's signature allows it",
+        arguments: [
+            (["B|" + String(repeating: "x", count: 995)], [998]),
+            (["B|" + String(repeating: "x", count: 996)], [998, 2]),
+            (["B|~ ~\n\t~  ~"], [603, 601, 601, 602]),
+            (["B|~~"], [998, 206]),
+            (["B|" + String(repeating: "é", count: 600)], [997, 207]),
+            (["DKIM-Signature|h=a; b=~~"], [998, 226]),
+            (["DKIM-Signature|z=~; y=~; b=xx"], [1226, 3]),
+            (["DKIM-Signature|c=relaxed; z=~; y=~; b=x"], [630, 608]),
+            (["B|~ ~", "DKIM-Signature|h=a : B"], [1204, 23]),
+            (["B|~ ~~ x", "DKIM-Signature|c=relaxed; h=b"], [603, 1201, 2, 30]),
+            (["ARC-Seal|z=~~ y=1"], [1212, 4]),
+            (["ARC-Message-Signature|c=relaxed; b=~~"], [33, 1203]),
+        ])
+    func folding(added: [String], lengths: [Int]) throws {
+        let texts = added.map { "h" + $0.replacing("~", with: String(repeating: "x", count: 600)) + "|" }
+        let lines = try edited(texts).fields.dropFirst(4).flatMap(\.octets).split(separator: 0x0A)
+        #expect(lines.map { $0.count - 1 } == lengths)
+    }
+
     @Test("give a new body proper line ends")
     func body() throws {
         #expect(try edited(["ba\r", "b\nb\n.\rc"]).newBody == Array("a\r\nb\r\n.\r\nc\r\n".utf8))
@@ -106,6 +129,7 @@ struct EditableMessageTests {
 
     private static let faults = [
         ["hA B|x|"], ["hA|"], ["+<>|"], ["+<a\r\nb@c.test>|"], ["e<a@b> SIZE=1|"], ["O"],
+        ["h" + String(repeating: "B", count: EditableMessage.nameOctetsLongest + 1) + "|x|"],
         ["b123456", "b78901"],
         Array(repeating: "+<a@b.test>|", count: EditableMessage.recipientsAddedMost + 1),
         ["hB|" + String(repeating: "x", count: EditableMessage.headerOctetsLongest) + "|"],
