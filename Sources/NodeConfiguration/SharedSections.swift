@@ -8,9 +8,12 @@ package struct SharedSections {
     /// Their order is that of the digests on the wire: new ones are added at the end, and none is ever removed.
     package static let names = [
         "authentication", "relay", "routes", "aliases", "listeners", "tls", "limits", "gate", "credentials",
-        "delivery", "dns", "queue", "events", "shutdown", "further settings", "DKIM keys",
+        "delivery", "dns", "queue", "events", "shutdown", "further settings", "DKIM keys", "milters",
     ]
     private static let (restPlace, keysPlace) = (14, 15)
+    /// Later digests are sent only up to the last section that is there. So the list stays equal to that of an
+    /// older member with the same configuration.
+    package static let alwaysSent = 16
 
     /// These decide who may send and where mail goes, so `status` warns if they differ. The others may follow from the
     /// machine's size; `doctor` names them.
@@ -25,12 +28,11 @@ package struct SharedSections {
 
     let paths: PathReader
 
-    /// One for each name, 0 for a section that is not there.
+    /// In the order of the names, 0 for a section that is not there.
     func digests(of root: Node?) -> [UInt32] {
         var digests = [UInt32](repeating: 0, count: Self.names.count)
-        guard let settings = root?.mapping else { return digests }
         var rest: [(name: String, value: Node)] = []
-        for (key, value) in settings {
+        for (key, value) in root?.mapping ?? [:] {
             guard let name = key.string, !Self.own.contains(name) else { continue }
             if let place = Self.names.firstIndex(of: name) {
                 digests[place] = digest(of: [(name, value)])
@@ -39,7 +41,18 @@ package struct SharedSections {
             }
         }
         if !rest.isEmpty { digests[Self.restPlace] = digest(of: rest) }
+        while digests.count > Self.alwaysSent, digests.last == 0 { digests.removeLast() }
         return digests
+    }
+
+    /// The sections in which two members differ. Version 0.1.0 reports none.
+    package static func differences(_ first: [UInt32], _ second: [UInt32]) -> [Int] {
+        guard min(first.count, second.count) >= alwaysSent else {
+            return zip(first, second).enumerated().filter { $1.0 != $1.1 }.map(\.offset)
+        }
+        return (0..<max(first.count, second.count)).filter {
+            (first.dropFirst($0).first ?? 0) != (second.dropFirst($0).first ?? 0)
+        }
     }
 
     /// Adds the public parts of the keys that sign. They are in a directory, and in no setting.
@@ -77,10 +90,11 @@ package struct SharedSections {
             SharedDigest.add("l", "\(sequence.count)", to: &digest)
             for each in sequence { add(each, at: path, to: &digest) }
         case .mapping(let mapping):
-            let settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
+            var settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
                 // Nothing that is derived from a password may leave the machine.
                 .filter { !Self.own.contains("\(path).\($0.name)") && $0.name != "password-file" }
-                .sorted { $0.name < $1.name }
+            // Milters run in the order of the file.
+            if path != "milters" { settings.sort { $0.name < $1.name } }
             SharedDigest.add("m", "\(settings.count)", to: &digest)
             for (name, value) in settings {
                 SharedDigest.add("k", name, to: &digest)

@@ -79,12 +79,22 @@ struct SharedSectionsTests {
                 what: "relay networks", first: listener,
                 second: listener + "relay: {networks: [10.0.0.0/8]}\n",
                 differ: ["relay"]),
+            Case(
+                what: "a milter", first: listener, second: listener + "milters: {a: {address: /a}}\n",
+                differ: ["milters"]),
+            Case(
+                what: "the order of milters",
+                first: listener + "milters: {a: {address: /a}, b: {address: /b}}\n",
+                second: listener + "milters: {b: {address: /b}, a: {address: /a}}\n", differ: ["milters"]),
         ])
     func compares(_ sample: Case) throws {
         let first = try digests(sample.first, accounts: "anna SCRAM\nbob SCRAM\n")
         let second = try digests(sample.second, accounts: sample.accounts)
-        #expect(first.count == SharedSections.names.count)
-        let differ = SharedSections.names.indices.filter { first[$0] != second[$0] }
+        #expect(first.count == (sample.first.contains("milters") ? SharedSections.names.count : 16))
+        let differ = SharedSections.differences(first, second)
+        #expect(
+            differ == SharedSections.differences(second, first)
+                && SharedSections.differences([], second) == [])
         #expect(differ.map { SharedSections.names[$0] } == sample.differ)
     }
 

@@ -115,41 +115,53 @@ extension ClusterService {
                 ? .init(.ok, "no member has sent invalid data")
                 : .init(
                     .degraded,
-                    "\(strange) frames or facts were refused as malformed or not authentic",
+                    "\(strange) \(strange == 1 ? "frame or fact was" : "frames or facts were") refused as malformed or not authentic",
                     advice: "the `cluster` events in the event log name the senders"))
         if refusals.otherVersion > 0 {
             findings.append(
                 .init(
-                    .degraded, "\(refusals.otherVersion) frames of another version were not understood",
+                    .degraded,
+                    "\(refusals.otherVersion) \(refusals.otherVersion == 1 ? "frame of another version was" : "frames of another version were") not understood",
                     advice: "compare the versions in `chappe members`"))
         }
         if refusals.overflow > 0 {
             findings.append(
                 .init(
-                    .degraded, "\(refusals.overflow) frames were dropped: a member sent more than its limit",
+                    .degraded,
+                    "\(refusals.overflow) \(refusals.overflow == 1 ? "frame was" : "frames were") dropped: a member sent more than its limit",
                     advice: "check `chappe members` and each member's network traffic"))
         }
         let statistics = member.driver.transport.statistics
-        let strangers = statistics.strangers
-        if strangers > 0 {
+        findings += Self.strangerFindings(
+            atLinks: Int(clamping: statistics.strangers),
+            atJoinPort: Int(clamping: statistics.joinPortStrangers))
+        if let joinPort = member.joinPort {
+            findings.append(.init(.ok, "the join port for new nodes is open until \(Moment(joinPort.until))"))
+        }
+        return findings
+    }
+
+    static func strangerFindings(atLinks: Int, atJoinPort: Int) -> [Checkup.Finding] {
+        var findings: [Checkup.Finding] = []
+        if atLinks > 0 {
             findings.append(
                 .init(
-                    .ok, "\(strangers) connections with keys that are not admitted were refused",
+                    .ok,
+                    atLinks == 1
+                        ? "1 connection with a key that is not admitted was refused"
+                        : "\(atLinks) connections with keys that are not admitted were refused",
                     advice:
                         "a few are normal while members join or start. More can mean an evicted member or an intruder: check which hosts can reach the cluster's ports"
                 ))
         }
-        if statistics.joinPortStrangers > 0 {
+        if atJoinPort > 0 {
             findings.append(
                 .init(
                     .ok,
-                    "\(statistics.joinPortStrangers) connections to the join port did not know this node's key",
+                    "\(atJoinPort) \(atJoinPort == 1 ? "connection" : "connections") to the join port did not know this node's key",
                     advice:
                         "possible causes: a token for another member, a token from before a key rotation, or a port scan"
                 ))
-        }
-        if let joinPort = member.joinPort {
-            findings.append(.init(.ok, "the join port for new nodes is open until \(Moment(joinPort.until))"))
         }
         return findings
     }

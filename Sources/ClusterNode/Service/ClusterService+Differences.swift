@@ -5,18 +5,17 @@ import NodeConfiguration
 
 /// Members that are set up differently: a client would be accepted by one of them and refused by another.
 extension ClusterService {
-    /// The configuration sections that differ from this node's, and on which members. Version 0.1.0 reports
-    /// no sections.
+    /// The configuration sections that differ from this node's, and on which members.
     func differences(_ loads: [NodeID: MemberLoad]) -> [(section: Int, members: [String])] {
         guard let member else { return [] }
         let own = hostLoad.sections
-        return own.indices.compactMap { section in
-            let others = loads.filter { node, load in
-                node != member.me && member.book.isMember(node) && section < load.sections.count
-                    && load.sections[section] != own[section]
+        var members: [Int: [String]] = [:]
+        for (node, load) in loads where node != member.me && member.book.isMember(node) {
+            for section in SharedSections.differences(own, load.sections) {
+                members[section, default: []].append(name(of: node))
             }
-            return others.isEmpty ? nil : (section, others.keys.map(name).sorted())
         }
+        return members.sorted { $0.key < $1.key }.map { ($0.key, $0.value.sorted()) }
     }
 
     func differenceProblem(_ loads: [NodeID: MemberLoad]) -> NodeStatus.Problem? {
