@@ -3,6 +3,7 @@ import FilterService
 import FilterValues
 import MailValues
 import MessageFormat
+import NIOCore
 import NeighbourProtocols
 import NodeConfiguration
 import Testing
@@ -69,6 +70,10 @@ struct FilterServerTests {
                 "POST /learnham HTTP/1.1\r\nOrigin: null\r\nPassword: sesame\r\n" + length + message,
                 "web pages"
             ),
+            (
+                "CHECK RSPAMC/1.3\r\n" + length + message,
+                "RSPAMD/1.3 0 EX_OK\r\nMetric: default; True; 50.0 / 50.0 / 0.0\r\nAction: reject\r\nSymbol: test.envelope(50.0)"
+            ),
             ("POST /learnham HTTP/1.1\r\nPassword: other\r\n" + length + message, "the password is wrong"),
         ])
     func http(request: String, expected: String) async throws {
@@ -107,6 +112,13 @@ struct FilterServerTests {
         #expect(
             try await answer(.spamd, Array("PING SPAMC/1.5\r\n\r\n".utf8), serve: "clients: [192.0.2.1]")
                 .isEmpty)
+    }
+
+    @Test("has a handler that pauses its listener after a failed accept")
+    func acceptBackoff() async throws {
+        let listener = try await PeerSocket.accept(at: Loopback().descriptor) { _ in }
+        defer { listener.close(promise: nil) }
+        try await listener.pipeline.containsHandler(type: AcceptBackoffHandler.self).get()
     }
 
     @Test("unpacks no more than the size limit")

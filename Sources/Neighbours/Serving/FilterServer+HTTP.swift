@@ -15,12 +15,21 @@ import NodeConfiguration
 extension FilterServer {
     func serveHTTP(_ socket: PeerSocket, name: String) async throws(NeighbourFailure) {
         var reader = HTTPReader(bodyOctetsMost: plan.messageOctets)
+        let start = try await socket.within(Self.timeouts.request) { await Self.start(from: socket) }
+        let isExim = start.starts(with: Self.eximLine)
+        reader.take(
+            isExim ? Array("POST /checkv2 HTTP/1.0".utf8) + start.dropFirst(Self.eximLine.count) : start)
         var isLast = false
         while !isLast {
             isLast = try await socket.within(Self.timeouts.request) { () async throws(NeighbourFailure) in
                 let (reply, isLast): (HTTPReply, Bool)
                 do throws(RequestError) {
                     guard let (head, body) = try await Self.request(from: socket, &reader) else {
+                        return true
+                    }
+                    guard !isExim else {
+                        let answer = await check(HandedMessage(body), head.fields, name: name)
+                        try? await socket.write(answer.forExim)
                         return true
                     }
                     (reply, isLast) = (
@@ -34,6 +43,18 @@ extension FilterServer {
                 return isLast
             }
         }
+    }
+
+    /// With `variant=rspamd`, Exim sends this in place of HTTP's request line. The rest is as for `/checkv2`.
+    private static let eximLine = Array("CHECK RSPAMC/1.3".utf8)
+
+    /// Enough of the first request to recognise Exim.
+    private static func start(from socket: PeerSocket) async -> [UInt8] {
+        var start: [UInt8] = []
+        while start.count < eximLine.count, eximLine.starts(with: start), let more = await socket.read() {
+            start += more
+        }
+        return start
     }
 
     private static func request(
@@ -78,7 +99,7 @@ extension FilterServer {
             throw RequestError(400, "send the message as the body; File, Path and Shm are ignored")
         }
         guard path != "/checkv2" else {
-            return await check(HandedMessage(message), head.fields, name: name)
+            return Self.json(await check(HandedMessage(message), head.fields, name: name))
         }
         if let password = plan.settings.password,
             !isEqualInConstantTime(
@@ -93,8 +114,9 @@ extension FilterServer {
         return Self.json(["success": true])
     }
 
-    private func check(_ message: HandedMessage, _ fields: [String: String], name: String) async -> HTTPReply
-    {
+    private func check(
+        _ message: HandedMessage, _ fields: [String: String], name: String
+    ) async -> CheckAnswer {
         let recipients = (fields["rcpt"] ?? fields["deliver-to"] ?? "").split { $0 == "," || $0 == " " }.map(
             String.init)
         var context = context(
@@ -109,7 +131,7 @@ extension FilterServer {
         let verdict = await filter.verdict(
             forNeighbour: message.octets(withoutHops: hasOwnHop ? 1 : 0), context,
             askedBy: name + (fields["queue-id"].map { ", queue id \($0)" } ?? ""))
-        return Self.json(CheckAnswer(verdict, message.view))
+        return CheckAnswer(verdict, message.view)
     }
 
     private static func json(_ value: some Encodable, status: Int = 200) -> HTTPReply {
@@ -174,5 +196,20 @@ private struct CheckAnswer: Encodable {
             milter.added[String(decoding: name, as: UTF8.self)] = Header(
                 value: String(decoding: value, as: UTF8.self))
         }
+    }
+
+    /// Exim's `spam` condition is true if the score reaches the second number. With rspamd, that means `reject`.
+    var forExim: [UInt8] {
+        func text(_ points: Double) -> String { "\((points * 100).rounded() / 100)" }
+        let isRejected = action == "reject"
+        var lines = [
+            "RSPAMD/1.3 0 EX_OK",
+            "Metric: default; \(isRejected ? "True" : "False"); \(text(score)) / \(text(isRejected ? score : score + 1)) / 0.0",
+            "Action: \(action)",
+        ]
+        for (name, symbol) in symbols.sorted(by: { $0.key < $1.key }) {
+            lines.append("Symbol: \(name)(\(text(symbol.score)))")
+        }
+        return Array(lines.map { $0 + "\r\n" }.joined().utf8)
     }
 }
