@@ -20,6 +20,8 @@ package struct QueueFilter: Hashable, Sendable {
     package var state: QueueEntry.State?
     /// The last reply holds this text.
     package var reply: String?
+    /// The owner of the hold that the next release removes, or its part before the colon.
+    package var heldBy: String?
     /// Every message is meant. Without it an empty filter means none, in changes.
     package var all = false
 
@@ -30,7 +32,7 @@ package struct QueueFilter: Hashable, Sendable {
 
 extension QueueFilter {
     package enum Name: String, CaseIterable, Sendable {
-        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, all
+        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, heldBy, all
     }
 
     /// In the order of `Name`, those that are given.
@@ -39,7 +41,7 @@ extension QueueFilter {
             (.id, id), (.sender, sender), (.recipient, recipient), (.domain, domain),
             (.olderThan, olderThan?.description), (.youngerThan, youngerThan?.description),
             (.state, state?.rawValue),
-            (.reply, reply), (.all, all ? "true" : nil),
+            (.reply, reply), (.heldBy, heldBy), (.all, all ? "true" : nil),
         ]
         return values.compactMap { name, value in value.map { (name.rawValue, $0) } }
     }
@@ -73,6 +75,7 @@ extension QueueFilter {
             let states = QueueEntry.State.allCases.map(\.rawValue).joined(separator: ", ")
             guard state != nil else { throw Self.bad(name, value, "use one of: \(states)") }
         case .reply: reply = value
+        case .heldBy: heldBy = value
         case .all:
             all = value == "true"
             guard all else { throw Self.bad(name, value, "the only valid value is true") }
@@ -106,6 +109,9 @@ extension QueueFilter {
     package func matches(_ entry: QueueEntry, now: Timestamp) -> Bool {
         if let id, !entry.id.hasPrefix(id) { return false }
         if let state, entry.state != state { return false }
+        if let heldBy, entry.hold?.by != heldBy, entry.hold?.by.hasPrefix(heldBy + ":") != true {
+            return false
+        }
         let age = (now - entry.acceptedAt.timestamp).wholeMilliseconds
         if let olderThan, age <= Int64(olderThan.seconds) * 1000 { return false }
         if let youngerThan, age >= Int64(youngerThan.seconds) * 1000 { return false }

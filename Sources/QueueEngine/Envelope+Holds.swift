@@ -7,6 +7,8 @@ extension Envelope {
         package static let campaignPrefix = "verdict:"
         /// A restricted host or account has this prefix and its name.
         package static let senderPrefix = "host:"
+        /// A milter that failed with `on-failure: hold` has this prefix and its name.
+        package static let failedMilterPrefix = "milter-failure:"
 
         /// The owner: `operator:0`, `listener:inside`, `restore`, `verdict:…`.
         package var by: String
@@ -23,6 +25,8 @@ extension Envelope {
         package var isByCampaign: Bool { by.hasPrefix(Self.campaignPrefix) }
 
         package var isBySender: Bool { by.hasPrefix(Self.senderPrefix) }
+
+        package var isByFailedMilter: Bool { by.hasPrefix(Self.failedMilterPrefix) }
 
         package var campaign: Fingerprint? {
             isByCampaign ? Fingerprint(String(by.dropFirst(Self.campaignPrefix.count))) : nil

@@ -76,6 +76,19 @@ struct QueueFilterTests {
         #expect(try !filter(("recipient", "bob@*"), ("domain", "example.org")).matches(two, now: now))
     }
 
+    @Test("selects by the owner of the first hold, because a release removes that one")
+    func heldBy() throws {
+        var held = entry(state: .held)
+        held.hold = QueueEntry.Hold(by: "milter-failure:policy", reason: "", since: Moment(now))
+        held.otherHolds = [QueueEntry.Hold(by: "operator:0", reason: "", since: Moment(now))]
+        let owners = [
+            "milter-failure", "milter-failure:policy", "milter", "milter-failure:p", "operator", "",
+        ]
+        #expect(
+            try owners.filter { try filter(("heldBy", $0)).matches(held, now: now) } == Array(owners[..<2]))
+        #expect(try !filter(("heldBy", "operator")).matches(entry(), now: now))
+    }
+
     @Test("does not mean recipients that are done")
     func done() throws {
         var delivered = entry()
@@ -97,7 +110,8 @@ struct QueueFilterTests {
     func pairs() throws {
         let all = try filter(
             ("id", "01JC"), ("sender", "<>"), ("recipient", "*@b"), ("domain", "b"), ("olderThan", "90s"),
-            ("youngerThan", "2d"), ("state", "deferred"), ("reply", "4.7.1"), ("all", "true"))
+            ("youngerThan", "2d"), ("state", "deferred"), ("reply", "4.7.1"), ("heldBy", "host"),
+            ("all", "true"))
         #expect(try QueueFilter(pairs: all.pairs) == all)
         #expect(all.pairs.count == QueueFilter.Name.allCases.count)
         #expect(QueueFilter().isEmpty && QueueFilter().pairs.isEmpty)

@@ -122,8 +122,14 @@ struct MiltersTests {
             ($0.onFailure, $0.messageTimeout) = (mode, .milliseconds(100))
         }
         #expect(result.refusal?.code == [.tempfail: 451, .reject: 550][mode])
-        #expect(result.holds.count == (mode == .hold ? 1 : 0))
+        #expect(result.holds.map(\.isFailure) == (mode == .hold ? [true] : []))
         #expect(!result.message.isHeaderChanged && milters.problems.count == 1)
+    }
+
+    @Test("leaves a warning with the release command while mail is held")
+    func held() {
+        #expect(Milters.problems(held: 0).isEmpty)
+        #expect(Milters.problems(held: 1).first?.advice?.contains("release --held-by milter-failure") == true)
     }
 
     @Test("has a time limit for the negotiation")

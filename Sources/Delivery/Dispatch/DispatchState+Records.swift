@@ -13,7 +13,10 @@ extension DispatchState {
         for other in record.siblings {
             isLast = end(other.slot, until: other.nextAttempt, failures: other.failures) || isLast
         }
-        if isLast { fingerprints.remove(record.fingerprints, of: record.id) }
+        if isLast {
+            fingerprints.remove(record.fingerprints, of: record.id)
+            heldByFailedMilter.remove(record.id)
+        }
         if !failureGroups.isEmpty { siblingEnded(of: record.id, &effects) }
         counters.count(record)
         if let worker = record.worker { recordingEnded(worker, now: now, &effects) }

@@ -138,7 +138,10 @@ extension Dispatcher {
         change { state, effects in
             for envelope in current {
                 state.fingerprints.remove(Array(order.overruled(in: envelope)), of: envelope.id)
-                guard order.remainingHolds(of: envelope).isEmpty else { continue }
+                let remaining = order.remainingHolds(of: envelope)
+                state.heldByFailedMilter.remove(envelope.id)
+                if remaining.first?.isByFailedMilter == true { state.heldByFailedMilter.insert(envelope.id) }
+                guard remaining.isEmpty else { continue }
                 state.release(envelope.id, now: now, &effects)
             }
         }
@@ -241,7 +244,10 @@ extension Dispatcher {
             }
         }
         state.withLock { state in
-            for (envelope, _) in seized { state.fingerprints.remove(envelope.fingerprints, of: envelope.id) }
+            for (envelope, _) in seized {
+                state.fingerprints.remove(envelope.fingerprints, of: envelope.id)
+                state.heldByFailedMilter.remove(envelope.id)
+            }
         }
         for (envelope, _) in seized { report.count(envelope.id) }
     }

@@ -16,7 +16,10 @@ extension MilterResult {
     }
 
     func holds(since: Timestamp) -> [Envelope.Hold] {
-        holds.map { Envelope.Hold(by: "milter:\($0.milter)", reason: $0.reason, since: since) }
+        holds.map {
+            let prefix = $0.isFailure ? Envelope.Hold.failedMilterPrefix : "milter:"
+            return Envelope.Hold(by: prefix + $0.milter, reason: $0.reason, since: since)
+        }
     }
 
     /// Nil if no recipient is left. A milter knows a recipient by the address that the client gave.

@@ -47,7 +47,8 @@ package struct MilterResult: Sendable {
     package var refusal: Reply?
     /// The name of the milter that discarded the message.
     package var discardedBy: String?
-    package var holds: [(milter: String, reason: String)] = []
+    /// `isFailure` is false if the milter has asked for the hold.
+    package var holds: [(milter: String, reason: String, isFailure: Bool)] = []
     /// One line for each milter, for the history of the message.
     package var notes: [String] = []
 

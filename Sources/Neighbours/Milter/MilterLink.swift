@@ -90,14 +90,14 @@ final class MilterLink {
         case .failed(let failure):
             result.notes.append("\(settings.name): failed, \(failure)")
             if settings.onFailure == .hold {
-                result.holds.append((settings.name, "the milter failed: \(failure)"))
+                result.holds.append((settings.name, "the milter failed: \(failure)", true))
             }
         case .discarded: result.discardedBy = settings.name
         case .involved, .uninvolved:
             guard isAnswered else { return }
             message.finishChanges()
             result.message = message
-            if let holdReason { result.holds.append((settings.name, holdReason)) }
+            if let holdReason { result.holds.append((settings.name, holdReason, false)) }
             let changed = changes == 0 ? "" : " with \(changes) \(changes == 1 ? "change" : "changes")"
             result.notes.append("\(settings.name): \(result.refusal == nil ? "passed" + changed : "refused")")
         }

@@ -37,6 +37,13 @@ struct FilterOptions: ParsableArguments {
     @Option(name: .long, help: "Select messages whose last reply from the next hop contains this text.")
     var reply: String?
 
+    @Option(
+        name: .long,
+        help:
+            "Select by the owner of the hold that the next release removes, such as milter-failure or milter:policy."
+    )
+    var heldBy: String?
+
     @Flag(name: .long, help: "Select all messages.")
     var all = false
 
@@ -57,7 +64,8 @@ struct FilterOptions: ParsableArguments {
         get throws {
             let pairs: [(String, String?)] = [
                 ("sender", sender), ("recipient", recipient), ("domain", domain), ("olderThan", olderThan),
-                ("youngerThan", youngerThan), ("state", state), ("reply", reply), ("all", all ? "true" : nil),
+                ("youngerThan", youngerThan), ("state", state), ("reply", reply), ("heldBy", heldBy),
+                ("all", all ? "true" : nil),
             ]
             do throws(AdminProblem) {
                 let common = try QueueFilter(

@@ -28,6 +28,26 @@ struct HoldOwnerTests {
         #expect(fixture.dispatcher.status.held == 0)
     }
 
+    @Test(
+        "is counted while its first hold is that of a failed milter",
+        arguments: [QueueOperation.release, .delete, .bounce, nil])
+    func failedMilter(end: QueueOperation?) async throws {
+        for owners in [["milter:a"], ["milter-failure:a"], ["listener:mx", "milter-failure:a"]] {
+            _ = fixture.accept(to: ["a@single.example"]) { envelope in
+                envelope.holds = owners.map { Envelope.Hold(by: $0, reason: "", since: envelope.acceptedAt) }
+            }
+        }
+        #expect(fixture.dispatcher.status.heldByFailedMilter == 1)
+        if let end {
+            _ = try await run(end, by: "operator:0")
+        } else {
+            _ = fixture.dispatcher.relinquish(Array(fixture.store.contents.envelopes.keys))
+        }
+        #expect(fixture.dispatcher.status.heldByFailedMilter == (end == .release ? 1 : 0))
+        _ = try await run(.release, by: "operator:0")
+        #expect(fixture.dispatcher.status.heldByFailedMilter == 0)
+    }
+
     @Test("keeps a hold that was added after the release selected the message")
     func addedMeanwhile() async throws {
         let id = fixture.accept(to: ["a@single.example"])

@@ -95,18 +95,18 @@ struct MilterIntakeTests {
         #expect(fixture.isClean)
     }
 
-    @Test("the envelope has the milter's changes and its hold")
-    func envelope() async throws {
+    @Test("the envelope has the milter's changes and its hold", arguments: [false, true])
+    func envelope(isFailure: Bool) async throws {
         let changes = [
             Self.change(.changeSender, "<new@example.test>"),
             Self.change(.deleteRecipient, "<SOMEONE@example.net>"),
             Self.change(.addRecipient, "<archive@example.test>"),
         ]
-        let fixture = fixture(FixedMilter(changes: changes) { $0.holds = [("policy", "look")] })
+        let fixture = fixture(FixedMilter(changes: changes) { $0.holds = [("policy", "look", isFailure)] })
         _ = await send(fixture)
         let envelope = try #require(fixture.queue.contents.envelopes.values.first)
-        #expect(
-            envelope.reversePath.description == "new@example.test" && envelope.hold?.by == "milter:policy")
+        #expect(envelope.reversePath.description == "new@example.test")
+        #expect(envelope.hold?.by == (isFailure ? "milter-failure:policy" : "milter:policy"))
         #expect(envelope.recipients.map(\.mailbox.localPart) == ["archive"])
     }
 
