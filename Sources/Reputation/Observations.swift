@@ -109,6 +109,16 @@ package struct Observations: Sendable {
         return due
     }
 
+    /// The members forget all facts of a node that begins a new incarnation.
+    mutating func tellAllAgain() {
+        for place in seen.indices where seen[place].told != nil {
+            seen[place].told = nil
+            guard !seen[place].isWaiting else { continue }
+            seen[place].isWaiting = true
+            waiting.append(seen[place].subject)
+        }
+    }
+
     /// A few of those told long ago each time; what has not faded is told again before it is forgotten.
     private mutating func lookForOld(now: Int64) {
         for _ in 0..<min(64, seen.count) {

@@ -27,9 +27,10 @@ package struct Reputations: Sendable {
         observations = Observations(settings: settings)
     }
 
-    /// Changes this node's id when it joins a cluster. Its counts stay.
+    /// Sets this node's id for a new incarnation. Its counts stay, and are published again.
     package mutating func become(_ node: NodeID) {
         self.node = node
+        observations.tellAllAgain()
         for (subject, var entry) in entries {
             merge(&entry)
             entries[subject] = entry

@@ -1,4 +1,6 @@
+import AdminProtocol
 import Delivery
+import FilterValues
 import Filtering
 import Intake
 import MailValues
@@ -25,7 +27,10 @@ struct CampaignWatchTests {
         let dispatcher: Dispatcher
         let watch: CampaignWatch
 
-        init(rule: CampaignRule = .reject, store: MemoryQueue = MemoryQueue()) {
+        init(
+            rule: CampaignRule = .reject, store: MemoryQueue = MemoryQueue(),
+            cluster: any ClusterAccess = FakeCluster()[0]
+        ) {
             self.store = store
             let mailbox = Mailbox(localPart: "postmaster", domain: Domain("example.test"))
             dispatcher = Dispatcher(
@@ -36,16 +41,19 @@ struct CampaignWatchTests {
                     events: EventCollector(),
                     clock: ManualClock()), seed: 1)
             watch = CampaignWatch(
-                knowledge: world.knowledge, dispatcher: dispatcher, metrics: metrics, rule: { _ in rule })
+                knowledge: world.knowledge, dispatcher: dispatcher, cluster: cluster, store: store,
+                metrics: metrics, rule: { _ in rule })
         }
 
         private static let counter = Atomic<UInt64>(0)
 
         @discardableResult
-        func accept(_ fingerprints: [Fingerprint], hold: Envelope.Hold? = nil) -> QueueID {
+        func accept(
+            _ fingerprints: [Fingerprint], hold: Envelope.Hold? = nil, at: Timestamp = Timestamp(seconds: 1)
+        ) -> QueueID {
             let id = QueueID(high: 1 << 40, low: Self.counter.add(1, ordering: .relaxed).newValue)
             var envelope = Envelope(
-                id: id, acceptedAt: Timestamp(seconds: 1), reversePath: .null,
+                id: id, acceptedAt: at, reversePath: .null,
                 recipients: [Recipient(mailbox: Mailbox(localPart: "a", domain: Domain("example.net")))],
                 sizeOctets: 1, origin: Envelope.Origin(listener: "mx"))
             envelope.fingerprints = fingerprints
@@ -56,6 +64,13 @@ struct CampaignWatchTests {
         }
 
         func hold(of id: QueueID) -> Envelope.Hold? { store.contents.envelopes[id]?.hold }
+
+        func has(_ id: QueueID) -> Bool { store.contents.envelopes[id] != nil }
+
+        func acceptHeld(at: Timestamp = Timestamp(seconds: 1)) -> QueueID {
+            let hold = Envelope.Hold(by: "verdict:\(World.fingerprint)", reason: "x", since: at)
+            return accept([World.fingerprint], hold: hold, at: at)
+        }
 
         /// While the watch runs.
         func watching(_ body: () async -> Void) async {
@@ -186,5 +201,86 @@ struct CampaignWatchTests {
             second.watch.queueLoaded()
             await second.until { second.hold(of: kept) != nil && second.hold(of: held) == nil }
         }
+    }
+
+    @Test("a member that missed a drop deletes the earlier mail, and does not release it after a revocation")
+    func missedDrop() async throws {
+        let cluster = FakeCluster(members: 2)
+        let (first, second) = (Fixture(cluster: cluster[0]), Fixture(cluster: cluster[1]))
+        let (here, missed) = (first.acceptHeld(), second.acceptHeld())
+        let later = second.acceptHeld(at: second.world.now + .seconds(1))
+        cluster.setAlive(false, member: 1)
+        let answer = try await first.watch.drop(
+            CampaignDrop(fingerprint: "\(World.fingerprint)", reason: "spam"))
+        #expect(answer.deleted == ["node1": 1] && Array(answer.unanswered.keys) == ["node2"])
+        #expect(!first.has(here) && second.has(missed))
+        cluster.setAlive(true, member: 1)
+        second.world.revoke(.fingerprint(World.fingerprint))
+        await second.watching {
+            second.watch.queueLoaded()
+            await second.until { second.hold(of: later) == nil }
+        }
+        #expect(!second.has(missed) && second.has(later))
+    }
+
+    @Test("a drop covers mail that is held later only while the campaign has the same basis")
+    func basis() throws {
+        let fixture = Fixture()
+        let at = Timestamp(seconds: 5)
+        let id = fixture.acceptHeld()
+        var envelope = try #require(fixture.store.contents.envelopes[id])
+        var drop = DropRecord(fingerprint: World.fingerprint, by: "anna", reason: "spam", at: at, basis: nil)
+        #expect(drop.covers(envelope, basis: nil) && DropRecord(octets: drop.octets) == drop)
+        envelope.hold?.since = at + .seconds(1)
+        #expect(!drop.covers(envelope, basis: nil) && !drop.covers(envelope, basis: 0))
+        drop.basis = 0
+        #expect(drop.covers(envelope, basis: 0) && !drop.covers(envelope, basis: 7))
+        #expect(DropRecord(octets: drop.octets) == drop)
+    }
+
+    @Test("a member keeps a bounded number of drops")
+    func dropsAreBounded() async {
+        let fixture = Fixture()
+        for number in 0...CampaignDrops.countMost + CampaignDrops.countMost / 16 {
+            let digest = [UInt8(number >> 8), UInt8(number & 255)] + [UInt8](repeating: 0, count: 30)
+            let drop = DropRecord(
+                fingerprint: Fingerprint(.body, digest: digest)!, by: "", reason: "", at: fixture.world.now)
+            _ = await fixture.watch.drops.keep(drop)
+        }
+        var count = 0
+        try? fixture.store.notes(under: Array("table/campaign-drops/".utf8)) { _, _ in
+            count += 1
+            return true
+        }
+        #expect(count == CampaignDrops.countMost)
+    }
+
+    @Test("a campaign without a reporter is listed until its review releases the mail")
+    func unreported() async {
+        let fixture = Fixture()
+        let id = fixture.acceptHeld()
+        let knowledge = fixture.world.knowledge
+        await fixture.watching {
+            fixture.watch.queueLoaded()
+            await fixture.until { !knowledge.campaigns(withUnreported: true).isEmpty }
+            #expect(knowledge.campaigns(withUnreported: true).map(\.isUnreported) == [true])
+            #expect(knowledge.campaigns().isEmpty)
+            fixture.world.advance(CampaignWatch.reviewAfterStart)
+            await fixture.until { fixture.hold(of: id) == nil }
+            #expect(knowledge.campaigns(withUnreported: true).isEmpty)
+        }
+    }
+
+    @Test("status counts reported and ordered campaigns, and warns of the reported ones")
+    func status() {
+        let fixture = Fixture()
+        fixture.world.reportCampaign(Self.other)
+        #expect(fixture.watch.problems.isEmpty)
+        fixture.world.receiveCampaign(from: 2)
+        #expect(fixture.world.knowledge.campaignsInForce == 2)
+        let line = "1 recognised campaign holds mail, which is delivered later unless you drop it"
+        #expect(fixture.watch.problems == [.init(.ok, line, advice: "`chappe campaign ls`")])
+        fixture.world.revoke(.fingerprint(World.fingerprint))
+        #expect(fixture.world.knowledge.campaignsInForce == 1 && fixture.watch.problems.isEmpty)
     }
 }

@@ -1,10 +1,11 @@
 package import Delivery
+package import FilterValues
 import Filtering
 import HostSystem
 package import Intake
 import MailValues
 import Membership
-import QueueEngine
+package import QueueEngine
 package import Telemetry
 
 /// Holds queued messages of a newly reported campaign, and releases them when no report or order remains.
@@ -20,10 +21,12 @@ package final class CampaignWatch: Sendable {
 
     /// A campaign is checked again after this many ticks, for messages that were being stored or delivered.
     static let againAfter = 2
-    /// After a start, held messages wait this long for the members to report their campaign again.
+    /// Held messages that are read at a start or handed over wait this long for a report of their campaign.
     static let reviewAfterStart: Duration = .seconds(600)
 
-    private let knowledge: SharedKnowledge
+    let knowledge: SharedKnowledge
+    let cluster: any ClusterAccess
+    let drops: CampaignDrops
     private let dispatcher: Dispatcher
     private let metrics: NodeMetrics
     /// The campaign rule of a listener.
@@ -31,16 +34,19 @@ package final class CampaignWatch: Sendable {
     private let calls: (stream: AsyncStream<Call>, continuation: AsyncStream<Call>.Continuation)
 
     package init(
-        knowledge: SharedKnowledge, dispatcher: Dispatcher, metrics: NodeMetrics,
-        rule: @escaping @Sendable (String) -> CampaignRule
+        knowledge: SharedKnowledge, dispatcher: Dispatcher, cluster: any ClusterAccess, store: any QueueStore,
+        metrics: NodeMetrics, rule: @escaping @Sendable (String) -> CampaignRule
     ) {
         self.knowledge = knowledge
         self.dispatcher = dispatcher
         self.metrics = metrics
         self.rule = rule
+        self.cluster = cluster
+        drops = CampaignDrops(knowledge: knowledge, dispatcher: dispatcher, cluster: cluster, store: store)
         calls = AsyncStream.makeStream()
         let inbox = calls.continuation
         knowledge.watchCampaigns { inbox.yield(.changed($0)) }
+        answerDrops()
     }
 
     /// The queue of the last run is in the schedule now.
@@ -48,6 +54,8 @@ package final class CampaignWatch: Sendable {
 
     /// Works until `stop`.
     package func run() async {
+        await drops.load()
+        let sharing = Task { await drops.run() }
         let ticking = Task {
             while !Task.isCancelled {
                 try? await Task.sleep(for: .seconds(1))
@@ -63,6 +71,8 @@ package final class CampaignWatch: Sendable {
             case .loaded: await lookAround(&again)
             case .tick:
                 knowledge.tick()
+                reviewArrivedHolds()
+                try? await drops.carryOut()
                 for (fingerprint, ticks) in again {
                     again[fingerprint] = ticks - 1
                     guard ticks <= 1 else { continue }
@@ -72,6 +82,8 @@ package final class CampaignWatch: Sendable {
             }
         }
         ticking.cancel()
+        sharing.cancel()
+        await sharing.value
     }
 
     package func stop() { calls.continuation.finish() }
@@ -81,7 +93,13 @@ package final class CampaignWatch: Sendable {
         for verdict in knowledge.campaigns() where verdict.decision != .none || verdict.revoked != nil {
             await look(at: verdict.fingerprint, &again, isFirst: true)
         }
-        knowledge.review(dispatcher.takeCampaignHolds(), after: Self.reviewAfterStart)
+        reviewArrivedHolds()
+    }
+
+    /// The end of a campaign releases its mail. Mail that is held for any other fingerprint needs a review.
+    private func reviewArrivedHolds() {
+        let unknown = dispatcher.takeCampaignHolds().filter { !knowledge.isInForce($0) }
+        knowledge.review(unknown, after: Self.reviewAfterStart)
     }
 
     private func look(at fingerprint: Fingerprint, _ again: inout [Fingerprint: Int], isFirst: Bool) async {
@@ -113,15 +131,20 @@ package final class CampaignWatch: Sendable {
             return envelope.fingerprints.contains(where: fingerprint.matches)
                 && [.hold, .reject].contains(rule(envelope.origin.listener).action(about: opinion))
                 // A revocation of another of its fingerprints may cover the message.
-                && knowledge.opinion(of: envelope.fingerprints).decision != .none
+                && knowledge.isAnyInForce(envelope.fingerprints)
         }
         metrics.verdictsHeld.increment(by: report.changed)
+        if report.changed > 0 { drops.repeatDrops(of: fingerprint) }
         return report.busy > 0
     }
 
     private func free(_ fingerprint: Fingerprint) async throws(OperationError) -> Bool {
         let ids = dispatcher.bearers(of: fingerprint)
         guard !ids.isEmpty else { return false }
+        // A node that was down or cut off can receive the end of a campaign before its drop.
+        await drops.fetch()
+        drops.repeatDrops(of: fingerprint)
+        try await drops.carryOut()
         let reason =
             knowledge.campaign(fingerprint)?.revoked.map {
                 "revoked by \($0.by), order \($0.number): \($0.reason)"
@@ -133,7 +156,7 @@ package final class CampaignWatch: Sendable {
             return envelope.fingerprints.contains(where: fingerprint.matches)
                 && envelope.campaignHold != nil
                 // Another of its fingerprints may still belong to a campaign.
-                && knowledge.opinion(of: envelope.fingerprints).decision == .none
+                && !knowledge.isAnyInForce(envelope.fingerprints)
         }
         metrics.verdictsFreed.increment(by: report.changed)
         return report.busy > 0

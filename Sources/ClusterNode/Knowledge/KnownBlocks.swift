@@ -8,8 +8,8 @@ struct KnownBlocks: Sendable {
     struct Report: Sendable, Equatable {
         var fact: BlockFact
         var stamp: Timestamp
-        /// The expiry of this node's own report; nil if gossip expires it.
-        var until: Uptime?
+        /// Gossip withdraws an expired report too, but only while the membership lasts.
+        var until: Uptime
     }
 
     /// The limit outside a cluster, equal to a member's limit inside one.
@@ -47,7 +47,7 @@ struct KnownBlocks: Sendable {
     }
 
     /// Removes expired entries. Returns whether there were any.
-    mutating func prune(node: NodeID, now: ClockReading) -> Bool {
+    mutating func prune(now: ClockReading) -> Bool {
         var isChanged = false
         for (subject, order) in orders where order.expires.map({ $0 <= now.wall }) ?? false {
             orders[subject] = nil
@@ -55,9 +55,10 @@ struct KnownBlocks: Sendable {
             isChanged = true
         }
         for (subject, said) in reports {
-            guard let until = said[node]?.until, until <= now.uptime else { continue }
-            remove(subject, by: node)
-            isChanged = true
+            for (origin, report) in said where report.until <= now.uptime {
+                remove(subject, by: origin)
+                isChanged = true
+            }
         }
         return isChanged
     }

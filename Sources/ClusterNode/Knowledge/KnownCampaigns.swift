@@ -7,10 +7,13 @@ import Membership
 struct KnownCampaigns: Sendable {
     struct Report: Sendable, Equatable {
         var fact: CampaignFact
+        /// 0 until this node's own report is published.
         var counter: UInt64
         var stamp: Timestamp
-        /// The expiry of this node's own report; nil if gossip expires it.
-        var until: Uptime?
+        /// Gossip withdraws an expired report too, but only while the membership lasts.
+        var until: Uptime
+
+        func isCovered(upTo last: UInt64?) -> Bool { counter > 0 && counter <= last ?? 0 }
     }
 
     /// The limit outside a cluster, equal to a member's limit inside one.
@@ -32,7 +35,7 @@ struct KnownCampaigns: Sendable {
     private var covered: [Fingerprint: [NodeID: UInt64]] = [:]
 
     mutating func set(_ report: Report, about fingerprint: Fingerprint, by origin: NodeID) {
-        if let last = covered[fingerprint]?[origin], report.until == nil, report.counter <= last { return }
+        if report.isCovered(upTo: covered[fingerprint]?[origin]) { return }
         index(fingerprint)
         reports[fingerprint, default: [:]][origin] = report
     }
@@ -66,7 +69,7 @@ struct KnownCampaigns: Sendable {
         guard Self.set(order, fingerprint, in: &revocations) else { return false }
         covered[fingerprint] = order.isLifted ? nil : versions.mapValues(\.counter)
         for (origin, report) in reports[fingerprint] ?? [:]
-        where report.until == nil && report.counter <= covered[fingerprint]?[origin] ?? 0 {
+        where report.isCovered(upTo: covered[fingerprint]?[origin]) {
             _ = remove(fingerprint, by: origin)
         }
         return true
@@ -88,7 +91,7 @@ struct KnownCampaigns: Sendable {
     }
 
     /// Removes expired entries, and returns their fingerprints.
-    mutating func prune(node: NodeID, now: ClockReading) -> [Fingerprint] {
+    mutating func prune(now: ClockReading) -> [Fingerprint] {
         sketches = sketches.filter {
             reports[$0.fingerprint] != nil || orders[$0.fingerprint] != nil
                 || revocations[$0.fingerprint] != nil
@@ -103,8 +106,14 @@ struct KnownCampaigns: Sendable {
                 covered[fingerprint] = nil
             }
         }
-        let faded = reports.filter { $0.value[node]?.until.map { $0 <= now.uptime } ?? false }.map(\.key)
-        return Array(ended) + faded.filter { remove($0, by: node) }
+        var changed = ended
+        for (fingerprint, said) in reports {
+            for (origin, report) in said where report.until <= now.uptime {
+                _ = remove(fingerprint, by: origin)
+                changed.insert(fingerprint)
+            }
+        }
+        return Array(changed)
     }
 
     mutating func rename(_ old: NodeID, to new: NodeID) {

@@ -2,6 +2,7 @@ import Convergence
 import Filtering
 import Intake
 package import MailValues
+import Membership
 import Synchronization
 
 extension SharedKnowledge {
@@ -9,6 +10,28 @@ extension SharedKnowledge {
     func opinion(ofCampaign fingerprint: Fingerprint) -> CampaignOpinion {
         let now = clock().wall
         return state.withLock { $0.opinion(of: fingerprint, among: [], $0.revoked(now: now), now: now) }
+    }
+
+    var campaignsInForce: Int { campaigns().count { $0.decision != .none } }
+
+    /// Whether a message with these fingerprints belongs to a campaign. Unlike an opinion, it builds no text.
+    func isAnyInForce(_ fingerprints: [Fingerprint]) -> Bool {
+        let now = clock().wall
+        return state.withLock { state in
+            let revoked = state.revoked(now: now)
+            return fingerprints.flatMap(state.campaigns.matching).contains {
+                (state.campaigns.reports[$0] != nil || state.campaigns.orders[$0] != nil)
+                    && state.campaigns.decision(
+                        $0, at: state.node, without: revoked, overlapping: fingerprints, now: now) != .none
+            }
+        }
+    }
+
+    /// The number of the order that puts a campaign in force; 0 if only reports do, and nil if nothing does.
+    func basis(ofCampaign fingerprint: Fingerprint) -> UInt64? {
+        guard isInForce(fingerprint) else { return nil }
+        let now = clock().wall
+        return state.withLock { $0.campaigns.order(fingerprint, now: now).order?.number ?? 0 }
     }
 }
 

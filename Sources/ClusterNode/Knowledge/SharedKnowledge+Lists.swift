@@ -45,7 +45,7 @@ package enum Protection: Sendable, Equatable {
     case wholly([Network])
 }
 
-/// A campaign with a report, an order or a revocation.
+/// A campaign with its reports, its order and its revocation.
 package struct KnownCampaign: Sendable, Equatable {
     package struct Report: Sendable, Equatable {
         package var origin: NodeID
@@ -60,6 +60,8 @@ package struct KnownCampaign: Sendable, Equatable {
     package var order: KnownOrder?
     package var revoked: KnownOrder?
     package var decision: CampaignDecision
+
+    package var isUnreported: Bool { reports.isEmpty && order == nil && revoked == nil }
 }
 
 /// The reputation of a network, an account or a domain, with its sources.
@@ -94,10 +96,13 @@ extension SharedKnowledge {
     }
 
     /// In order of their names.
-    package func campaigns() -> [KnownCampaign] {
+    ///
+    /// - Parameter withUnreported: includes those that have lost their last report and wait for a review.
+    package func campaigns(withUnreported: Bool = false) -> [KnownCampaign] {
         let now = clock()
         return state.withLock { state in
-            state.campaigns.fingerprints.map { state.known($0, now: now.wall) }
+            state.campaigns.fingerprints.union(withUnreported ? state.reviews.map(\.fingerprint) : [])
+                .map { state.known($0, now: now.wall) }
         }.sorted { $0.fingerprint.octets.lexicographicallyPrecedes($1.fingerprint.octets) }
     }
 

@@ -44,7 +44,9 @@ extension SharedKnowledge.State {
         var touched: [Fingerprint] = []
         for change in changes {
             switch change {
-            case .said(let origin, let record, _): hear(record, from: origin, &touched)
+            case .said(let origin, let record, let age):
+                let lifetime = min(record.lifetime ?? .max, FactRecord.lifetimeLongest)
+                hear(record, from: origin, until: now.uptime + .milliseconds(lifetime - age), &touched)
             case .withdrawn(let origin, let key): withdraw(key, by: origin, &touched)
             case .forgotten(let origin):
                 blocks.forget(origin)
@@ -56,13 +58,17 @@ extension SharedKnowledge.State {
         return touched
     }
 
-    private mutating func hear(_ record: FactRecord, from origin: NodeID, _ touched: inout [Fingerprint]) {
+    private mutating func hear(
+        _ record: FactRecord, from origin: NodeID, until: Uptime, _ touched: inout [Fingerprint]
+    ) {
         guard let value = record.value else { return }
         switch record.key.kind {
         case BlockFact.description.kind:
             guard let subject = BlockFact.subject(record.key.subject) else { return }
             if let fact = BlockFact(octets: value) {
-                blocks.set(KnownBlocks.Report(fact: fact, stamp: record.stamp), about: subject, by: origin)
+                blocks.set(
+                    KnownBlocks.Report(fact: fact, stamp: record.stamp, until: until), about: subject,
+                    by: origin)
             } else {
                 blocks.remove(subject, by: origin)
             }
@@ -70,7 +76,8 @@ extension SharedKnowledge.State {
         case CampaignFact.description.kind:
             guard let fingerprint = CampaignFact.subject(record.key.subject) else { return }
             if let fact = CampaignFact(octets: value) {
-                let report = KnownCampaigns.Report(fact: fact, counter: record.counter, stamp: record.stamp)
+                let report = KnownCampaigns.Report(
+                    fact: fact, counter: record.counter, stamp: record.stamp, until: until)
                 campaigns.set(report, about: fingerprint, by: origin)
             } else {
                 _ = campaigns.remove(fingerprint, by: origin)

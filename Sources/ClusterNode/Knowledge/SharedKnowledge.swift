@@ -100,23 +100,23 @@ package final class SharedKnowledge: Sendable {
             if state.node != node {
                 state.blocks.rename(state.node, to: node)
                 state.campaigns.rename(state.node, to: node)
-                state.reputations.become(node)
                 state.node = node
             }
+            state.reputations.become(node)
             state.isInCluster = true
             state.publisher = publisher
             state.markChanged()
             return state.blocks.reports.compactMap { subject, said in
-                guard let report = said[node], let until = report.until, until > now else { return nil }
-                return (subject, report.fact, until - now)
+                guard let report = said[node], report.until > now else { return nil }
+                return (subject, report.fact, report.until - now)
             }
         }
         for report in reports {
             publisher.publish(report.fact, about: report.subject, lifetime: report.lifetime)
         }
         for (fingerprint, said) in state.withLock({ $0.campaigns.reports }) {
-            guard let report = said[node], let until = report.until, until > now else { continue }
-            publisher.publish(report.fact, about: fingerprint, lifetime: until - now)
+            guard let report = said[node], report.until > now else { continue }
+            publisher.publish(report.fact, about: fingerprint, lifetime: report.until - now)
         }
     }
 
@@ -182,8 +182,8 @@ extension SharedKnowledge.State {
     }
 
     fileprivate mutating func tick(now: ClockReading) -> [Fingerprint] {
-        var changed = campaigns.prune(node: node, now: now)
-        if blocks.prune(node: node, now: now) { markChanged() }
+        var changed = campaigns.prune(now: now)
+        if blocks.prune(now: now) { markChanged() }
         for (origin, order) in revokedOrigins where order.expires.map({ $0 <= now.wall }) ?? false {
             revokedOrigins[origin] = nil
             changed += campaigns.reported(by: origin)

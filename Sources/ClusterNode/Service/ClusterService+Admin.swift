@@ -100,7 +100,7 @@ extension ClusterService {
             members: rows, queuedMessages: rows.reduce(0) { $0 + ($1.load?.queuedMessages ?? 0) },
             acceptedPerMinute: rows.reduce(0) { $0 + ($1.load?.acceptedPerMinute ?? 0) },
             orders: orders.count, blocks: orders.count { $0.subject.kind == .block },
-            verdicts: orders.count { $0.subject.kind == .verdict })
+            verdicts: host?.mailPolicy.knowledge.campaignsInForce ?? 0)
     }
 
     /// The metrics of members and links.
@@ -162,7 +162,9 @@ extension ClusterService {
 
     /// How long a command waits for the members to confirm an order. A busy member that has just joined needs over 2 s.
     private static let confirmationTimeout: Duration = .seconds(4)
-    private static let confirmationInterval: Duration = .milliseconds(50)
+    /// The interval doubles. Most members confirm at once, and a command sends its orders one after the other.
+    private static let confirmationIntervalFirst: Duration = .milliseconds(5)
+    private static let confirmationIntervalLongest: Duration = .milliseconds(50)
 
     /// Waits for confirmations of an order. Members that have left are in neither set.
     private func tell(_ order: Order) async -> (told: Set<NodeID>, waiting: Set<NodeID>) {
@@ -175,9 +177,11 @@ extension ClusterService {
         }
         var missing = others.subtracting(absent)
         let end = ContinuousClock.now + Self.confirmationTimeout
+        var interval = Self.confirmationIntervalFirst
         while !missing.isEmpty, ContinuousClock.now < end {
             member.driver.ask(missing)
-            try? await Task.sleep(for: Self.confirmationInterval)
+            try? await Task.sleep(for: interval)
+            interval = min(interval * 2, Self.confirmationIntervalLongest)
             missing = await member.driver.lacking(OrderFact.self, about: order.subject, among: missing)
         }
         let waiting = missing.union(absent)

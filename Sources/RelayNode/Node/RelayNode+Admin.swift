@@ -233,15 +233,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        let reported = knowledge.campaigns().count { $0.order == nil && knowledge.isInForce($0.fingerprint) }
-        if reported > 0 {
-            problems.append(
-                .init(
-                    .ok,
-                    "\(reported) recognised \(reported == 1 ? "campaign holds" : "campaigns hold") mail, which is delivered later unless you drop it",
-                    advice: "`chappe campaign ls`"))
-        }
-        problems += bounces.problems + milters.problems
+        problems += campaignWatch.problems + bounces.problems + milters.problems
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 

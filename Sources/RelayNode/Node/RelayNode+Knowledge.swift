@@ -37,9 +37,10 @@ extension RelayNode {
     /// Counting the held messages reads each of them.
     func verdicts(_ fingerprint: String?, countsHeld: Bool) async throws(AdminProblem) -> VerdictList {
         var rows: [VerdictRow] = []
-        for campaign in knowledge.campaigns() {
+        for campaign in knowledge.campaigns(withUnreported: true) {
             guard fingerprint.map({ "\(campaign.fingerprint)".hasPrefix($0) }) ?? true else { continue }
-            rows.append(try await row(campaign, countsHeld: countsHeld))
+            let row = try await row(campaign, countsHeld: countsHeld || campaign.isUnreported)
+            if !campaign.isUnreported || row.heldMessages > 0 { rows.append(row) }
         }
         var revoked: [VerdictList.RevokedOrigin] = []
         for (origin, order) in knowledge.revokedOrigins() {

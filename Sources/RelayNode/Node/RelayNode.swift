@@ -251,8 +251,10 @@ package final class RelayNode: Sendable {
             reports: ReportReader(filter, senders: hosts), senders: hosts, milters: milters,
             clock: { WallClock.now() })
         injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
-        campaignWatch = CampaignWatch(knowledge: knowledge, dispatcher: dispatcher, metrics: metrics) {
-            [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
+        campaignWatch = CampaignWatch(
+            knowledge: knowledge, dispatcher: dispatcher, cluster: cluster.sharing, store: store,
+            metrics: metrics
+        ) { [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
         }
         server = SMTPServer(lanes: lanes, clock: Self.monotonicClock)
         certificates = Dictionary(
@@ -289,7 +291,6 @@ package final class RelayNode: Sendable {
         try obeyLocalOrders()
         await resumeDrain()
         await hosts.load()
-        answerCampaignCalls()
         answerViewCalls()
         try await cluster.start(clusterContent)
         // After the stored orders, which include suspensions, and before the first delivery.

@@ -93,7 +93,8 @@ struct CampaignAddCommand: NodeCommand {
         return try Several.order(fingerprint, form, on: screen) { text in
             guard let fingerprint = Fingerprint(text.lowercased()) else {
                 throw Complaint(
-                    "invalid fingerprint: use body: or attachment:, followed by 64 hexadecimal digits", .usage
+                    "invalid fingerprint: give a kind such as body: or similar:, followed by 64 hexadecimal digits",
+                    .usage
                 )
             }
             return try block(fingerprint, orders)
@@ -229,14 +230,18 @@ struct CampaignDropCommand: NodeCommand {
     @Option(help: "Reason, recorded in the event log.") var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        guard let row = try CampaignSearch.row(fingerprint, client) else {
+        // Only another member may hold its mail, so a whole fingerprint need not be listed here.
+        let whole = Fingerprint(fingerprint.lowercased())?.description
+        guard let name = try whole ?? CampaignSearch.row(fingerprint, client, countsHeld: false)?.fingerprint
+        else {
             throw Complaint("unknown fingerprint: see `chappe campaign ls`", .notFound)
         }
         let answer: CampaignDrop.Answer = try client.send(
-            CampaignDrop(fingerprint: row.fingerprint, reason: reason), to: CampaignDrop.resource)
+            CampaignDrop(fingerprint: name, reason: reason), to: CampaignDrop.resource)
         let count = answer.deleted.values.reduce(0, &+)
         try screen.answer(
             form, answer, brief: ["\(count)"], page: ["\(Wording.count(count, "message")) deleted"])
-        return screen.outcome(unanswered: answer.unanswered, then: "; run the command again later")
+        return screen.outcome(
+            unanswered: answer.unanswered, then: "; it deletes its messages when it is back")
     }
 }

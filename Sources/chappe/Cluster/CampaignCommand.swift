@@ -109,7 +109,8 @@ enum CampaignPage {
                 Wording.count(row.seen), row.first.map { Wording.age(of: $0, now: now) } ?? "-",
                 row.revocation.map { "revoked by \(OrderAuthor.person($0.by))" }
                     ?? OrderAuthor.by(row.order, lifted: "withdrawn", origins: row.origins.map(\.name)),
-                Wording.wait(until: order?.expires, now: now), order?.reason ?? "",
+                Wording.wait(until: order?.expires, now: now),
+                order?.reason ?? (row.origins.isEmpty ? "no longer reported" : ""),
             ])
         }
         return table

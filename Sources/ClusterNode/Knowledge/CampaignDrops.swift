@@ -1,0 +1,133 @@
+import ClusterSharing
+import Convergence
+import Delivery
+import FilterValues
+import HostSystem
+import MailValues
+import QueueEngine
+import Synchronization
+
+/// The last `chappe campaign drop` of each campaign. All members store it, so one that was down deletes its mail later.
+final class CampaignDrops: Sendable {
+    static let countMost = 1024
+    private static let compareInterval = Duration.seconds(5)
+
+    private let table: ReplicatedTable
+    private let cluster: any ClusterAccess
+    private let knowledge: SharedKnowledge
+    private let dispatcher: Dispatcher
+    /// The keys of the drops that may cover queued mail.
+    private let pending = Mutex<Set<UInt64>>([])
+
+    init(
+        knowledge: SharedKnowledge, dispatcher: Dispatcher, cluster: any ClusterAccess, store: any QueueStore
+    ) {
+        self.knowledge = knowledge
+        self.dispatcher = dispatcher
+        self.cluster = cluster
+        table = ReplicatedTable("campaign-drops", capacity: Self.countMost, cluster: cluster, store: store) {
+            knowledge.clock().wall
+        }
+        table.watch { [weak self] records in self?.pending.withLock { $0.formUnion(records.map(\.key)) } }
+    }
+
+    func load() async { await table.load() }
+
+    /// Exchanges drops with the members until the task is cancelled.
+    func run() async { await table.run(comparingEvery: Self.compareInterval) }
+
+    func keep(_ drop: DropRecord) async -> StoreError? {
+        table.set(drop.octets, for: TableRecord.key(for: drop.fingerprint.description))
+        return await table.flush()
+    }
+
+    /// Fetches the drops that this node has missed from all members that answer.
+    func fetch() async {
+        await withDiscardingTaskGroup { [table] group in
+            for member in cluster.members where member.isAlive && member.id != cluster.ownMember.id {
+                group.addTask { try? await table.fetch(from: member.id) }
+            }
+        }
+    }
+
+    /// Makes the next `carryOut` apply the drops of this campaign again.
+    func repeatDrops(of fingerprint: Fingerprint) {
+        let keys = table.records.filter {
+            DropRecord(octets: $0.value)?.fingerprint.matches(fingerprint) == true
+        }.map(\.key)
+        pending.withLock { $0.formUnion(keys) }
+    }
+
+    /// Deletes the mail of pending drops. After an error, or if a message is busy, a drop stays pending.
+    func carryOut() async throws(OperationError) {
+        var left = pending.withLock { exchange(&$0, with: []) }
+        defer { pending.withLock { $0.formUnion(left) } }
+        for key in left {
+            if let drop = table[key].flatMap({ DropRecord(octets: $0.value) }) {
+                let basis = knowledge.basis(ofCampaign: drop.fingerprint)
+                let report = try await delete(drop) { drop.covers($0, basis: basis) }
+                if report.busy > 0 { continue }
+            }
+            left.remove(key)
+        }
+    }
+
+    /// Deletes the messages that are held for the campaign and fit.
+    func delete(
+        _ drop: DropRecord, where fits: @escaping @Sendable (Envelope) -> Bool
+    ) async throws(OperationError) -> OperationReport {
+        let ids = dispatcher.bearers(of: drop.fingerprint)
+        let order = OperationOrder(.delete, by: drop.by, reason: drop.reason)
+        return try await withTaskExecutorPreference(DiskExecutor.shared) { () async throws(OperationError) in
+            try await dispatcher.carryOut(order, on: .ids(ids)) {
+                $0.envelope.campaignHold?.campaign.map(drop.fingerprint.matches) == true && fits($0.envelope)
+            }
+        }
+    }
+}
+
+/// One `chappe campaign drop`, as the members store it.
+struct DropRecord: Sendable, Equatable {
+    var fingerprint: Fingerprint
+    var by: String
+    var reason: String
+    var at: Timestamp
+    /// `SharedKnowledge.basis(ofCampaign:)` at that time.
+    var basis: UInt64?
+
+    /// A node that missed the campaign too holds its mail after the drop. That mail is covered only while the campaign
+    /// has the same basis: a new order may hold messages that the operator did not mean.
+    func covers(_ envelope: Envelope, basis current: UInt64?) -> Bool {
+        guard envelope.acceptedAt <= at, let hold = envelope.campaignHold else { return false }
+        return hold.since <= at || (basis != nil && basis == current)
+    }
+}
+
+extension DropRecord {
+    var octets: [UInt8] {
+        var writer = FieldWriter()
+        writer.bytes(1, fingerprint.octets)
+        writer.bytes(2, by.utf8)
+        writer.bytes(3, reason.utf8)
+        writer.number(4, UInt64(clamping: at.milliseconds))
+        writer.number(5, basis == nil ? 0 : 1)
+        writer.number(6, basis ?? 0)
+        return writer.octets
+    }
+
+    init?(octets: [UInt8]) {
+        var texts: [UInt8: [UInt8]] = [:]
+        var numbers: [UInt8: UInt64] = [:]
+        var reader = FieldReader(octets)
+        while let (field, value) = reader.next() {
+            if case .bytes(let text) = value { texts[field] = Array(text) }
+            if case .number(let number) = value { numbers[field] = number }
+        }
+        guard !reader.isBroken, let fingerprint = Fingerprint(octets: texts[1] ?? []) else { return nil }
+        self.init(
+            fingerprint: fingerprint, by: String(decoding: texts[2] ?? [], as: UTF8.self),
+            reason: String(decoding: texts[3] ?? [], as: UTF8.self),
+            at: Timestamp(milliseconds: Int64(clamping: numbers[4] ?? 0)),
+            basis: numbers[5] == nil ? nil : numbers[6] ?? 0)
+    }
+}
