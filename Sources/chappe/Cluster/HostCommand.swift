@@ -177,7 +177,9 @@ struct HostReleaseCommand: NodeCommand {
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 
-    @Option(name: .long, help: "Reason, recorded in the event log.") var reason = "released by an operator"
+    private static let usualReason = "released by an operator"
+
+    @Option(name: .long, help: "Reason, recorded in the event log.") var reason = Self.usualReason
     @Option(
         name: [.customLong("for"), .customLong("ttl")],
         help: "How long automatic blocking stays off: 2h, 7d. Default: forever.")
@@ -217,13 +219,16 @@ struct HostReleaseCommand: NodeCommand {
         return row?.restriction ?? .none >= .slow ? sender : nil
     }
 
+    /// The reason also stands in the history of each deleted message.
+    var decisionReason: String { drop && reason == Self.usualReason ? "dropped by an operator" : reason }
+
     private func release(_ sender: InsideSender, _ client: AdminClient, on screen: Screen) throws -> Outcome {
         if let lifetime {
             let _: HostChangeAnswer = try client.send(
                 HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
         }
         let answer: HostChangeAnswer = try client.send(
-            HostChange(sender, reason: reason), to: drop ? "hosts/drop" : "hosts/release")
+            HostChange(sender, reason: decisionReason), to: drop ? "hosts/drop" : "hosts/release")
         return try answer.tell("\(sender) is released", drop ? "deleted" : "released", form, on: screen)
     }
 
