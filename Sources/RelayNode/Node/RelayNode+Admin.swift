@@ -234,6 +234,7 @@ extension RelayNode: AdminBackend, HealthSource {
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
         problems += campaignWatch.problems + bounces.problems + milters.problems
+        problems += Milters.problems(held: dispatcher.status.heldByFailedMilter)
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 
