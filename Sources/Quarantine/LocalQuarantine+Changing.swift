@@ -26,24 +26,32 @@ extension LocalQuarantine {
     func perform(_ order: Order) async throws(StoreError) -> [QuarantineChangeAnswer.Item] {
         let ids = Set(order.change.ids.prefix(order.action.idsMost).compactMap { QueueID($0) }).sorted()
         var results: [QuarantineChangeAnswer.Item] = []
-        var released: [(record: QuarantineRecord, content: [UInt8]?)] = []
+        var released: [(record: QuarantineRecord, content: [UInt8]?, teacher: String)] = []
         let reserved = try await changing(ids) { envelope, changes throws(StoreError) in
             guard let result = try plan(order, envelope, &changes) else { return }
             results.append(result)
             guard result.queuedAs != nil, let record = envelope.quarantine, !record.isAdministratorOnly else {
                 return
             }
-            released.append((record, content(of: envelope)))
+            released.append((record, content(of: envelope), teacher(of: order, envelope, record)))
         }
-        for (record, content) in released {
+        for (record, content, teacher) in released {
             falsePositive(record.score)
-            teach(record, content, order.by)
+            teach(record, content, teacher)
         }
         let present = dispatcher.quarantined
         return results
             + Set(ids).subtracting(reserved).filter { present[$0] != nil }.map {
                 .init(id: $0.description, problem: "another command is changing it; try again")
             }
+    }
+
+    /// A release through a digest is the lesson of the recipient who got that digest.
+    private func teacher(of order: Order, _ envelope: Envelope, _ record: QuarantineRecord) -> String {
+        guard let reply = order.reply,
+            let index = QuarantineFilter(reply: reply).recipients(of: envelope, record, now: clock()).first
+        else { return order.by }
+        return envelope.recipients[index].mailbox.description
     }
 
     private func content(of envelope: Envelope) -> [UInt8]? {

@@ -23,7 +23,9 @@ extension Traits {
         let sender = view.from.first
         if let reply = view.replyTo.first, let host = reply.host, reply.address != sender?.address {
             add("reply.elsewhere", if: host.registrableDomain != sender?.host?.registrableDomain)
-            add("reply.free", if: Self.freeMailers.contains(String(host.name.prefix { $0 != "." })))
+            add(
+                "reply.free", if: MessageFeatures.freeMailers.contains(String(host.name.prefix { $0 != "." }))
+            )
         }
         if let first = subject.all.first,
             Self.replyPrefixes.contains(String(decoding: subject[first], as: UTF8.self))
@@ -63,6 +65,10 @@ extension Traits {
     }
 
     private static let replyPrefixes = set("re aw sv antw rif res")
-    private static let freeMailers = set(
+}
+
+extension MessageFeatures {
+    /// The first label of each domain. The model was trained with this list.
+    package static let freeMailers = Traits.set(
         "gmail yahoo hotmail outlook aol live msn icloud gmx yandex qq 163 126 protonmail proton naver")
 }

@@ -51,6 +51,7 @@ struct DigestPageTests {
         let pages = try await [open(release: shared), open(release: shared)]
         #expect(pages.map(\.isReleased) == [true, false] && pages[0].messages.map(\.subject) == ["two"])
         #expect(released == ["anna: one"])
+        #expect(site.teachers.names.withLock { $0 } == ["anna@example.test"])
     }
 
     @Test("it releases no virus and no mail of others, and nothing with a wrong or an old token")

@@ -3,6 +3,7 @@ import Intake
 import MailValues
 import NodeConfiguration
 import QueueEngine
+import Synchronization
 import Telemetry
 import TestSupport
 
@@ -10,9 +11,12 @@ import TestSupport
 
 /// Three members with queues in memory. Nothing is delivered, so released mail stays visible.
 struct QuarantineFixture {
+    final class Teachers: Sendable { let names = Mutex<[String]>([]) }
+
     let cluster = FakeCluster(members: 3)
     let queues = [MemoryQueue(), MemoryQueue(), MemoryQueue()]
     let events = EventCollector()
+    let teachers = Teachers()
     private(set) var nodes: [QuarantineService] = []
 
     init(_ change: (inout QuarantineConfiguration) -> Void = { _ in }) throws {
@@ -35,7 +39,8 @@ struct QuarantineFixture {
             _ = try dispatcher.rebuild()
             let local = LocalQuarantine(
                 store: queue, dispatcher: dispatcher, events: events, clock: clock,
-                nextID: { ids.next(at: $0) })
+                nextID: { ids.next(at: $0) },
+                teach: { [teachers] _, _, by in teachers.names.withLock { $0.append(by) } })
             nodes.append(QuarantineService(local, cluster: cluster[index], metrics: MetricRegistry()))
             nodes[index].adopt(settings)
         }

@@ -3,6 +3,7 @@ import FilterValues
 import MailValues
 import MessageAnalysis
 import NodeConfiguration
+import SpamModel
 import Synchronization
 
 /// Remembers to whom our people write, and which domains send good mail. It stores only hashes.
@@ -23,9 +24,9 @@ final class CorrespondentPart: FilterPart {
     private static let lookupsMost = 100
 
     /// Anybody can get an address at these, so only single addresses become known.
-    private static let freeMailers = Set(
-        ("gmail googlemail yahoo ymail hotmail outlook live msn aol icloud me gmx web mail yandex qq 163 126 "
-            + "protonmail proton zoho naver t-online orange libero").split(separator: " "))
+    private static let freeMailers = MessageFeatures.freeMailers.union([
+        "googlemail", "ymail", "me", "web", "mail", "zoho", "t-online", "orange", "libero",
+    ])
 
     private struct State {
         var mode = CheckMode.off
@@ -74,7 +75,7 @@ final class CorrespondentPart: FilterPart {
         // Anybody can put the address of a correspondent into From.
         guard result.circumstances.contains(.authenticated), message.view.from.count == 1 else { return }
         let firstGood = domains?[TableRecord.key(for: host.registrableDomain)]?.writtenAt
-        if !Self.freeMailers.contains(host.registrableDomain.prefix { $0 != "." }),
+        if !Self.freeMailers.contains(String(host.registrableDomain.prefix { $0 != "." })),
             has(host.registrableDomain) || firstGood.map({ clock() - $0 >= Self.probation }) == true
         {
             result.circumstances.insert(.knownSender)

@@ -2,6 +2,7 @@ import AdminProtocol
 import FilterValues
 package import Intake
 package import MailValues
+import MessageAnalysis
 import MessageFormat
 import NodeConfiguration
 import QueueEngine
@@ -50,9 +51,7 @@ package final class ReportReader: MailResponder {
             try await filter.teach(lessons)
             if lessons.isEmpty {
                 judgement.refusal = Reply(
-                    550, EnhancedStatus(5, 6, 0),
-                    "Nothing was learned. Forward the message as an attachment; saved .eml and .msg files do not count"
-                )
+                    550, EnhancedStatus(5, 6, 0), Self.whyNothingIsLearned(from: message))
             }
         } catch {
             judgement.refusal = Reply(
@@ -62,6 +61,12 @@ package final class ReportReader: MailResponder {
             "\(lessons.count) attached \(lessons.count == 1 ? "message" : "messages") taught as \(isSpam ? "spam" : "good mail")"
         judgement.groups = [RecipientGroup(recipients: [0], .discard(reason: reason))]
         return judgement
+    }
+
+    private static func whyNothingIsLearned(from report: ReceivedMessage) -> String {
+        MessageView(report.octets).parts.contains { $0.fileExtension == "msg" }
+            ? "The filter cannot read Outlook .msg files. Use Forward as Attachment in Outlook, or attach an .eml file"
+            : "The report has no attached message. Forward the message as an attachment, or attach it as an .eml file"
     }
 
     /// Nil if it is neither address.

@@ -1,5 +1,5 @@
 /// The messages that a message carries as attachments or inline (RFC 2046 §5.2.1), such as one that a mail program forwards
-/// "as attachment". What is within them is left as it is.
+/// "as attachment", or a saved `.eml` file. What is within them is left as it is.
 package enum EnclosedMessages {
     private static let nestingDeepest = 16
     private static let partsMost = 256
@@ -21,13 +21,20 @@ package enum EnclosedMessages {
         let start = bodyStart(of: part)
         let header = PartHeader(Array(part[..<start]), isInDigest: isInDigest)
         let body = part[start...]
-        if header.isMessage {
+        if header.isMessage || isSavedMessage(header) {
             found.append(decoded(body, header.encoding))
         } else if case .multipart(let boundary, let isDigest) = header.content, depth < nestingDeepest {
             for each in parts(of: body, boundary) {
                 search(each, isInDigest: isDigest, depth: depth + 1, &partsLeft, into: &found)
             }
         }
+    }
+
+    /// Some mail programs declare a saved message as application/octet-stream.
+    private static func isSavedMessage(_ header: PartHeader) -> Bool {
+        guard case .leaf = header.content else { return false }
+        let part = MIMEPart(header: header, depth: 0, isHeaderCut: false, isTopOfMessage: false)
+        return part.parameters().fileNames.first?.lowercased().hasSuffix(".eml") == true
     }
 
     /// Behind the first empty line.

@@ -50,9 +50,9 @@ package struct LearningConfiguration: Sendable, Equatable {
                     section.error(
                         name, "would refuse mail from outside to that address; use an address of its own")
                 }
-                guard learning.goodAddress != nil, learning.goodAddress == learning.spamAddress else {
-                    return
-                }
+                guard let good = learning.goodAddress?.description.lowercased(),
+                    good == learning.spamAddress?.description.lowercased()
+                else { return }
                 section.error("ham-address", "is the same as `spam-address`; use two addresses")
             })
         }
