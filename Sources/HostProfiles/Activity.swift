@@ -27,6 +27,7 @@ package struct Activity: Sendable, Equatable, Codable {
 
     package init() {}
 
+    @inlinable
     package static func hash(_ octets: some Sequence<UInt8>) -> UInt32 {
         octets.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
     }

@@ -69,16 +69,17 @@ package struct Standing: Sendable {
     package func current(now: Timestamp, includingWatched: Bool = false) -> Ruling? {
         let decision = decision
         if decision?.kind == .isolated { return decision }
-        let lifted = liftedUntil(now: now) == nil ? nil : rulings["lift"]?.at
-        let valid = rulings.values.filter { ruling in
-            guard ruling.kind == .found, ruling.after == decision?.at else { return false }
-            // A lift ends what would end by itself.
-            return ruling.until.map {
-                $0.timestamp > now && ruling.at > lifted ?? Moment(Timestamp(seconds: 0))
-            } ?? true
+        // A lift ends what would end by itself.
+        let lifted = liftedUntil(now: now) == nil ? nil : rulings["lift"]?.at.timestamp
+        var real: Ruling?
+        var strictest: Ruling?
+        for ruling in rulings.values where ruling.kind == .found && ruling.after == decision?.at {
+            if let until = ruling.until?.timestamp {
+                guard now < until, lifted.map({ $0 < ruling.at.timestamp }) ?? true else { continue }
+            }
+            if strictest?.restriction ?? .none < ruling.restriction { strictest = ruling }
+            if ruling.isWatched != true, real?.restriction ?? .none < ruling.restriction { real = ruling }
         }
-        let real = valid.filter { $0.isWatched != true }.max { $0.restriction < $1.restriction }
-        guard includingWatched, real?.restriction ?? .none < .hold else { return real }
-        return valid.max { $0.restriction < $1.restriction }
+        return includingWatched && real?.restriction ?? .none < .hold ? strictest : real
     }
 }
