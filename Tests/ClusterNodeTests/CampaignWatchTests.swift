@@ -223,6 +223,24 @@ struct CampaignWatchTests {
         #expect(!second.has(missed) && second.has(later))
     }
 
+    @Test("a release waits for the members' drops only after a start, a change of members or a stall")
+    func contact() {
+        let cluster = FakeCluster(members: 2)
+        let fixture = Fixture(cluster: cluster[0])
+        func expectCatchUp() {
+            for _ in 0..<CampaignDrops.catchUpTime.components.seconds {
+                #expect(fixture.watch.drops.checkContact())
+                fixture.world.advance(.seconds(1))
+            }
+            #expect(!fixture.watch.drops.checkContact())
+        }
+        expectCatchUp()
+        cluster.setAlive(false, member: 1)
+        expectCatchUp()
+        fixture.world.advance(CampaignDrops.tickGapLongest + .seconds(1))
+        expectCatchUp()
+    }
+
     @Test("a drop covers mail that is held later only while the campaign has the same basis")
     func basis() throws {
         let fixture = Fixture()

@@ -11,6 +11,10 @@ import Synchronization
 final class CampaignDrops: Sendable {
     static let countMost = 1024
     private static let compareInterval = Duration.seconds(5)
+    /// After an interruption, the regular comparison has fetched all missed drops within this time.
+    static let catchUpTime = Duration.seconds(30)
+    /// A longer time between two ticks means that the process was stopped.
+    static let tickGapLongest = Duration.seconds(3)
 
     private let table: ReplicatedTable
     private let cluster: any ClusterAccess
@@ -18,6 +22,7 @@ final class CampaignDrops: Sendable {
     private let dispatcher: Dispatcher
     /// The keys of the drops that may cover queued mail.
     private let pending = Mutex<Set<UInt64>>([])
+    private let contact = Mutex((alive: Set<NodeID>(), checked: Uptime.start, interrupted: Uptime.start))
 
     init(
         knowledge: SharedKnowledge, dispatcher: Dispatcher, cluster: any ClusterAccess, store: any QueueStore
@@ -41,8 +46,20 @@ final class CampaignDrops: Sendable {
         return await table.flush()
     }
 
-    /// Fetches the drops that this node has missed from all members that answer.
+    /// Whether this node may have missed a drop, because it or a member was away recently. Call it once a second.
+    @discardableResult
+    func checkContact() -> Bool {
+        let (alive, now) = (Set(cluster.members.filter(\.isAlive).map(\.id)), knowledge.clock().uptime)
+        return contact.withLock {
+            if alive != $0.alive || now - $0.checked > Self.tickGapLongest { $0.interrupted = now }
+            ($0.alive, $0.checked) = (alive, now)
+            return now - $0.interrupted < Self.catchUpTime
+        }
+    }
+
+    /// Fetches the drops that this node may have missed from all members that answer.
     func fetch() async {
+        guard checkContact() else { return }
         await withDiscardingTaskGroup { [table] group in
             for member in cluster.members where member.isAlive && member.id != cluster.ownMember.id {
                 group.addTask { try? await table.fetch(from: member.id) }

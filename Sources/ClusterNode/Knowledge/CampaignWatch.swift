@@ -72,6 +72,7 @@ package final class CampaignWatch: Sendable {
             case .tick:
                 knowledge.tick()
                 reviewArrivedHolds()
+                drops.checkContact()
                 try? await drops.carryOut()
                 for (fingerprint, ticks) in again {
                     again[fingerprint] = ticks - 1
