@@ -51,6 +51,8 @@ class Policy(Milter.Base):
             self.chgheader("Subject", 1, "changed")
             self.chgheader("X-Secret", 1, "")
             self.addheader("X-First", "one\n\ttwo", 0)
+        if word == "long":
+            self.addheader("X-Long", " ".join(["word"] * 600))
         if word == "body":
             self.replacebody(b".new line\r\n" * int(argument))
         if word == "envelope":
