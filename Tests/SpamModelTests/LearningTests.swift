@@ -79,4 +79,39 @@ struct LearningTests {
         #expect(model.finding(for: features("Dinner at eight?", from: "bob@home.example")) == nil)
         #expect(LearnedModel.empty.finding(for: spam) == nil)
     }
+
+    /// A text of 40 words: the first half from 100 words that all mail uses, the rest from 400 words of its topic.
+    private func text(_ number: Int, topic: UInt32) -> LessonFeatures {
+        let words = (0..<40).map { index -> UInt32 in
+            let mixed = UInt32(
+                truncatingIfNeeded: (number &* 40 &+ index) &* (number &+ index &+ 7) &* 2_654_435_761 >> 11)
+            return index < 20 ? mixed % 100 : 1000 * topic + mixed % 400
+        }
+        return LessonFeatures(groups: [Set(words).sorted(), [], [], [], [], []])
+    }
+
+    private func model(spam: Int, good: Int, spamScore: Double) -> LearnedModel {
+        let lessons = (0..<spam + good).flatMap {
+            lesson(text($0, topic: $0 < spam ? 1 : 2), isSpam: $0 < spam, score: $0 < spam ? spamScore : -1)
+        }
+        return LearnedModel(taught: Dictionary(lessons.map { ($0.key, $0.value) }) { $1 }, answered: [:])
+    }
+
+    private func points(_ model: LearnedModel, topic: UInt32) -> [Double] {
+        (1000..<1020).map { model.finding(for: text($0, topic: topic))?.weight ?? 0 }
+    }
+
+    @Test("lessons that were judged correctly also separate new spam from new good mail")
+    func usualMail() {
+        let model = model(spam: 70, good: 130, spamScore: 12)
+        #expect(points(model, topic: 1).allSatisfy { $0 > 1 })
+        #expect(points(model, topic: 2).allSatisfy { $0 < -2 })
+    }
+
+    @Test("lessons of only one kind give no points for the words that all mail uses", arguments: [0, 200])
+    func oneKind(spam: Int) {
+        let model = model(spam: spam, good: 200 - spam, spamScore: 0)
+        #expect(points(model, topic: 3).allSatisfy { $0 == 0 })
+        #expect(points(model, topic: spam > 0 ? 1 : 2).allSatisfy { $0 != 0 })
+    }
 }

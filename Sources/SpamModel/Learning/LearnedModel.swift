@@ -15,17 +15,18 @@ package struct LearnedModel: Sendable, Equatable {
 
     /// Training moves the score of spam towards the first, and that of good mail towards the second.
     private static let targets: (spam: Float, good: Float) = (10, -1)
-    /// How far it moves each lesson at least and at most.
-    private static let distances: ClosedRange<Float> = 2...15
+    /// How far it moves each lesson at least and at most. Lessons that were judged correctly count too: they show what
+    /// the site's usual mail looks like.
+    private static let distances: (spam: ClosedRange<Float>, good: ClosedRange<Float>) = (4...15, 6...15)
     private static let softness: Float = 0.2
     private static let rounds = 4
-    /// Sums in this range give no points. Without it, spam that came through a mailing list would harm the list.
-    private static let neutral: ClosedRange<Float> = -1...2
     private static let points: ClosedRange<Float> = -8...6
     private static let slotCount = 1 << 20
     private static let stepsPerPoint: Float = 500
 
     private let weights: [Int16]
+    /// Sums in this range give no points.
+    private let neutral: ClosedRange<Float>
     /// Whether a person called the message spam, by its identity.
     private let taught: [UInt64: Bool]
 
@@ -36,6 +37,7 @@ package struct LearnedModel: Sendable, Equatable {
         self.taught = taught.mapValues(\.isSpam)
         let lessons = taught.merging(answered) { first, _ in first }.sorted { $0.key < $1.key }.map(\.value)
         weights = lessons.isEmpty ? [] : Self.trained(on: lessons)
+        neutral = Self.neutralRange(spam: lessons.count(where: \.isSpam), of: lessons.count)
     }
 
     package var isEmpty: Bool { weights.isEmpty }
@@ -53,17 +55,28 @@ package struct LearnedModel: Sendable, Equatable {
             let steps = keys.reduce(0) { $0 &+ Int(weights[Self.slot($1)]) }
             sum += Float(steps) / Self.stepsPerPoint * features.scale(ofGroup: index)
         }
-        let excess = sum - sum.clamped(to: Self.neutral)
+        let excess = sum - sum.clamped(to: neutral)
         guard excess != 0 else { return nil }
         return Finding(
-            Self.words.name, weight: Double((2 * excess).clamped(to: Self.points)),
+            Self.words.name, weight: Double(excess.clamped(to: Self.points)),
             evidence: "resembles \(excess > 0 ? "spam" : "good mail") that was taught",
             cause: Self.words.cause)
     }
 
+    /// If most lessons are of one kind, the classifier takes features of all mail for signs of that kind. The range then
+    /// grows on that side, so that only very similar mail gets points. With few lessons it is wide on both sides.
+    private static func neutralRange(spam: Int, of all: Int) -> ClosedRange<Float> {
+        func dominance(_ count: Int) -> Float {
+            let share = Float(count + 15) / Float(all + 20)
+            return share * share * share * share
+        }
+        let good = dominance(all - spam)
+        return (-4 * good * good)...(5 * dominance(spam))
+    }
+
     /// A support vector machine with squared loss, by dual coordinate descent (Hsieh and others 2008).
     private static func trained(on lessons: [Lesson]) -> [Int16] {
-        let rarities = squaredRarities(in: lessons)
+        let rarities = Self.rarities(in: lessons)
         var weights = [Float](repeating: 0, count: slotCount)
         var pulls = [Float](repeating: 0, count: lessons.count)
         for index in (0..<rounds).lazy.flatMap({ _ in lessons.indices }) {
@@ -77,8 +90,10 @@ package struct LearnedModel: Sendable, Equatable {
                 }
             }
             let sign: Float = lesson.isSpam ? 1 : -1
-            let distance = (sign * ((lesson.isSpam ? targets.spam : targets.good) - lesson.score)).clamped(
-                to: distances)
+            let distance =
+                lesson.isSpam
+                ? (targets.spam - lesson.score).clamped(to: distances.spam)
+                : (lesson.score - targets.good).clamped(to: distances.good)
             let step = max(-pulls[index], (distance - sign * sum - pulls[index] * softness) / norm)
             guard step != 0 else { continue }
             pulls[index] += step
@@ -91,7 +106,7 @@ package struct LearnedModel: Sendable, Equatable {
     }
 
     /// Features that most lessons have say little.
-    private static func squaredRarities(in lessons: [Lesson]) -> [Float] {
+    private static func rarities(in lessons: [Lesson]) -> [Float] {
         var counts = [Float](repeating: 0, count: slotCount)
         for lesson in lessons {
             for keys in lesson.features.groups { for key in keys { counts[slot(key)] += 1 } }
@@ -101,7 +116,7 @@ package struct LearnedModel: Sendable, Equatable {
         let all = logarithm(Float(lessons.count + 20))
         for index in counts.indices where counts[index] > 0 {
             let rarity = max(0, 1 - logarithm(counts[index] + 1) / all)
-            counts[index] = rarity * rarity
+            counts[index] = rarity * rarity * rarity * rarity
         }
         return counts
     }

@@ -6,7 +6,7 @@ package import MessageAnalysis
 /// Lessons are stored in this form. A change to any feature makes them less useful.
 package struct LessonFeatures: Sendable, Equatable {
     /// The influence of words, pairs, subject, sender's name, shape, and origin.
-    static let influences: [Float] = [1, 0.6, 0.4, 0.4, 0.7, 0.7]
+    static let influences: [Float] = [1, 0.6, 0.5, 0.5, 0.5, 1]
     static let keysPerGroupMost = 512
     private static let originsMost = 12
 
