@@ -42,10 +42,10 @@ function destinations({members, warmUpPlan, warmUpAddresses}) {
       ['Provider', row => text(row.provider)], ['Source', row => text(row.source)], ['Node', row => text(row.node)],
       ['Connections', row => row.connections + (row.connectionLimit == null ? '' : ` of ${row.connectionLimit}`), 'number'], ['Due', row => count(row.ready), 'number'],
       ['Limits', row => row.rates.map(use => line(`${count(use.count)} of ${use.rate}`, share(use.count, parseInt(use.rate))))],
-      ['Back-off', row => [text(row.waitsFor), row.rules.map(rule => line(badge(rule.name, 'warn'), ' until ', time(rule.until), ' after: ', text(rule.reply)))]],
+      ['Back-off', row => [row.waitsFor && line('Waits for ', text(row.waitsFor)), row.rules.map(rule => line(badge(rule.name, 'warn'), ' until ', time(rule.until), ' after: ', text(rule.reply)))]],
     ], rows, 'No connection is open, and no limit is in use.'),
     warmUpAddresses.length > 0 && [
-      h('h3', {}, 'Warm-up'), h('p', {class: 'soft'}, `${warmUpAddresses.join(', ')}. Messages per day and provider: ${warmUpPlan.map(count).join(', ')}.`),
+      h('h3', {}, 'Warm-up'), h('p', {class: 'soft'}, `The plan for ${warmUpAddresses.join(', ')}, in messages per day and provider: ${warmUpPlan.map(count).join(', ')}.`),
       table([
         ['Address', row => text(row.source)], ['Provider', row => text(row.provider)], ['Day', row => `${row.warmUpDay} of ${warmUpPlan.length}`, 'short'],
         ['Sent in 24 hours', row => `${count(sent(row))} of ${count(planned(row))}`, 'number'],

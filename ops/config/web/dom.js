@@ -29,6 +29,9 @@ export function text(value, longest) {
   return shown === '' ? null : h('bdi', {class: /\S{32}/.test(shown) && 'long'}, shown);
 }
 
+/** An envelope sender. That of a bounce or a report is empty. */
+export const sender = (address, longest) => address === '' ? '<> (no sender)' : text(address, longest);
+
 /** Text of the node, in which `this` is a command. */
 export const advice = value => visible(value, 1000).split('`').map((part, index) => index % 2 ? h('code', {}, part) : part);
 

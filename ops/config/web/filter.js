@@ -38,7 +38,7 @@ const byMistakes = ({rows}) => [
 const entries = list => [
   h('div', {class: 'row'}, senderEntries('')),
   table([
-    ['Entry', row => text(row.text)], ['By', row => text(row.by)], ['Reason', row => text(row.reason)], ['Until', row => time(row.expires)], ['Action', row => removal(row.text)],
+    ['Entry', row => text(row.text)], ['By', row => text(row.by)], ['Reason', row => text(row.reason)], ['Until', row => time(row.expires) ?? 'no end'], ['Action', row => removal(row.text)],
   ], list.entries.toSorted((first, second) => second.addedAt.localeCompare(first.addedAt)).slice(0, 200), 'There are no entries.'),
   list.entries.length > 200 && h('p', {class: 'soft'}, `These are the newest of ${count(list.entries.length)} entries.`),
 ];

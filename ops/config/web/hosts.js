@@ -5,6 +5,7 @@ import {blocking, unblocking} from './orders.js';
 import {bar} from './plots.js';
 
 const states = {none: ['normal', 'good'], unusual: ['unusual', 'warn'], slow: ['slowed down', 'warn'], hold: ['held', 'bad'], isolate: ['isolated', 'bad']};
+const rulings = {dropped: 'released, and its mail deleted', lifted: 'limits lifted or applied again'};
 
 function state(row) {
   const [label, tone] = states[row.restriction];
@@ -21,7 +22,7 @@ export const hosts = () => [
     table([
       ['Sender', row => h('a', {href: link('host', {sender: row.sender})}, text(row.sender, 80))], ['State', state],
       ['Messages', row => count(row.lastHour.messages), 'number'], ['Like spam', row => count(row.lastHour.spam), 'number'],
-      ['Recipients', row => count(row.lastHour.recipients), 'number'], ['Against the limit', row => against(row.lastHour.recipients, row.recipientLimit), 'graph'],
+      ['Recipients', row => count(row.lastHour.recipients) + (row.recipientLimit == null ? '' : ` of ${count(row.recipientLimit)}`), 'number'], ['Against the limit', row => against(row.lastHour.recipients, row.recipientLimit), 'graph'],
       ['Reason', row => text(row.reasons.join('; '), 300)],
     ], list.hosts, 'No host or account of our own has sent mail in the last hour.'),
   ], 5),
@@ -43,7 +44,7 @@ function report({host: row, history, nodes}) {
   ];
   return [
     h('h2', {}, text(row.sender), ' ', state(row)), row.reasons.map(reason => h('p', {}, 'Reason: ', text(reason, 300))), h('div', {class: 'row'}, changes(row)),
-    h('h3', {}, `Last hour: ${plural(hour.messages, 'message')}`), !usual && h('p', {class: 'soft'}, 'There is nothing to compare with yet. The usual values apply from its second day.'),
+    h('h3', {}, `Last hour: ${plural(hour.messages, 'message')}`), !usual && h('p', {class: 'soft'}, 'There is nothing to compare with yet. The comparison starts on its second day.'),
     !usual ? facts(measures.map(([name, value]) => [name, count(value)])) : table([
       ['Measure', ([name]) => name], ['Last hour', ([, value]) => count(value), 'number'], ['Busiest hour before today', ([, , peak]) => peak != null && count(peak), 'number'],
       ['Comparison', ([, value, peak]) => peak != null && against(value, peak), 'graph'],
@@ -57,7 +58,7 @@ function report({host: row, history, nodes}) {
       ['Subject', each => h('a', {href: link('message', {id: each.id})}, text(each.subject) ?? each.id)], ['Score', each => points(each.score), 'number'],
     ], messages)],
     history.length > 0 && [h('h3', {}, 'History'), h('ol', {class: 'timeline'}, history.map(ruling => h('li', {},
-      h('b', {}, ruling.kind === 'found' ? states[ruling.restriction][0] : ruling.kind), ' ', time(ruling.at), ' by ', text(ruling.by),
+      h('b', {}, ruling.kind === 'found' ? states[ruling.restriction][0] : rulings[ruling.kind] ?? ruling.kind), ' ', time(ruling.at), ' by ', text(ruling.by),
       h('div', {class: 'soft'}, text(ruling.reasons.join('; '), 500)))))],
   ];
 }

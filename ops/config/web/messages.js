@@ -1,5 +1,5 @@
 // The search, and the story of one message.
-import {advice, badge, facts, fill, h, plural, points, size, table, text, time} from './dom.js';
+import {advice, badge, facts, fill, h, plural, points, sender, size, table, text, time} from './dom.js';
 import {action, field, get, link, missing, panel, post, searchForm, teaching} from './page.js';
 import {bar} from './plots.js';
 import {senderEntries} from './orders.js';
@@ -45,26 +45,33 @@ export function search(given) {
 
 const results = rows => table([
   ['Time', row => time(row.at)], ['State', row => badge(row.state, tones[row.state])],
-  ['From', row => [text(row.sender === '' ? '<>' : row.sender, 60), h('div', {class: 'soft'}, text(row.client))]],
+  ['From', row => [sender(row.sender, 60), h('div', {class: 'soft'}, text(row.client))]],
   ['To', row => text(row.recipients.join(', '), 80)],
   ['Message', row => [row.id && h('a', {href: link('message', {id: row.id})}, text(row.subject, 100) ?? row.id),
     row.state !== 'delivered' && h('div', {class: row.id && 'soft'}, text(row.reply))]],
   ['Score', row => row.score && points(row.score), 'number'], ['Node', row => text(row.node), 'short'],
 ], rows);
 
-export const message = ({id}) => panel(null, () => get(`explain/${encodeURIComponent(id)}`), story);
+export const message = ({id}) => panel(null, () => explain(id), story);
 
-function story({id, entry, events, queuedOn}) {
+/** Mail released from quarantine is a new message. Its subject is in the history of the original, if that still exists. */
+async function explain(id) {
+  const own = await get(`explain/${encodeURIComponent(id)}`), first = own.events[0] ?? {};
+  const original = first.listener === 'quarantine' && first.copy_of && await get(`explain/${first.copy_of}`).catch(() => null);
+  return {...own, header: original?.events?.[0] ?? first};
+}
+
+function story({id, entry, events, queuedOn, header}) {
   const first = events[0] ?? {}, copies = events.flatMap(event => [event.copies ?? [], event.copy_of ?? []]).flat();
   const isQuarantined = first.held_by === 'quarantine' && !events.some(event => event.remaining === 0);
   return [
-    h('h2', {}, text(first.subject, 200) ?? id),
+    h('h2', {}, text(header.subject, 200) ?? id),
     h('p', {}, outcome(entry, events, isQuarantined), isQuarantined && [' ', h('a', {href: link('quarantined', {id})}, 'Look at it, or release it.')]),
     facts([
-      ['From', text(first.from === '' ? '<>' : first.from)], ['To', text([first.to ?? []].flat().join(', '), 600)],
+      ['From', text(header.header_from)], ['Envelope sender', sender(first.from)], ['To', text([first.to ?? []].flat().join(', '), 600)],
       ['Client', text([first.client, first.client_name, first.account && `account ${first.account}`].filter(Boolean).join(', '))],
-      ['Message-ID', text(first.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
-      ['Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
+      ['Message-ID', text(header.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
+      [first.copy_of ? 'Copy of' : 'Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
     ]),
     h('div', {class: 'row'}, entry && changes(id, entry), first.score != null && [teaching(id), first.from && senderEntries(first.from)]),
     first.score != null && scoreSheet(first),
@@ -121,7 +128,7 @@ export function scoreSheet(event) {
 
 const titles = {reception: 'Accepted', rejection: 'Refused', delivery: 'Delivered', relayed: 'Delivered', deferral: 'Deferred', bounce: 'Bounced', expiration: 'Expired', hold: 'Held',
   release: 'Released', deletion: 'Deleted', amendment: 'Changed', handover: 'Moved to another node', filter: 'Checked for another server', dsn: 'Report sent'};
-const shownElsewhere = ['at', 'kind', 'id', 'member', 'reply', 'from', 'subject', 'message_id', 'size', 'score', 'findings', 'decision', 'authentication', 'not_checked',
+const shownElsewhere = ['at', 'kind', 'id', 'member', 'reply', 'from', 'header_from', 'subject', 'message_id', 'size', 'score', 'findings', 'decision', 'authentication', 'not_checked',
   'rcpt_to', 'session', 'fingerprints', 'copies', 'copy_of', 'recipients', 'age_ms'];
 
 const step = event => h('li', {},

@@ -16,17 +16,21 @@ function checkup({findings}) {
     finding.severity !== 'ok' && [badge(finding.severity, finding.severity === 'critical' ? 'bad' : 'warn'), ' '], advice(finding.what),
     finding.advice && h('div', {class: 'soft'}, 'What to do: ', advice(finding.advice)))));
   return [problems.length ? list(problems) : h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
-    notes.length > 0 && h('details', {}, h('summary', {}, plural(notes.length, 'other result')), list(notes))];
+    notes.length > 0 && h('details', {}, h('summary', {}, plural(notes.length, 'passed check')), list(notes))];
 }
 
 const states = {alive: ['up', 'good'], dead: ['down', 'bad'], parked: ['stopped', 'bad'], sick: ['store is sick', 'bad'], left: ['has left', 'soft'], quarantined: ['evicted', 'bad']};
 
+/** The last figures of a node that does not answer may be wrong by now. */
+const figure = show => row => row.state === 'left' ? null : row.silentSince || ['dead', 'parked'].includes(row.state) || !row.load
+  ? h('span', {class: 'soft', role: 'img', 'aria-label': 'no answer', title: 'no answer'}, '–') : show(row.load);
+
 const members = list => table([
-  ['Node', row => [text(row.name), row.isSelf && h('span', {class: 'soft'}, ' (this one)')]],
+  ['Node', row => [text(row.name), row.isSelf && h('span', {class: 'soft'}, ' (this\u00a0one)')]],
   ['State', row => [badge(...states[row.state] ?? [row.state, 'warn']), row.silentSince && row.state !== 'left' && [' since ', time(row.silentSince)]]],
-  ['Queued', row => row.load && count(row.load.queuedMessages), 'number'],
-  ['Quarantine', row => row.load && h('a', {href: link('quarantine')}, count(row.load.quarantinedMessages ?? 0)), 'number'],
-  ['Free disk', row => row.load && size(row.load.freeOctets), 'number'],
+  ['Queued', figure(load => count(load.queuedMessages)), 'number'],
+  ['Quarantine', figure(load => h('a', {href: link('quarantine')}, count(load.quarantinedMessages ?? 0))), 'number'],
+  ['Free disk', figure(load => size(load.freeOctets)), 'number'],
 ], list.members);
 
 function traffic() {
@@ -43,12 +47,12 @@ function traffic() {
   return section;
 }
 
-function queue({rows, total, ageBoundsMinutes}) {
-  if (!rows.length) return empty('The queue is empty.');
+function queue({rows, total, ageBoundsMinutes, unanswered}) {
+  if (!rows.length) return empty(Object.keys(unanswered ?? {}).length ? 'The nodes that answered have no queued mail.' : 'The queue is empty.');
   const sum = ages => ages.reduce((all, each) => all + each, 0), span = minutes => minutes < 60 ? `${minutes} min` : `${minutes / 60} h`;
-  const names = [...ageBoundsMinutes.map(minutes => `under ${span(minutes)}`), 'older'];
+  const names = [...ageBoundsMinutes.map((minutes, index) => index ? `${span(ageBoundsMinutes[index - 1])} to ${span(minutes)}` : `under ${span(minutes)}`), 'older'];
   const ages = row => bar(row.ages.map((number, index) => [sum(row.ages.slice(0, index)), sum(row.ages.slice(0, index + 1)), `age${index}`]), 0, sum(rows[0].ages),
-    {label: row.ages.map((number, index) => number && `${number} ${names[index]}`).filter(Boolean).join(', ')});
+    {label: row.ages.map((number, index) => number && `${names[index]}: ${number}`).filter(Boolean).join(', ')});
   return [
     h('p', {}, `${count(sum(total.ages))} waiting, of which ${count(total.held)} held.`),
     h('div', {class: 'row legend'}, names.map((name, index) => h('span', {}, h('span', {class: `age${index}`, 'aria-hidden': 'true'}, '■ '), `${name}: ${count(total.ages[index])}`))),

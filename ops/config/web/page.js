@@ -63,13 +63,15 @@ export const searchForm = (path, ...fields) => h('form', {class: 'row card', rol
   if (target === location.hash) dispatchEvent(new Event('hashchange')); else location.hash = target;
 }}, fields, h('button', {class: 'primary'}, 'Search'));
 
-let noticeTimer;
-function notice(sentence) {
-  const element = document.getElementById('notice');
-  element.textContent = visible(sentence, 400);
+let noticeTimer, noticePage;
+/** Shows a sentence for some seconds, or until the user leaves `page`. */
+function notice(sentence, page = location.hash) {
+  document.getElementById('notice').textContent = visible(sentence, 400);
+  noticePage = page;
   clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(() => { element.textContent = ''; }, 15000);
+  if (sentence) noticeTimer = setTimeout(() => notice(''), 15000);
 }
+addEventListener('hashchange', () => location.hash !== noticePage && notice(''));
 
 /**
  * A button that asks for a reason and then makes a change. `run` gets the values of the form and returns what to tell.
@@ -83,7 +85,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
     button.disabled = true;
     fill(form.querySelector('[role=alert]'));
     try {
-      notice(await run(Object.fromEntries(new FormData(form))));
+      notice(await run(Object.fromEntries(new FormData(form))), then);
       form.parentElement.close();
       if (then && then !== location.hash) location.hash = then; else dispatchEvent(new Event('hashchange'));
     } catch (error) {

@@ -7,7 +7,7 @@ export function plot(title, tone, values, start, stepSeconds) {
   const step = stepSeconds < 60 ? `${stepSeconds} s` : stepSeconds < 3600 ? `${stepSeconds / 60} min` : stepSeconds < 86400 ? `${stepSeconds / 3600} h` : 'day';
   const clock = stepSeconds < 86400 ? {hour: '2-digit', minute: '2-digit'} : {year: 'numeric', timeZone: 'UTC'};
   const when = index => new Date(Date.parse(start) + index * stepSeconds * 1000).toLocaleString([], stepSeconds < 60 ? clock : {month: 'short', day: 'numeric', ...clock});
-  const peak = `at most ${count(highest)} per ${step}`, reading = h('div', {class: 'axis'}, peak);
+  const peak = highest ? `peak: ${count(highest)} per ${step}` : 'none in this period', reading = h('div', {class: 'axis'}, peak);
   const outline = values.map((value, index) => `V${100 - 96 * value / (highest || 1)}H${index + 1}`).join('');
   function point(event) {
     const box = event.currentTarget.getBoundingClientRect();

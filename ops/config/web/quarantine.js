@@ -1,4 +1,4 @@
-import {badge, facts, h, points, size, table, text, time, visible} from './dom.js';
+import {badge, facts, h, points, sender, size, table, text, time, visible} from './dom.js';
 import {action, choice, field, get, link, may, panel, post, searchForm, teaching} from './page.js';
 import {scoreSheet} from './messages.js';
 import {senderEntries} from './orders.js';
@@ -20,7 +20,7 @@ export function quarantine(given) {
         ['Received', entry => time(entry.receivedAt)], ['From', entry => text(entry.author || entry.sender, 80)], ['To', entry => text(entry.recipients.join(', '), 80)],
         ['Subject', entry => h('a', {href: link('quarantined', {id: entry.id})}, text(entry.subject, 100) ?? '(no subject)')],
         ['Score', entry => points(entry.score), 'number'], ['Reason', entry => [reason(entry), findings(entry)]], ['Action', entry => release(entry)],
-      ], page.entries, 'No message in the quarantine matches.'),
+      ], page.entries, Object.values(given).some(Boolean) || Object.keys(page.unanswered ?? {}).length ? 'No message was found.' : 'The quarantine is empty.'),
       page.next && h('p', {}, h('a', {href: link('quarantine', {...given, cursor: page.next})}, 'Older messages')),
     ]),
   ];
@@ -57,7 +57,7 @@ export function quarantined({id}) {
     panel(null, () => get(`quarantine/${path}`), entry => [
       h('h2', {}, text(entry.subject, 200) ?? '(no subject)'),
       facts([
-        ['From', text(entry.author, 200)], ['Envelope sender', text(entry.sender || '<>')], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
+        ['From', text(entry.author, 200)], ['Envelope sender', sender(entry.sender)], ['To', text(entry.recipients.join(', '), 600)], ['Reason', reason(entry)],
         ['Received', [time(entry.receivedAt), ' on ', text(entry.node), '; ', h('a', {href: link('message', {id: entry.id})}, 'time line')]], ['Kept until', time(entry.expires)],
       ]),
       h('div', {class: 'row'}, release(entry, then), teaching(entry.id), senderEntries(address(entry)),
