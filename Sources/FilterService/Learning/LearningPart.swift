@@ -197,10 +197,10 @@ extension CheckResult {
     private static let failures = Set(
         [SenderFinding.spfFail, .spfFailDirect, .spfSoftFail, .dmarcFail, .dmarcQuarantine, .dmarcReject].map(
             \.rawValue))
+    private static let excuses: Circumstances = [.authenticated, .mailingList, .forwarded]
 
     fileprivate var isProbablyForged: Bool {
-        circumstances.isDisjoint(with: [.authenticated, .mailingList, .forwarded])
-            && findings.contains { Self.failures.contains($0.name) }
+        circumstances.isDisjoint(with: Self.excuses) && findings.contains { Self.failures.contains($0.name) }
     }
 }
 
