@@ -69,7 +69,8 @@ extension HostWatch: FilterPart {
                     client: context.client?.description,
                     from: context.reversePath?.description ?? "",
                     to: context.recipients.first?.description ?? "",
-                    subject: message.view.subject ?? "", score: (score * 10).rounded() / 10,
+                    subject: message.view.displayText(of: "subject") ?? "",
+                    score: (score * 10).rounded() / 10,
                     action: (actions.first ?? .accept).rawValue))
         }
     }

@@ -148,7 +148,8 @@ package final class LearningPart: FilterPart {
             ? (view.from.prefix(1) + view.replyTo.prefix(1)).map(\.address) : []
         let entry = RecentMessages.Entry(
             id: id, features: LessonFeatures(message.features, view), score: score - learned,
-            subject: String(decoding: (view.subject ?? "").utf8.prefix(200), as: UTF8.self),
+            subject: String(
+                decoding: (view.displayText(of: "subject") ?? "").utf8.prefix(200), as: UTF8.self),
             findings: result.findings.map(\.name),
             answerKeys: view.field("message-id").map { Self.answerKeys($0, authors) } ?? [])
         state.withLock { $0.recent.add(entry) }

@@ -32,7 +32,7 @@ extension MailFilter {
         return Lesson(
             LessonFeatures(message.features, view), isSpam: isSpam,
             score: plan.policy.scoring.sheet(for: result).score, by: by,
-            subject: view.subject ?? "")
+            subject: view.displayText(of: "subject") ?? "")
     }
 
     /// Returns when the lessons are on disk. They count a moment later. A lesson replaces an earlier one about its message.
