@@ -30,13 +30,14 @@ package enum MessageShape {
     /// - Parameters:
     ///   - wordHashes: the first words of the visible text.
     ///   - provenDomain: the registrable domain in From, if it is authenticated. Links to it say nothing.
+    ///   - isOwn: whether a host is in one of our domains. Spam quotes those, and so do our people's signatures.
     package static func fingerprints(
-        of view: MessageView, wordHashes: [UInt32], provenDomain: String?
+        of view: MessageView, wordHashes: [UInt32], provenDomain: String?,
+        isOwn: (HostName) -> Bool = { _ in false }
     ) -> [Fingerprint] {
         let text = TextSketch(wordHashes: wordHashes)?.fingerprint
-        return ([text] + files(view) + [links(view, besides: provenDomain), structure(view)]).compactMap {
-            $0
-        }
+        let links = links(view) { $0.registrableDomain == provenDomain || isOwn($0) }
+        return ([text] + files(view) + [links, structure(view)]).compactMap { $0 }
     }
 
     private static func files(_ view: MessageView) -> [Fingerprint?] {
@@ -49,10 +50,10 @@ package enum MessageShape {
         return chosen.prefix(filesMost).map { digests[$0].flatMap { Fingerprint(.file, digest: $0) } }
     }
 
-    private static func links(_ view: MessageView, besides provenDomain: String?) -> Fingerprint? {
+    private static func links(_ view: MessageView, besides isIgnored: (HostName) -> Bool) -> Fingerprint? {
         var targets: Set<[UInt8]> = []
         for link in view.links where link.isWeb && targets.count < linkHostsMost {
-            guard let host = link.host, host.registrableDomain != provenDomain,
+            guard let host = link.host, !isIgnored(host),
                 !footerDomains.contains(host.registrableDomain)
             else { continue }
             let isShared = sharedDomains.contains(host.registrableDomain)

@@ -6,6 +6,7 @@ import Filtering
 package import MailValues
 import MessageAnalysis
 import NodeConfiguration
+import RoutingPolicy
 import SpamModel
 import Synchronization
 import Telemetry
@@ -19,6 +20,7 @@ final class CampaignPart: FilterPart {
     private struct State {
         var settings = CampaignConfiguration()
         var spamPoints = 5.0
+        var ownDomains = DomainTable<Bool>()
         var counts = CampaignCounts()
         var unsent: [[UInt8]] = []
     }
@@ -51,8 +53,11 @@ final class CampaignPart: FilterPart {
         var settings = configuration.filter.campaigns
         if settings.mode == .on { settings.mode = configuration.filter.mode }
         let points = configuration.filter.spamPoints
-        state.withLock {
+        var ownDomains = DomainTable<Bool>()
+        for domain in configuration.relay.relayDomains { ownDomains.insert(true, for: domain.pattern) }
+        state.withLock { [ownDomains] in
             ($0.settings, $0.spamPoints, $0.counts.spamLeast) = (settings, points, settings.spamLeast)
+            $0.ownDomains = ownDomains
         }
     }
 
@@ -70,17 +75,19 @@ final class CampaignPart: FilterPart {
 
     /// Returns the approximate fingerprints of the message, and how long it should wait for the cluster to see more.
     func count(_ assessment: Assessment) -> (fingerprints: [Fingerprint], delay: Duration?) {
-        let (settings, spamPoints) = state.withLock { ($0.settings, $0.spamPoints) }
+        let (settings, spamPoints, ownDomains) = state.withLock {
+            ($0.settings, $0.spamPoints, $0.ownDomains)
+        }
         // The delivery reports of all servers of one make have the same text.
         guard settings.mode != .off, !assessment.result.circumstances.contains(.bounce) else {
             return ([], nil)
         }
-        let fingerprints = assessment.fingerprints
+        let rating = assessment.rating(spamPoints: spamPoints)
+        let fingerprints = assessment.fingerprints(rating: rating, ownDomains: ownDomains)
         guard !fingerprints.isEmpty, environment.campaigns?.covers(fingerprints) != true else {
             return (fingerprints, nil)
         }
-        let sighting = Sighting(
-            fingerprints, assessment.rating(spamPoints: spamPoints), source: assessment.source)
+        let sighting = Sighting(fingerprints, rating, source: assessment.source)
         let now = environment.clock()
         let outcome = state.withLock { state in
             let outcome = state.counts.add(sighting, isOwn: true, now: now)
@@ -135,15 +142,22 @@ extension ExaminedMessage {
 extension Assessment {
     private var authorDomain: String? { message.view.from.first?.host?.registrableDomain }
 
-    fileprivate var fingerprints: [Fingerprint] {
+    fileprivate func fingerprints(rating: Sighting.Rating, ownDomains: DomainTable<Bool>) -> [Fingerprint] {
         let proven = result.circumstances.contains(.authenticated) ? authorDomain : nil
         let all = MessageShape.fingerprints(
-            of: message.view, wordHashes: message.features.wordHashes, provenDomain: proven)
-        let names = Set(result.findings.filter { !$0.isWatched }.map(\.name))
-        if names.contains(LearnedModel.good.name) { return [] }
+            of: message.view, wordHashes: message.features.wordHashes, provenDomain: proven
+        ) { host in
+            [host.name, host.registrableDomain].contains { ownDomains.value(for: Domain($0)) != nil }
+        }
+        func has(_ name: String) -> Bool { result.findings.contains { $0.name == name && !$0.isWatched } }
+        if has(LearnedModel.good.name) { return [] }
         // Spam also has the links of common footers.
-        if names.contains(LearningConfiguration.correspondent.name), verdict.sheet.score < 0 {
+        if has(LearningConfiguration.correspondent.name), verdict.sheet.score < 0 {
             return all.filter { $0.kind == .file }
+        }
+        // An outsider must not stop our people's mail with spam that has the links of their signatures.
+        if message.context.direction != .incoming, rating == .good {
+            return all.filter { $0.kind != .links && $0.kind != .structure }
         }
         // A forger copies the text and the structure of a known sender's mail.
         return isFromKnownSender ? all.filter { $0.kind == .file || $0.kind == .links } : all

@@ -39,6 +39,8 @@ struct CampaignPartTests {
             (environment.cluster, environment.campaigns, environment.store) = (cluster[member], self, store)
             let filter = MailFilter(environment, parts: [Scorer()], senders: SenderPart(environment))
             let text = """
+                relay: {domains: {example.org: {recipients: any}}}
+                routes: {example.org: {smarthost: "192.0.2.1:25"}}
                 filter: {mode: \(mode), model: {mode: off}, campaigns: {messages: 3, \(own)},
                   thresholds: {incoming: {tag: 5}}}
                 """
@@ -63,14 +65,15 @@ struct CampaignPartTests {
     @discardableResult
     private func judge(
         _ filter: MailFilter, _ points: Double, from domain: String = "a.test",
-        direction: MailDirection = .incoming, isBounce: Bool = false
+        direction: MailDirection = .incoming, isBounce: Bool = false, link: String = ""
     ) async -> Judgement {
         var context = MailContext(receivedAt: Timestamp(seconds: 1000))
         (context.helloName, context.direction) = ("\(points)", direction)
         context.reversePath = isBounce ? .null : .mailbox(Mailbox(written: "x@\(domain)")!)
         context.recipients = [Mailbox(written: "ann@example.org")!]
         let words = "abcdefgh".flatMap { first in "aeioulmn".map { "wo\(first)\($0)" } }
-        let text = "From: postmaster@\(domain)\r\n\r\nDear \(domain) \(words.joined(separator: " "))\r\n"
+        let text =
+            "From: postmaster@\(domain)\r\n\r\nDear \(domain) \(words.joined(separator: " ")) \(link)\r\n"
         return await filter.judge(MessageOctets(Array(text.utf8)), context)
     }
 
@@ -101,6 +104,20 @@ struct CampaignPartTests {
             #expect(await judge(filter, 6, from: "host\(number).test", isBounce: true).fingerprints.isEmpty)
         }
         #expect(node.reported.isEmpty)
+    }
+
+    @Test("links to our own site never count, and no link counts against our own clients' good mail")
+    func links() async throws {
+        let filter = try Node().filter()
+        func counts(_ link: String, _ points: Double, _ direction: MailDirection) async -> Bool {
+            await judge(filter, points, direction: direction, link: link).fingerprints.contains {
+                $0.kind == .links
+            }
+        }
+        #expect(await !counts("https://www.example.org/", 6, .incoming))
+        #expect(await counts("https://www.partner.com/", 0, .incoming))
+        #expect(await counts("https://www.partner.com/", 3, .submission))
+        #expect(await !counts("https://www.partner.com/", 2, .submission))
     }
 
     @Test("only doubtful incoming mail of strangers waits, in the first minute of its kind")
