@@ -116,8 +116,10 @@ package final class LearningPart: FilterPart {
         finding.isWatched = mode == .watch
         // Invoice fraud copies the words of real invoices.
         if finding.weight < 0, result.isProbablyForged { return }
-        // Users report login codes that they did not ask for. The other users must still get theirs.
-        if finding.weight > 0, result.circumstances.contains(.knownSender) {
+        // Users report login codes that they did not ask for, and our own alerts. The other users must still get theirs.
+        if finding.weight > 0,
+            result.circumstances.contains(.knownSender) || message.context.direction != .incoming
+        {
             let others = result.findings.reduce(0) { $1.isWatched ? $0 : $0 + $1.weight }
             finding.weight = min(finding.weight, max(0, spamPoints + 1 - others))
         }
@@ -208,9 +210,11 @@ extension CheckResult {
 extension ExaminedMessage {
     private static let refusals: Set<Substring> = ["stop", "unsubscribe", "remove", "spam", "abmelden"]
 
-    /// False for automatic mail, and for a reply that starts with a request to stop writing.
+    /// False for automatic mail, and for a request to stop writing: as a short subject, or at the start of a reply.
     var isWrittenWillingly: Bool {
         guard !isAutomatic else { return false }
+        let subject = (view.subject ?? "").prefix(100).lowercased().split { !$0.isLetter }
+        if subject.count <= 3, !Self.refusals.isDisjoint(with: subject) { return false }
         guard view.field("in-reply-to") != nil, let text = view.texts.first?.visible else { return true }
         let start = String(decoding: text.prefix(200).prefix { $0 != 0x3E }, as: UTF8.self).lowercased()
         return Self.refusals.isDisjoint(with: start.split { !$0.isLetter }.prefix(8))

@@ -207,11 +207,26 @@ struct FilterLearningTests {
 
     @Test(
         "a request to stop is no answer",
-        arguments: [("Stop sending me this.", false), ("Thanks!\r\n> Unsubscribe", true)])
-    func requestToStop(body: String, counts: Bool) {
-        let octets = MessageOctets(Array("In-Reply-To: <1@club.example>\r\n\r\n\(body)\r\n".utf8))
+        arguments: [
+            ("In-Reply-To: <1@club.example>\r\n\r\nStop sending me this.", false),
+            ("In-Reply-To: <1@club.example>\r\n\r\nThanks!\r\n> Unsubscribe", true),
+            ("Subject: Unsubscribe\r\n\r\nThis was sent for the user.", false),
+            ("Subject: Re: the new bus stop\r\n\r\nAgreed.", true),
+        ])
+    func requestToStop(text: String, counts: Bool) {
+        let octets = MessageOctets(Array("\(text)\r\n".utf8))
         let reply = ExaminedMessage(context: answer().context, octets: octets, view: MessageView(octets))
         #expect(reply.isWrittenWillingly == counts)
+    }
+
+    @Test("a lesson only tags the mail of our own clients")
+    func ownClients() async throws {
+        let filter = try filter()
+        try await filter.teach([filter.lesson(from: text(from: Self.ann), isSpam: true, by: "root")])
+        await filter.learning.train()
+        var result = CheckResult()
+        filter.learning.examine(message(from: Self.ann), result: &result)
+        #expect(result.findings.map(\.weight) == [6])
     }
 
     @Test("a lesson only tags a known sender's mail, and does not help a forgery", arguments: [true, false])
