@@ -17,7 +17,15 @@ package struct HTTPHead: Sendable, Equatable {
     }
 
     /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
-    package var forwardedFor: Substring? { fields["x-forwarded-for"]?.split { $0 == "," || $0 == " " }.last }
+    package var forwardedFor: Substring? {
+        guard let last = fields["x-forwarded-for"]?.split(whereSeparator: { $0 == "," || $0 == " " }).last
+        else {
+            return nil
+        }
+        // Some proxies add the port: 192.0.2.1:4000, [2001:db8::1]:4000.
+        if last.hasPrefix("[") { return last.dropFirst().prefix { $0 != "]" } }
+        return last.contains(".") && last.count { $0 == ":" } == 1 ? last.prefix { $0 != ":" } : last
+    }
 
     /// RFC 9110 §10.1.1: the client waits for `HTTPReply.continueOctets` before it sends the body.
     package var expectsContinue: Bool { fields["expect"]?.lowercased() == "100-continue" }

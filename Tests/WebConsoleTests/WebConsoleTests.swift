@@ -125,7 +125,9 @@ struct WebConsoleTests {
         for number in 0..<AuthenticationSettings().failuresPerNetwork {
             #expect(await logIn("wrong", as: "user\(number)", for: "203.0.\(number).1, 198.51.100.1") == 401)
         }
-        #expect(await logIn("right", for: "198.51.100.1") == 429)
+        for client in ["198.51.100.1", "198.51.100.1:4000", "[::ffff:198.51.100.1]:4000"] {
+            #expect(await logIn("right", for: client) == 429)
+        }
         #expect(await logIn("right", for: "203.0.113.1") == 200)
         let forged = await web.logIn("anna", fields: ["X-Forwarded-For: 203.0.113.1"], from: "198.51.100.1")
         #expect(forged.status == 429)

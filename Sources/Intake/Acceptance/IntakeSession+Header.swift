@@ -48,7 +48,8 @@ extension IntakeSession {
     private static let charsetOctetsFarthest = 2048
 
     private static func text(of value: [UInt8], in edit: HeaderEdit) -> String {
-        var text = Array(value.prefix(4 * subjectOctetsLongest))
+        // A folded line may begin with a tab.
+        var text = value.prefix(4 * subjectOctetsLongest).map { $0 == 0x09 ? 0x20 : $0 }
         if text.contains(where: { $0 == 0x3D || $0 >= 0x80 }) {
             text = Charset.undeclared(text) { firstCharset(in: edit) }
             text = Charset.guess(EncodedWords.decoded(text) { Charset.decode($0, label: $1).utf8 })

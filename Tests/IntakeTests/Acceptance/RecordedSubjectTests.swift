@@ -3,6 +3,15 @@ import Testing
 
 @Suite("The subject in the history")
 struct RecordedSubjectTests {
+    @Test("a subject that is folded with a tab has a blank there")
+    func folded() {
+        let fixture = IntakeFixture { $0.recordsSubjects = true }
+        let guest = fixture.guest()
+        guest.hello()
+        guest.send([Array("Subject: Long\r\n\tfolded\r\n\r\ntext\r\n".utf8)])
+        #expect(fixture.events.lines.last?.contains(#""subject":"Long folded""#) == true)
+    }
+
     @Test(
         "a subject with undeclared 8-bit text is read in the charset of the body",
         arguments: [
