@@ -3,8 +3,10 @@ enum PostfixRemarks {
     /// Each line has patterns for names, and the reason. The first match counts. After `!`, mail flows differently
     /// without the parameter, so the operator must act.
     private static let table = """
-        content_filter smtpd_proxy_filter *_milters|!Chappe runs no external filters; see `filter` and `chappe dkim new`
-        milter_* receive_override_options|Chappe runs no external filters
+        *_milters|!add each milter to `milters`; see runbooks/neighbours.md
+        milter_*|each entry of `milters` has its own `timeout` and `on-failure`
+        content_filter smtpd_proxy_filter|!Chappe passes no mail through an SMTP filter; use `filter` or `milters`
+        receive_override_options|Chappe passes no mail through an SMTP filter
         *header_checks *body_checks|!Chappe does not change or check mail with such tables; see `filter.rules`
         *canonical_maps smtp_generic_maps masquerade_domains|!Chappe does not rewrite addresses; for SRS see `srs`
         *canonical_classes masquerade_* append_* myorigin *_rewrite_*|Chappe does not rewrite or complete addresses
