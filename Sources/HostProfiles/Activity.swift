@@ -14,7 +14,7 @@ package struct Activity: Sendable, Equatable, Codable {
     package var unknownRecipients = 0
     /// Messages that would be tagged if they came from outside.
     package var spam = 0
-    /// Of those, the ones that the filter did not pass on.
+    /// Messages that the filter did not pass on.
     package var stopped = 0
     package var viruses = 0
     package var traps = 0

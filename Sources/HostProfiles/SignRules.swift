@@ -24,7 +24,7 @@ package struct SignRules: Sendable, Equatable {
             if points > 0 { signs.append(Sign(kind: kind, points: points, count: count, base: base)) }
         }
         // Shares, so that one user behind a busy mail server does not stop everybody's mail.
-        let spam = isLifted ? hour.stopped : hour.spam
+        let spam = isLifted ? min(hour.stopped, hour.spam) : hour.spam
         add(
             .spam, Self.points(spam, of: hour.messages, [(3, 30, 2), (5, 40, 3), (8, 50, 4)]), spam,
             hour.messages)

@@ -84,7 +84,11 @@ extension HostWatch: FilterPart {
             1, context.recipients.count, result.newRecipients.count
         )
         if message.isBulk { activity.bulkRecipients = context.recipients.count }
-        if score >= plan.spamPoints, !message.passesSpamOn { activity.spam = 1 }
+        if score >= plan.spamPoints, !message.passesSpamOn {
+            // One user's report of an alert must not stop the monitoring server.
+            let learned = result.findings.filter { $0.name.hasPrefix("learned.") && !$0.isWatched }
+            if learned.reduce(score, { $0 - max($1.weight, 0) }) >= plan.spamPoints { activity.spam = 1 }
+        }
         if actions.contains(where: { $0 != .accept && $0 != .tag }) { activity.stopped = 1 }
         if result.findings.contains(where: { $0.hardReason == .virus && !$0.isWatched }) {
             activity.viruses = 1
@@ -109,9 +113,9 @@ extension HostWatch: FilterPart {
     ///
     /// It counts only if the message is in the last hour's counts. Otherwise the few dead addresses of a mailing that
     /// was released, or that leaves slowly, would be all the recipients of that hour.
-    package func recipientRefused(of envelope: Envelope, with reply: Reply) {
+    package func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply) {
         let (origin, now) = (envelope.origin, seams.clock())
-        guard BounceClass(reply).isDeadAddress,
+        guard envelope.reversePath != .null, BounceClass(reply).isDeadAddress,
             let sender = InsideSender(client: origin.client, account: origin.account)
         else { return }
         // Only our own clients have profiles.
@@ -120,14 +124,17 @@ extension HostWatch: FilterPart {
             return state.profiles[sender]?.recent.since
         }
         guard let since, envelope.acceptedAt >= since else { return }
-        countUnknownRecipient(of: origin.client, account: origin.account)
+        count(unknown: recipient, of: origin.client, account: origin.account)
     }
 
-    package func countUnknownRecipient(of client: IPAddress?, account: String?) {
+    /// Each address counts once: writing to a colleague who has left is not guessing.
+    package func count(unknown recipient: Mailbox, of client: IPAddress?, account: String?) {
         guard let sender = InsideSender(client: client, account: account) else { return }
+        let hash = Activity.hash(recipient.description.lowercased().utf8)
+        guard !state.withLock({ $0.profiles[sender]?.deadAddresses.contains(hash) ?? false }) else { return }
         var activity = Activity()
         activity.unknownRecipients = 1
-        add(activity, of: sender, isOwn: true)
+        add(activity, of: sender, isOwn: true) { profile, _ in profile.remember(deadAddress: hash) }
     }
 
     func sendCounts() {
@@ -263,12 +270,21 @@ extension HostWatch.Plan {
 }
 
 extension ExaminedMessage {
-    /// A report to an abuse desk, or a mailbox server that forwards. One user's spam must not stop that server.
+    /// Exchange adds these when it forwards. An inbox rule writes a new message, which has no Received field.
+    private static let exchangeMarks = ["x-ms-exchange-inbox-rules-loop", "x-ms-exchange-forwardingloop"]
+
+    /// A report to an abuse desk, or a mailbox server that forwards or returns mail. One user's spam must not stop that server.
     fileprivate var passesSpamOn: Bool {
         if context.recipients.allSatisfy({ ["abuse", "postmaster"].contains($0.localPart.lowercased()) }) {
             return true
         }
-        guard context.account == nil, view.field("received") != nil else { return false }
+        if context.reversePath == .null,
+            view.field("content-type")?.text.lowercased().contains("multipart/report") == true
+        {
+            return true
+        }
+        if view.fields.contains(where: { Self.exchangeMarks.contains($0.name) }) { return true }
+        guard view.field("received") != nil else { return false }
         let sender = context.reversePath?.mailbox?.localPart.lowercased() ?? ""
         return sender.hasPrefix("srs0") || sender.hasPrefix("srs1")
             || view.fields.contains {

@@ -137,8 +137,7 @@ package final class HostWatch: Sendable {
                 state.settled[sender] = nil
                 // The operator has seen the signs, so they must not count again.
                 if ruling.kind != .isolated {
-                    state.profiles[sender]?.recent = RecentActivity(now: now)
-                    state.profiles[sender]?.whileHeld = Activity()
+                    state.profiles[sender]?.reset(now: now)
                     state.unsent[sender] = nil
                 }
             }

@@ -9,11 +9,15 @@ struct Profile {
     static let burst = 40.0
     /// Far below the 5 minutes that a client waits for the reply to MAIL.
     static let delayLongest = Duration.seconds(30)
+    /// With more, the sender begins a new set.
+    static let deadAddressesMost = 128
 
     /// Of the whole cluster.
     var recent: RecentActivity
     var usual: Habits.Peak?
     var whileHeld = Activity()
+    /// Hashes of the unknown recipients that this node has counted.
+    private(set) var deadAddresses: Set<UInt32> = []
     var lastActive: Timestamp
     /// This node's part of a report.
     var report = HostReport.Node()
@@ -29,6 +33,16 @@ struct Profile {
     mutating func add(_ message: HostReport.Message) {
         if report.messages.count >= 2 * Self.samplesMost { report.messages.remove(at: Self.samplesMost) }
         report.messages.append(message)
+    }
+
+    mutating func remember(deadAddress hash: UInt32) {
+        if deadAddresses.count >= Self.deadAddressesMost { deadAddresses.removeAll() }
+        deadAddresses.insert(hash)
+    }
+
+    /// Forgets the signs that an operator has seen.
+    mutating func reset(now: Timestamp) {
+        (recent, whileHeld, deadAddresses) = (RecentActivity(now: now), Activity(), [])
     }
 
     mutating func nextDelay(perMinute: Int, now: Timestamp) -> Duration? {

@@ -258,6 +258,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return .accept
         case .refuse(let reply):
             count(refused: reply)
+            if reply == RelayPolicy.Replies.noSuchRecipient { countForOwnClient(unknown: command.mailbox) }
             record(refusal: reply, sender: sender, recipient: command)
             return refuse(reply, stage: .recipient)
         }

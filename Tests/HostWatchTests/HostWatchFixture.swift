@@ -56,7 +56,7 @@ struct HostWatchFixture {
     /// Reports messages to the watch, as the filter does.
     func send(
         _ count: Int = 1, as account: String = "anna", on node: Int = 0, score: Double = 0,
-        recipients: Int = 1
+        recipients: Int = 1, findings: [Finding] = []
     ) {
         var context = MailContext(receivedAt: cluster.clock.now)
         (context.direction, context.client, context.account) = (.submission, Self.client, account)
@@ -64,7 +64,17 @@ struct HostWatchFixture {
         let octets = MessageOctets(Array("Subject: Cheap pills\r\n\r\ntext\r\n".utf8))
         let message = ExaminedMessage(context: context, octets: octets, view: MessageView(octets))
         for _ in 0..<count {
-            nodes[node].decided(message, result: CheckResult(), score: score, actions: [.accept])
+            nodes[node].decided(
+                message, result: CheckResult(findings: findings), score: score, actions: [.accept])
+        }
+    }
+
+    /// The next hop refuses so many different addresses; each call begins with the same ones.
+    func bounce(_ envelope: Envelope, addresses: Int) {
+        for number in 1...addresses {
+            nodes[0].refused(
+                Self.mailbox("nobody\(number)"), of: envelope,
+                with: Reply(550, EnhancedStatus(5, 1, 1), "no such user"))
         }
     }
 

@@ -15,7 +15,6 @@ import Testing
 @Suite(.timeLimit(.minutes(1)))
 struct HostWatchTests {
     let client = HostWatchFixture.client
-    let noSuchUser = Reply(550, EnhancedStatus(5, 1, 1), "no such user")
 
     @Test("spam leads from slow to hold to isolate, for this sender only")
     func steps() throws {
@@ -137,7 +136,7 @@ struct HostWatchTests {
         let envelope = world.enqueue()
         if isGuessing {
             world.send(recipients: 50)
-            for _ in 1...25 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
+            world.bounce(envelope, addresses: 25)
         } else {
             world.send(5, score: 20)
         }
@@ -150,6 +149,29 @@ struct HostWatchTests {
         #expect(world.restriction() == .none)
     }
 
+    @Test("a dead address counts once, and not at all for a bounce or an automatic reply")
+    func deadAddresses() throws {
+        let world = try HostWatchFixture()
+        var counted: Int { world.nodes[0].row(of: .account("anna")).lastHour.unknownRecipients }
+        var envelope = world.enqueue()
+        world.send(recipients: 1000)
+        for _ in 1...2 { world.bounce(envelope, addresses: Profile.deadAddressesMost) }
+        #expect(counted == Profile.deadAddressesMost)
+        world.bounce(envelope, addresses: Profile.deadAddressesMost + 1)
+        world.bounce(envelope, addresses: 1)
+        #expect(counted == Profile.deadAddressesMost + 2)
+        envelope.reversePath = .null
+        world.bounce(envelope, addresses: 10)
+        #expect(counted == Profile.deadAddressesMost + 2)
+    }
+
+    @Test("learned points are no sign", arguments: [(14.0, Restriction.none), (16, .isolate)])
+    func learnedPoints(score: Double, restriction: Restriction) throws {
+        let world = try HostWatchFixture()
+        world.send(10, score: score, findings: [Finding("learned.spam", weight: 10, evidence: "")])
+        #expect(world.restriction() == restriction)
+    }
+
     @Test("the dead addresses of an earlier mailing do not isolate its sender", arguments: [true, false])
     func lateBounces(isReleased: Bool) async throws {
         let world = try HostWatchFixture()
@@ -157,7 +179,7 @@ struct HostWatchTests {
         world.send(recipients: 400)
         world.cluster.clock.advance(by: .seconds(isReleased ? 10 : 3600))
         if isReleased { try await world.decide(.released) }
-        for _ in 1...40 { world.nodes[0].recipientRefused(of: envelope, with: noSuchUser) }
+        world.bounce(envelope, addresses: 40)
         #expect(world.restriction() == .none)
     }
 
@@ -219,23 +241,28 @@ struct HostWatchTests {
     }
 
     @Test(
-        "spam that a host forwards, or reports to an abuse desk, is no sign",
+        "spam that a host forwards, returns, or reports to an abuse desk, is no sign, also after a lift",
         arguments: [
             ("bob", "", true), ("abuse", "", false),
             ("bob", "Received: x\r\nResent-From: a@b.test\r\n", false),
-        ])
-    func forwarding(recipient: String, fields: String, isIsolated: Bool) throws {
+            ("bob", "X-MS-Exchange-Inbox-Rules-Loop: a@b.test\r\n", false),
+            ("bob", "Content-Type: multipart/report; boundary=x\r\n", false),
+        ], [true, false])
+    func forwarding(_ mail: (String, String, Bool), isLifted: Bool) async throws {
+        let (recipient, fields, isIsolated) = mail
         let world = try HostWatchFixture()
+        if isLifted { try await world.decide(.lifted, seconds: 3600) }
         var context = MailContext(receivedAt: world.cluster.clock.now)
+        (context.account, context.reversePath) = ("anna", .null)
         (context.direction, context.client, context.recipients) = (
             .outgoing, client, [HostWatchFixture.mailbox(recipient)]
         )
         let octets = MessageOctets(Array("\(fields)Subject: Cheap pills\r\n\r\ntext\r\n".utf8))
         let message = ExaminedMessage(context: context, octets: octets, view: MessageView(octets))
         for _ in 1...10 {
-            world.nodes[0].decided(message, result: CheckResult(), score: 20, actions: [.accept])
+            world.nodes[0].decided(message, result: CheckResult(), score: 20, actions: [.hold])
         }
-        #expect(world.nodes[0].defers(client, account: nil) == isIsolated)
+        #expect(world.nodes[0].defers(client, account: "anna") == isIsolated)
     }
 
     @Test("a member that was down follows the rulings before it delivers, and keeps mail that was released")

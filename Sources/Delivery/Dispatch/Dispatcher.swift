@@ -20,7 +20,7 @@ package struct DeliverySeams: Sendable {
     package var policies: (any DomainPolicies)?
     package var bounces: (any BounceObserver)?
     /// Is called on the event loop if a host has refused a recipient permanently.
-    package var recipientRefused: (@Sendable (Envelope, Reply) -> Void)?
+    package var recipientRefused: (@Sendable (Mailbox, Envelope, Reply) -> Void)?
 
     package init(
         store: any QueueStore, resolver: any DNSResolver, dialer: any Dialer, events: any EventSink,

@@ -42,9 +42,9 @@ extension Dispatcher {
                 verb == "RCPT"
                     || verb != "MAIL" && batch.count == 1 && FailureText(result.reply.text).countsAfterData
             else { continue }
-            seams.recipientRefused?(envelope, result.reply)
-            seams.bounces?.refused(
-                envelope.recipients[result.index].mailbox, of: envelope, with: result.reply)
+            let mailbox = envelope.recipients[result.index].mailbox
+            seams.recipientRefused?(mailbox, envelope, result.reply)
+            seams.bounces?.refused(mailbox, of: envelope, with: result.reply)
         }
     }
 }

@@ -100,7 +100,6 @@ extension IntakeSession {
         if reply == RelayPolicy.Replies.relayDenied { count(.refusedRelay) }
         if reply == RelayPolicy.Replies.noSuchRecipient || reply == Self.srsForged {
             count(.unknownRecipient)
-            countUnknownRecipientOfOwnClient()
         }
     }
 

@@ -16,7 +16,7 @@ package protocol SenderWatch: AnyObject, Sendable {
     func defers(_ client: IPAddress, account: String?) -> Bool
     func hold(for client: IPAddress, account: String?, since: Timestamp) -> Envelope.Hold?
 
-    func countUnknownRecipient(of client: IPAddress?, account: String?)
+    func count(unknown recipient: Mailbox, of client: IPAddress?, account: String?)
 }
 
 extension IntakeSession {
@@ -48,9 +48,13 @@ extension IntakeSession {
         return watch.hold(for: facts.client, account: account, since: since)
     }
 
-    func countUnknownRecipientOfOwnClient() {
-        guard direction(of: clientIdentity) != .incoming else { return }
-        flow.senders?.countUnknownRecipient(of: facts.isClientKnown ? facts.client : nil, account: account)
+    /// The sender of a bounce or of an automatic reply did not choose the recipient.
+    func countForOwnClient(unknown recipient: Mailbox) {
+        guard direction(of: clientIdentity) != .incoming, transaction?.mail.reversePath != .null else {
+            return
+        }
+        flow.senders?.count(
+            unknown: recipient, of: facts.isClientKnown ? facts.client : nil, account: account)
     }
 
     private func isPostmaster(_ recipient: Mailbox) -> Bool {

@@ -18,7 +18,7 @@ struct ReportAddressTests {
         var restrictsAnybody: Bool { true }
         func delay(for client: IPAddress, account: String?) -> Duration? { nil }
         func defers(_ client: IPAddress, account: String?) -> Bool { false }
-        func countUnknownRecipient(of client: IPAddress?, account: String?) {}
+        func count(unknown recipient: Mailbox, of client: IPAddress?, account: String?) {}
         func hold(for client: IPAddress, account: String?, since: Timestamp) -> Envelope.Hold? {
             account == "held" ? Envelope.Hold(by: "host:held", reason: "", since: since) : nil
         }
