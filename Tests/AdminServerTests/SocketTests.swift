@@ -123,7 +123,10 @@ struct SocketTests {
                 // The server serves nobody until it is cancelled.
                 for await _ in AsyncStream<Void>(Void.self, { _ in }) {}
             }
-            let serving = Task { try await server.run() }
+            let serving = Task {
+                defer { signal.finish() }
+                try await server.run()
+            }
             for await _ in running {}
             let waiting = try await AdminHarness.blocking {
                 let waiting = try socket(at: path, connect)
