@@ -1,4 +1,5 @@
 import MailValues
+import MessageFormat
 
 /// Writes header fields so that a user's text cannot add a field or an address, and is shown as it was given.
 enum HeaderText {
@@ -6,8 +7,6 @@ enum HeaderText {
     static let wordOctetsLongest = 900
     private static let lineOctetsLongest = 998
     private static let lineOctetsUsual = 76
-    /// Octets of text in one encoded word, which then has 64 characters.
-    private static let encodedOctets = 39
     private static let addressFields: Set = ["from", "sender", "reply-to", "to", "cc", "bcc"]
 
     private struct Word {
@@ -195,12 +194,7 @@ enum HeaderText {
             // The template may have encoded words of its own.
             if !run.isEmpty, result.last?.suffix(2).elementsEqual("?=".utf8) == true { text = [0x20] + text }
             if !run.isEmpty, rest.first?.octets.starts(with: "=?".utf8) == true { text.append(0x20) }
-            while !text.isEmpty {
-                var end = min(text.startIndex + encodedOctets, text.endIndex)
-                while end < text.endIndex, end > text.startIndex + 1, text[end] & 0xC0 == 0x80 { end -= 1 }
-                result.append("=?UTF-8?B?".utf8 + Base64.encode(text[..<end]) + "?=".utf8)
-                text = text[end...]
-            }
+            result += EncodedWords.encoded(text)
         }
         return result
     }

@@ -55,7 +55,7 @@ package struct QuarantineRecord: Sendable, Equatable {
     }
 
     /// Replaces what could start a line, control a terminal or reverse the direction of writing.
-    private static func line(_ text: String) -> String {
+    package static func line(_ text: String) -> String {
         var line = ""
         for scalar in text.unicodeScalars.prefix(textLongest) {
             switch scalar.properties.generalCategory {

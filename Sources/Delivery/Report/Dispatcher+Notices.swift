@@ -12,18 +12,11 @@ extension Dispatcher {
         var octets: [UInt8] = []
         SubmissionFields.appendDate(id.time, to: &octets)
         SubmissionFields.appendMessageID(id, host: settings.hostName, to: &octets)
-        octets += AddedField("Subject", subject).octets
         let header = [
             "From: Mail system <\(settings.postmaster)>", "To: <\(recipient)>",
             "Auto-Submitted: auto-generated",
-            "MIME-Version: 1.0", "Content-Type: text/plain; charset=utf-8", "Content-Transfer-Encoding: 8bit",
-            "",
         ]
-        for line in header + lines {
-            // A line may quote a sender. 200 characters fit into a line of a message.
-            let scalars = line.unicodeScalars.filter { $0.value >= 0x20 }.prefix(200)
-            octets += Array(String(String.UnicodeScalarView(scalars)).utf8) + [0x0D, 0x0A]
-        }
+        octets += Self.subjectField(subject) + Self.text(header) + Self.content(lines)
         let readers = settings.readers(recipient)
         var envelope = Envelope(
             id: id, acceptedAt: id.time, reversePath: .null,
@@ -43,5 +36,29 @@ extension Dispatcher {
         try await seams.store.commit([.accept(message), .ledger(LedgerLine(id: id, at: id.time, line: line))])
         seams.events.write(line)
         arrived(message.envelope, content: message.content)
+    }
+
+    private static func subjectField(_ subject: String) -> [UInt8] {
+        let line = QuarantineRecord.line(subject)
+        guard line.utf8.contains(where: { $0 >= 0x80 }) else { return AddedField("Subject", line).octets }
+        let words = EncodedWords.encoded(ArraySlice(line.utf8)).joined(separator: [0x0A])
+        return AddedField("Subject", String(decoding: Array(words), as: UTF8.self)).octets
+    }
+
+    /// The MIME fields and the body. They are ASCII, because the next hop may not accept 8-bit mail.
+    private static func content(_ lines: [String]) -> [UInt8] {
+        let body = text(lines)
+        let isASCII = body.allSatisfy { $0 < 0x80 }
+        var octets = text([
+            "MIME-Version: 1.0", "Content-Type: text/plain; charset=utf-8",
+            "Content-Transfer-Encoding: \(isASCII ? "7bit" : "quoted-printable")", "",
+        ])
+        if isASCII { octets += body } else { octets.append(quotedPrintable: body) }
+        return octets
+    }
+
+    /// A line may quote a sender, so it is cleaned and cut like the lines of a digest.
+    private static func text(_ lines: [String]) -> [UInt8] {
+        lines.flatMap { Array(QuarantineRecord.line($0).utf8) + [0x0D, 0x0A] }
     }
 }

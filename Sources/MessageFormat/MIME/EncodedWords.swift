@@ -1,8 +1,25 @@
-/// Decodes `=?charset?B?…?=` and `=?charset?Q?…?=` (RFC 2047 §4).
+import MailValues
+
+/// Reads and writes `=?charset?B?…?=` and `=?charset?Q?…?=` (RFC 2047 §4).
 package enum EncodedWords {
     /// Converts octets from a charset, which is in lower case.
     package typealias Conversion = (_ octets: [UInt8], _ charset: String) -> [UInt8]
     private typealias Word = (octets: [UInt8], charset: ArraySlice<UInt8>, rest: ArraySlice<UInt8>)
+
+    /// Octets of text in one encoded word, which then has 64 characters.
+    private static let encodedOctets = 39
+
+    /// The words for a text in UTF-8. RFC 2047 §5: no character is split between two of them.
+    package static func encoded(_ text: ArraySlice<UInt8>) -> [[UInt8]] {
+        var (words, text): ([[UInt8]], ArraySlice<UInt8>) = ([], text)
+        while !text.isEmpty {
+            var end = min(text.startIndex + encodedOctets, text.endIndex)
+            while end < text.endIndex, end > text.startIndex + 1, text[end] & 0xC0 == 0x80 { end -= 1 }
+            words.append("=?UTF-8?B?".utf8 + Base64.encode(text[..<end]) + "?=".utf8)
+            text = text[end...]
+        }
+        return words
+    }
 
     package static func decoded(_ text: [UInt8], convert: Conversion = { octets, _ in octets }) -> [UInt8] {
         var octets: [UInt8] = []

@@ -4,7 +4,7 @@ private let hexadecimal = Array("0123456789ABCDEF".utf8)
 
 extension [UInt8] {
     /// Appends text in quoted-printable (RFC 2045 §6.7); its CRLFs stay line ends.
-    mutating func append(quotedPrintable text: [UInt8]) {
+    package mutating func append(quotedPrintable text: [UInt8]) {
         var column = 0
         var position = 0
         while position < text.count {
