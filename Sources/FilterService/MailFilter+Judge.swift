@@ -118,6 +118,10 @@ extension Assessment {
             EventField("score", .text(Points.text(verdict.sheet.score))),
             EventField("findings", .list(verdict.sheet.record)), EventField("decision", .list(decision)),
         ]
+        let direction = message.context.direction
+        if direction != .incoming {
+            judgement.fields.append(EventField("direction", .text(direction.rawValue)))
+        }
         if !result.skipped.isEmpty { judgement.fields.append(EventField("not_checked", .list(notChecked))) }
         if let sender {
             judgement.fields.append(EventField("authentication", .list(sender.lines)))

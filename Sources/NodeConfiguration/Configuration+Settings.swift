@@ -37,6 +37,7 @@ extension Configuration {
                 "Relay permissions. The node refuses mail that neither this section nor a login allows.")
             routesSection
             aliasSettings
+            LearningConfiguration.mailboxCheck
             Setting("delivery", group: DeliveryConfiguration.settings, "Outgoing mail.")
             Setting("dns", section: \.dns, DNSConfiguration.settings, "DNS lookups.", .needsRestart)
             Setting(

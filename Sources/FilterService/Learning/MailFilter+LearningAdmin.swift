@@ -78,6 +78,18 @@ extension MailFilter {
     private static let notTaught = AdminProblem(
         .notFound, "there is no such lesson", advice: "see `chappe learn ls`")
 
+    private static func notFound(_ id: String, unanswered: [String: String]) -> AdminProblem {
+        guard QueueID(id) != nil, !unanswered.isEmpty else {
+            return AdminProblem(
+                .notFound, "it is neither a recent incoming message nor in quarantine",
+                advice: "teach the saved message")
+        }
+        let names = unanswered.keys.sorted().joined(separator: ", ")
+        return AdminProblem(
+            .unavailable, "it was not found, but \(names) did not answer",
+            advice: "see `chappe members` and try again, or teach the saved message")
+    }
+
     private func score(of lesson: Lesson, _ model: LearnedModel) -> Double {
         let learned = model.finding(for: lesson.features).flatMap(plan.policy.scoring.configured)?.weight ?? 0
         return Points.rounded(Double(lesson.score) + learned)
@@ -112,11 +124,7 @@ extension MailFilter {
                 found.append(
                     Result { () throws(AdminProblem) in try lesson(from: octets, isSpam: isSpam, by: by) })
             } else {
-                found.append(
-                    .failure(
-                        AdminProblem(
-                            .notFound, "it is neither a recent incoming message nor in quarantine",
-                            advice: "teach the saved message")))
+                found.append(.failure(Self.notFound(id, unanswered: recent?.unanswered ?? [:])))
             }
         }
         return found

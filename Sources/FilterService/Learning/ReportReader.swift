@@ -64,7 +64,14 @@ package final class ReportReader: MailResponder {
     }
 
     private static func whyNothingIsLearned(from report: ReceivedMessage) -> String {
-        MessageView(report.octets).parts.contains { $0.fileExtension == "msg" }
+        let parts = MessageView(report.octets).parts
+        if parts.contains(where: {
+            $0.type.hasSuffix("ms-tnef") || $0.fileName?.lowercased() == "winmail.dat"
+        }) {
+            return
+                "The filter cannot read winmail.dat (TNEF). Send the report as plain text or HTML, not as Rich Text"
+        }
+        return parts.contains { $0.fileExtension == "msg" }
             ? "The filter cannot read Outlook .msg files. Use Forward as Attachment in Outlook, or attach an .eml file"
             : "The report has no attached message. Forward the message as an attachment, or attach it as an .eml file"
     }

@@ -1,5 +1,6 @@
 package import FilterValues
 package import MailValues
+import RoutingPolicy
 import SpamModel
 
 /// What the filter learns from its users.
@@ -24,6 +25,40 @@ package struct LearningConfiguration: Sendable, Equatable {
         [LearnedModel.words, LearnedModel.spam, LearnedModel.good, Self.correspondent, Self.address]
     }
 
+    private var reportAddresses: [(setting: String, address: Mailbox)] {
+        [("spam-address", spamAddress), ("ham-address", goodAddress)].compactMap { name, address in
+            address.map { (name, $0) }
+        }
+    }
+
+    /// Finds a report address that is somebody's mailbox. The section `relay` must have been read.
+    static var mailboxCheck: Setting<Configuration> {
+        Setting<Configuration>(step: { top, configuration in
+            let (relay, problems) = (configuration.relay, top.reader.problems)
+            var domains = DomainTable<RecipientDirectory>()
+            for domain in relay.relayDomains { domains.insert(domain.recipients, for: domain.pattern) }
+            for (name, address) in configuration.filter.learning.reportAddresses
+            where !AliasTable.isRole(address.localPart.lowercased()) {
+                let setting = "filter.learning.\(name)"
+                let place = problems.places[setting] ?? top.place(of: "filter")
+                let role = [("postmaster", relay.postmaster), ("relay.abuse", relay.abuse)].first {
+                    $0.1?.description.lowercased() == address.description.lowercased()
+                }
+                let effect = "that mailbox would get no mail through this node; use an address of its own"
+                if let role {
+                    problems.error(at: place, "`\(setting)` is the same as `\(role.0)`: \(effect)")
+                } else if case .listed(let recipients)? = domains.value(for: address.domain),
+                    recipients.match(address.localPart) == .exact
+                {
+                    problems.warning(
+                        at: place,
+                        "`\(setting)` is among the recipients of \(address.domain): \(effect), or remove it from the list"
+                    )
+                }
+            }
+        })
+    }
+
     /// The keys that this part adds to the section `filter`.
     static var settings: SettingTable<FilterConfiguration> {
         let table = SettingTable<Self> {
@@ -43,10 +78,8 @@ package struct LearningConfiguration: Sendable, Equatable {
                 "ham-address", optional: \.goodAddress, .mailbox, "The same for good mail.",
                 .example("ham@mail.example.org"))
             Setting<Self>(step: { section, learning in
-                for (name, address) in [
-                    ("spam-address", learning.spamAddress), ("ham-address", learning.goodAddress),
-                ]
-                where ["postmaster", "abuse"].contains(address?.localPart.lowercased()) {
+                for (name, address) in learning.reportAddresses
+                where AliasTable.isRole(address.localPart.lowercased()) {
                     section.error(
                         name, "would refuse mail from outside to that address; use an address of its own")
                 }

@@ -3,11 +3,13 @@ import ClusterSharing
 import ConfigurationSupport
 import FilterPolicy
 import FilterValues
+import Intake
 import MailValues
 import MessageAnalysis
 import NodeConfiguration
 import QueueEngine
 import SpamModel
+import Telemetry
 import TestSupport
 import Testing
 
@@ -86,6 +88,24 @@ struct FilterLearningTests {
             _, _ in nil
         }
         #expect(undone.results.map(\.now) == [0, nil, nil] && first.learning.model == .empty)
+    }
+
+    @Test("if an id is not found, the answer names the members that did not answer")
+    func memberDown() async throws {
+        let filters = [try filter(), try filter(1)]
+        func problem() async throws -> String {
+            try await filters[0].learn(LearnRequest(.spam, ids: [Self.id]), by: "root") { _, _ in nil }
+                .results.first?.problem ?? ""
+        }
+        #expect(try await problem().contains("neither a recent"))
+        cluster.setAlive(false, member: 1)
+        #expect(try await problem().contains("node2 did not answer"))
+    }
+
+    @Test("the history marks outgoing mail, which cannot be taught by its id", arguments: [ann, carla])
+    func direction(from: String) async throws {
+        let fields = try await filter().assess(message(from: from)).judgement.fields
+        #expect(fields.contains { "\($0.name)" == "direction" } == (from == Self.ann))
     }
 
     @Test("teaching fails if learning is off, if the store fails, or with too many ids")

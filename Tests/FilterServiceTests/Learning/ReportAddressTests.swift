@@ -76,6 +76,8 @@ struct ReportAddressTests {
                 file + "; name=offer.msg", "ann",
                 "550 The filter cannot read Outlook .msg files. Use Forward as"
             ),
+            (file + "; name=WINMAIL.DAT", "ann", "550 The filter cannot read winmail.dat (TNEF). Send"),
+            ("Content-Type: application/ms-tnef", "ann", "550 The filter cannot read winmail.dat"),
             (file + "; name=offer.txt", "ann", "550 The report has no attached message. Forward"),
             (enclosed, "held", "550 A sender whose mail is held"),
         ])
@@ -100,5 +102,23 @@ struct ReportAddressTests {
             ConfigurationFixture.text("filter: {mode: \(mode), learning: {\(learning)}}")
         ).filter { $0.contains("filter.learning") }
         #expect(problems.map { problem in ending.map(problem.hasSuffix) } == (ending == nil ? [] : [true]))
+    }
+
+    @Test(
+        "a report address that is somebody's mailbox is reported",
+        arguments: [
+            ("Boss", "is the same as `postmaster`"), ("desk", "is the same as `relay.abuse`"),
+            ("anna", "is among the recipients of site.example"), ("anna+spam", nil), ("spam", nil),
+        ] as [(String, String?)])
+    func mailboxes(name: String, part: String?) {
+        let problems = ConfigurationFixture.problems(
+            """
+            hostname: mx.site.example
+            postmaster: boss@site.example
+            relay: {abuse: desk@site.example, domains: {site.example: {recipients: [anna, boss, desk]}}}
+            filter: {mode: on, model: {mode: off}, learning: {ham-address: \(name)@site.example}}
+            """
+        ).filter { $0.contains("filter.learning") }
+        #expect(problems.map { problem in part.map { problem.contains($0) } } == (part == nil ? [] : [true]))
     }
 }
