@@ -7,28 +7,31 @@ package import MailValues
 package import QueueEngine
 import Synchronization
 
-/// The operations that ask every member and add the answers up: traffic, refusals, the queue, and the search.
+/// The operations that ask every member and add the answers up: traffic, refusals, the queue, held mail, and the search.
 package final class ClusterViews: Sendable {
     package struct Seams: Sendable {
         package typealias Ledger =
             @Sendable (_ before: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool) throws -> Void
+        /// How many messages wait for a review, and any `limit` of them.
+        package typealias Held = @Sendable (_ limit: Int) -> (count: Int, ids: [QueueID])
 
         let cluster: any ClusterAccess
         let store: any QueueStore
         let ledger: Ledger
         let census: @Sendable (_ ageBounds: [Duration]) -> [Domain: EntryCensus]
+        let held: Held
         /// Messages accepted, commands refused, and recipients delivered and deferred, since the start.
         let counts: @Sendable () -> [Int]
         let clock: @Sendable () -> Timestamp
 
         package init(
             cluster: any ClusterAccess, store: any QueueStore, ledger: @escaping Ledger,
-            census: @escaping @Sendable ([Duration]) -> [Domain: EntryCensus],
+            census: @escaping @Sendable ([Duration]) -> [Domain: EntryCensus], held: @escaping Held,
             counts: @escaping @Sendable () -> [Int],
             clock: @escaping @Sendable () -> Timestamp
         ) {
             (self.cluster, self.store, self.ledger) = (cluster, store, ledger)
-            (self.census, self.counts, self.clock) = (census, counts, clock)
+            (self.census, self.held, self.counts, self.clock) = (census, held, counts, clock)
         }
     }
 
@@ -79,6 +82,9 @@ package final class ClusterViews: Sendable {
         seams.cluster.answer("views/queue", to: Bool.self) { _ in
             await withTaskExecutorPreference(DiskExecutor.shared) { census.value }
         }
+        seams.cluster.answer("views/held", to: Bool.self) { _ in
+            await withTaskExecutorPreference(DiskExecutor.shared) { HeldMail(seams) }
+        }
         seams.cluster.answer("views/search", to: MessageQuery.self) { query in
             try await withTaskExecutorPreference(DiskExecutor.shared) {
                 var search = LedgerSearch(query, seams)
@@ -97,6 +103,7 @@ package final class ClusterViews: Sendable {
             },
             AdminOperation(.get, "overview/refusals") { _ in .json(await self.refusals()) },
             AdminOperation(.get, "overview/queue") { _ in .json(await self.queue()) },
+            AdminOperation(.get, "overview/held") { _ in .json(await self.held()) },
             AdminOperation(.get, MessageQuery.resource) {
                 .json(await self.search(try MessageQuery($0.parameter)))
             },
@@ -164,6 +171,13 @@ package final class ClusterViews: Sendable {
         return overview
     }
 
+    func held() async -> HeldMail {
+        let all = await seams.cluster.askAll("views/held", true, for: HeldMail.self, timeout: Self.timeout)
+        var held = HeldMail(merging: all.answers)
+        held.unanswered = all.unanswered
+        return held
+    }
+
     func search(_ query: MessageQuery) async -> FoundMessages {
         let all = await seams.cluster.askAll(
             "views/search", query, for: FoundMessages.self, timeout: Self.timeout * 2)
@@ -171,9 +185,8 @@ package final class ClusterViews: Sendable {
         page.unanswered = all.unanswered
         var rows: [String: FoundMessages.Row] = [:]
         for (name, part) in all.answers {
-            // After a handover, two members have the history.
-            for var row in part.messages
-            where rows[row.id ?? name + row.key].map({ $0.state == "moved" }) ?? true {
+            // During a handover, two members have the history.
+            for var row in part.messages where rows[row.id ?? name + row.key] == nil {
                 row.node = name
                 rows[row.id ?? name + row.key] = row
             }

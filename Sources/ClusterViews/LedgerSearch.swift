@@ -110,7 +110,7 @@ struct LedgerSearch {
         return original.fields.filter { ["subject", "header_from", "message_id"].contains($0.key) }
     }
 
-    private static func record(_ line: some Sequence<UInt8>) -> EventRecord? {
+    static func record(_ line: some Sequence<UInt8>) -> EventRecord? {
         try? JSONDecoder().decode(EventRecord.self, from: Data(line))
     }
 
@@ -140,9 +140,7 @@ struct LedgerSearch {
     }
 
     private static func row(_ event: EventRecord, key: QueueID, history: [EventRecord]) -> FoundMessages.Row {
-        func text(_ name: String) -> String? {
-            event.fields[name].map { String($0.description.unicodeScalars.prefix(320)) }
-        }
+        let text = event.shortText
         let last = history.last { state(after: $0) != nil } ?? event
         var row = FoundMessages.Row(
             key: key.description, at: event.at ?? Moment(key.time), state: state(after: last) ?? "accepted")
@@ -152,10 +150,11 @@ struct LedgerSearch {
         if case .list(let addresses) = event.fields["rcpt_to"] ?? event.fields["to"] {
             row.recipients = Array(addresses.prefix(5))
         }
-        row.reply = last.fields["reply"].map { String($0.description.unicodeScalars.prefix(320)) }
+        row.reply = last.shortText("reply")
         return row
     }
 
+    /// Nil if the event leaves the state as it is, as a handover does.
     private static func state(after event: EventRecord) -> String? {
         if event.kind == "reception", let owner = event.fields["held_by"] {
             return owner == .text("quarantine") ? "quarantined" : "held"
@@ -164,8 +163,15 @@ struct LedgerSearch {
             "reception": "accepted", "rejection": "refused", "filter": "checked", "hold": "held",
             "release": "released", "deferral": "deferred",
             "delivery": "delivered", "relayed": "delivered", "bounce": "bounced", "expiration": "bounced",
-            "deletion": "deleted", "handover": "moved",
+            "deletion": "deleted",
         ][event.kind]
+    }
+}
+
+extension EventRecord {
+    /// A field, cut to the length that a row shows.
+    func shortText(_ name: String) -> String? {
+        fields[name].map { String($0.description.unicodeScalars.prefix(320)) }
     }
 }
 

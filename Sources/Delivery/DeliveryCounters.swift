@@ -37,8 +37,8 @@ package struct DeliveryStatus: Sendable, Equatable {
     package var ready = 0
     package var inFlight = 0
     package var held = 0
-    /// Messages whose first hold is there because a milter failed.
-    package var heldByFailedMilter = 0
+    /// Messages by the check that owns their first hold. No count is zero.
+    package var heldForReview: [HoldingCheck: Int] = [:]
     /// Messages in quarantine. No other figure includes them.
     package var quarantined = 0
     /// Of all entries: a message for several domains counts for each.

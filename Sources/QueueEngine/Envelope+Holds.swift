@@ -26,8 +26,6 @@ extension Envelope {
 
         package var isBySender: Bool { by.hasPrefix(Self.senderPrefix) }
 
-        package var isByFailedMilter: Bool { by.hasPrefix(Self.failedMilterPrefix) }
-
         package var campaign: Fingerprint? {
             isByCampaign ? Fingerprint(String(by.dropFirst(Self.campaignPrefix.count))) : nil
         }

@@ -27,7 +27,9 @@ private final class Member: Sendable {
                 let lines = store.contents.ledger.filter { $0.key < end }.sorted { $0.key > $1.key }
                 for each in lines.flatMap({ $0.value.reversed() })
                 where !each.line.withUnsafeBytes({ body(each.id, $0) }) { return }
-            }, census: { _ in census }, counts: { counts }, clock: { cluster.clock.now })
+            }, census: { _ in census },
+            held: { (store.contents.envelopes.count, Array(store.contents.envelopes.keys.prefix($0))) },
+            counts: { counts }, clock: { cluster.clock.now })
         views = ClusterViews(seams, refusals: refusals)
     }
 
@@ -111,6 +113,34 @@ struct ClusterViewsTests {
         var query = MessageQuery()
         query.text = text
         #expect(await members[0].views.search(query).messages.map(\.state) == states)
+    }
+
+    @Test("a message keeps its state on the node that receives it in a handover")
+    func handedOver() async throws {
+        let member = Member(cluster)
+        for kind in [EventKind.reception, .hold, .handover] { try await member.record(kind, 1) }
+        #expect(await member.views.search(MessageQuery()).messages.map(\.state) == ["held"])
+    }
+
+    @Test("held mail of all members is counted, and a part is listed, also without its history")
+    func held() async throws {
+        let members = [Member(cluster), Member(cluster, 1)]
+        for second in 0...HeldMail.rowsMost + 1 {
+            let id = Member.id(second)
+            var envelope = Envelope(
+                id: id, acceptedAt: id.time, reversePath: .null,
+                recipients: [Recipient(mailbox: Mailbox(localPart: "bob", domain: Domain("to.example")))],
+                sizeOctets: 1, origin: Envelope.Origin(listener: "inside", client: .v4(1), account: nil))
+            envelope.hold = Envelope.Hold(by: "filter", reason: "score 14", since: id.time)
+            try await members[second == 0 ? 1 : 0].store.commit([
+                .accept(NewMessage(envelope: envelope, content: [[0x41]]))
+            ])
+        }
+        try await members[1].record(.reception, 0, subject: "Fwd")
+        let held = await members[0].views.held()
+        #expect(held.total == HeldMail.rowsMost + 2 && held.messages.count == HeldMail.rowsMost + 1)
+        #expect(held.messages.last?.node == "node2" && held.messages.last?.subject == "Fwd")
+        #expect(held.messages.allSatisfy { $0.reply == "filter: score 14" })
     }
 
     @Test("mail released from quarantine is found by the subject and the author of its original")

@@ -15,7 +15,7 @@ extension DispatchState {
         }
         if isLast {
             fingerprints.remove(record.fingerprints, of: record.id)
-            heldByFailedMilter.remove(record.id)
+            heldForReview.remove(record.id)
         }
         if !failureGroups.isEmpty { siblingEnded(of: record.id, &effects) }
         counters.count(record)

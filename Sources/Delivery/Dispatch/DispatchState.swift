@@ -80,8 +80,7 @@ struct DispatchState: ~Copyable, Sendable {
     /// The sizes of the messages in quarantine. They are not in the schedule.
     var quarantined: [QueueID: Int] = [:]
 
-    /// The messages whose first hold is there because a milter failed. Only an operator ends such a hold.
-    var heldByFailedMilter: Set<QueueID> = []
+    var heldForReview = HeldForReview()
 
     /// Everything that the store held at the start is scheduled.
     var isRebuilt = false
@@ -148,7 +147,7 @@ struct DispatchState: ~Copyable, Sendable {
             return
         }
         index(envelope)
-        if envelope.hold?.isByFailedMilter == true { heldByFailedMilter.insert(envelope.id) }
+        heldForReview.add(envelope.id, firstHold: envelope.hold)
         let schedule = settings.retry
         let dated = content == nil ? redatedAtStart(envelope, now: now + ahead) : envelope
         var terms = Scheduler.Terms(
@@ -248,7 +247,7 @@ struct DispatchState: ~Copyable, Sendable {
         status.ready = scheduler.readyCount
         status.inFlight = scheduler.inFlightCount
         status.held = scheduler.heldCount
-        status.heldByFailedMilter = heldByFailedMilter.count
+        status.heldForReview = heldForReview.counts
         status.quarantined = quarantined.count
         status.octets = scheduler.octets
         status.connections = reachableCount

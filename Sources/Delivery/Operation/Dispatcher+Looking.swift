@@ -41,6 +41,13 @@ extension Dispatcher {
         return all
     }
 
+    /// How many messages wait for a review, and any `limit` of them. From memory alone.
+    package func heldForReview(limit: Int) -> (count: Int, ids: [QueueID]) {
+        state.withLock {
+            ($0.heldForReview.counts.values.reduce(0, +), $0.heldForReview.sample(limit: limit))
+        }
+    }
+
     /// Messages in order of id, behind `cursor`. Reads the store on the caller's thread: not for an event
     /// loop.
     package func list(

@@ -139,8 +139,8 @@ extension Dispatcher {
             for envelope in current {
                 state.fingerprints.remove(Array(order.overruled(in: envelope)), of: envelope.id)
                 let remaining = order.remainingHolds(of: envelope)
-                state.heldByFailedMilter.remove(envelope.id)
-                if remaining.first?.isByFailedMilter == true { state.heldByFailedMilter.insert(envelope.id) }
+                state.heldForReview.remove(envelope.id)
+                state.heldForReview.add(envelope.id, firstHold: remaining.first)
                 guard remaining.isEmpty else { continue }
                 state.release(envelope.id, now: now, &effects)
             }
@@ -246,7 +246,7 @@ extension Dispatcher {
         state.withLock { state in
             for (envelope, _) in seized {
                 state.fingerprints.remove(envelope.fingerprints, of: envelope.id)
-                state.heldByFailedMilter.remove(envelope.id)
+                state.heldForReview.remove(envelope.id)
             }
         }
         for (envelope, _) in seized { report.count(envelope.id) }

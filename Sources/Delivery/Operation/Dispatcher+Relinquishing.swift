@@ -41,7 +41,7 @@ extension DispatchState {
         guard !amending.contains(id) else { return false }
         if quarantined.removeValue(forKey: id) != nil { return true }
         guard let slots = scheduler.seize(id) else { return false }
-        heldByFailedMilter.remove(id)
+        heldForReview.remove(id)
         for slot in slots {
             _ = fresh.take(slot)
             scheduler.finish(slot)

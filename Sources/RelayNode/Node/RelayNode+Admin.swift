@@ -234,8 +234,21 @@ extension RelayNode: AdminBackend, HealthSource {
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
         problems += campaignWatch.problems + bounces.problems + milters.problems
-        problems += Milters.problems(held: dispatcher.status.heldByFailedMilter)
+        problems += Self.problems(held: dispatcher.status.heldForReview)
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
+    }
+
+    /// A check that holds a message works as configured, so that is only a note.
+    static func problems(held: [HoldingCheck: Int]) -> [NodeStatus.Problem] {
+        let notes = [(HoldingCheck.filter, "the filter"), (.milter, "a milter")].compactMap { check, name in
+            held[check].map { count in
+                NodeStatus.Problem(
+                    .ok, "\(count) \(count == 1 ? "message is" : "messages are") held by \(name)",
+                    advice: "review this mail with `chappe queue ls --held-by \(check.rawValue)`, "
+                        + "then `chappe queue release ID` or `chappe queue delete ID --reason TEXT`")
+            }
+        }
+        return Milters.problems(held: held[.failedMilter] ?? 0) + notes
     }
 
     // MARK: Configuration

@@ -55,7 +55,7 @@ extension RelayNode {
     ) -> ClusterViews {
         let seams = ClusterViews.Seams(
             cluster: cluster, store: store, ledger: { try store.ledger(before: $0, $1) },
-            census: { dispatcher.census(ageBounds: $0) },
+            census: { dispatcher.census(ageBounds: $0) }, held: { dispatcher.heldForReview(limit: $0) },
             counts: {
                 let commands = NodeMetrics.RefusalStage.allCases.map {
                     metrics.refusals[$0].value + metrics.temporaryRefusals[$0].value

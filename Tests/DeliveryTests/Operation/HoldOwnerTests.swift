@@ -29,23 +29,28 @@ struct HoldOwnerTests {
     }
 
     @Test(
-        "is counted while its first hold is that of a failed milter",
+        "is counted while its first hold is that of the filter or a milter",
         arguments: [QueueOperation.release, .delete, .bounce, nil])
-    func failedMilter(end: QueueOperation?) async throws {
-        for owners in [["milter:a"], ["milter-failure:a"], ["listener:mx", "milter-failure:a"]] {
+    func heldForReview(end: QueueOperation?) async throws {
+        for owners in [
+            ["filter"], ["operator:0"], ["milter:a"], ["milter-failure:a"],
+            ["listener:mx", "milter-failure:a"],
+        ] {
             _ = fixture.accept(to: ["a@single.example"]) { envelope in
                 envelope.holds = owners.map { Envelope.Hold(by: $0, reason: "", since: envelope.acceptedAt) }
             }
         }
-        #expect(fixture.dispatcher.status.heldByFailedMilter == 1)
+        #expect(fixture.dispatcher.status.heldForReview == [.filter: 1, .milter: 1, .failedMilter: 1])
+        let sample = fixture.dispatcher.heldForReview(limit: 2)
+        #expect(sample.count == 3 && sample.ids.count == 2)
         if let end {
             _ = try await run(end, by: "operator:0")
         } else {
             _ = fixture.dispatcher.relinquish(Array(fixture.store.contents.envelopes.keys))
         }
-        #expect(fixture.dispatcher.status.heldByFailedMilter == (end == .release ? 1 : 0))
+        #expect(fixture.dispatcher.status.heldForReview == (end == .release ? [.failedMilter: 1] : [:]))
         _ = try await run(.release, by: "operator:0")
-        #expect(fixture.dispatcher.status.heldByFailedMilter == 0)
+        #expect(fixture.dispatcher.status.heldForReview.isEmpty)
     }
 
     @Test("keeps a hold that was added after the release selected the message")

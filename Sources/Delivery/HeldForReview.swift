@@ -1,0 +1,33 @@
+import MailValues
+import QueueEngine
+
+/// A check that holds single messages until an operator has reviewed them.
+///
+/// The raw value is the owner of the hold up to its colon, as `--held-by` takes it.
+package enum HoldingCheck: String, Sendable {
+    case filter, milter
+    case failedMilter = "milter-failure"
+}
+
+/// The messages whose first hold is that of a `HoldingCheck`.
+struct HeldForReview: Sendable {
+    private var ids: [HoldingCheck: Set<QueueID>] = [:]
+
+    var counts: [HoldingCheck: Int] { ids.mapValues(\.count) }
+
+    /// Any `limit` messages. Finding the oldest would block delivery for too long if very many are held.
+    func sample(limit: Int) -> [QueueID] { Array(ids.values.joined().prefix(limit)) }
+
+    mutating func add(_ id: QueueID, firstHold: Envelope.Hold?) {
+        guard let owner = firstHold?.by.prefix(while: { $0 != ":" }),
+            let check = HoldingCheck(rawValue: String(owner))
+        else { return }
+        ids[check, default: []].insert(id)
+    }
+
+    mutating func remove(_ id: QueueID) {
+        guard let check = ids.first(where: { $0.value.contains(id) })?.key else { return }
+        ids[check]?.remove(id)
+        if ids[check]?.isEmpty == true { ids[check] = nil }
+    }
+}
