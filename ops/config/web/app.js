@@ -2,7 +2,7 @@
 import {empty, fill, h, request, text} from './dom.js';
 import {link, user} from './page.js';
 import {overview} from './overview.js';
-import {message, search} from './messages.js';
+import {held, message, search} from './messages.js';
 import {quarantine, quarantined} from './quarantine.js';
 import {addresses} from './addresses.js';
 import {host, hosts} from './hosts.js';
@@ -13,6 +13,7 @@ const pages = {
   '': ['Overview', overview],
   messages: ['Messages', search],
   message: ['Message', message, 'messages'],
+  held: ['Held mail', held, 'messages'],
   quarantine: ['Quarantine', quarantine],
   quarantined: ['Message in quarantine', quarantined, 'quarantine'],
   addresses: ['Addresses', addresses],

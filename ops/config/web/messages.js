@@ -1,4 +1,4 @@
-// The search, and the story of one message.
+// The search, held mail, and the story of one message.
 import {advice, badge, facts, fill, h, plural, points, sender, size, table, text, time} from './dom.js';
 import {action, field, get, link, missing, panel, post, searchForm, teaching} from './page.js';
 import {bar} from './plots.js';
@@ -17,7 +17,14 @@ export function search(given) {
 
   // Each request searches for a moment, so the first results appear at once.
   async function find(cursor) {
-    const goal = rows.length + pageSize;
+    const shownBefore = rows.length, goal = shownBefore + pageSize;
+    // Drawing the list removes the element that had the focus.
+    function keepFocus() {
+      if (!shownBefore || document.activeElement !== document.body) return;
+      const target = list.querySelectorAll('tbody tr')[shownBefore] ?? status;
+      target.tabIndex = -1;
+      target.focus();
+    }
     try {
       do {
         const page = await get('messages', {...wanted, cursor});
@@ -26,10 +33,12 @@ export function search(given) {
         const isPaused = cursor && rows.length >= goal;
         fill(status, !cursor ? `${plural(rows.length, 'result')}; ${Object.keys(page.unanswered ?? {}).length ? 'not all nodes were searched' : 'the search is complete'}.` : [isPaused ? 'Searched' : 'Searching,', ' back to ', time(page.searchedTo), `: ${plural(rows.length, 'result')}.`]);
         fill(list, missing(page.unanswered), rows.length > 0 && results(rows), isPaused && h('button', {onclick(event) { event.target.remove(); find(cursor); }}, 'Show older'));
+        if (rows.length > shownBefore || !cursor) keepFocus();
         section.removeAttribute('aria-busy');
       } while (cursor && rows.length < goal && section.isConnected);
     } catch (error) {
       fill(status, h('span', {class: 'bad'}, advice(error.message)));
+      keepFocus();
       section.removeAttribute('aria-busy');
     }
   }
@@ -52,6 +61,12 @@ const results = rows => table([
   ['Score', row => row.score && points(row.score), 'number'], ['Node', row => text(row.node), 'short'],
 ], rows);
 
+export const held = () => panel(null, () => get('overview/held'), ({total, messages}) => [
+  h('p', {}, `${plural(total, 'message')} held by the filter or a milter.`, total > 0 && ' Open a message to release or delete it.'),
+  total > messages.length && h('p', {class: 'soft'}, advice(`Only ${messages.length} are shown. To list all, run \`chappe queue ls --state held\` on each node.`)),
+  messages.length > 0 && results(messages),
+]);
+
 export const message = ({id}) => panel(null, () => explain(id), story);
 
 /** Mail released from quarantine is a new message. Its subject is in the history of the original, if that still exists. */
@@ -64,6 +79,8 @@ async function explain(id) {
 function story({id, entry, events, queuedOn, header}) {
   const first = events[0] ?? {}, copies = events.flatMap(event => [event.copies ?? [], event.copy_of ?? []]).flat();
   const isQuarantined = first.held_by === 'quarantine' && !events.some(event => event.remaining === 0);
+  // The filter remembers only incoming mail for teaching, and allow and block entries apply only to that.
+  const isScored = first.score != null, isIncoming = !first.direction;
   return [
     h('h2', {}, text(header.subject, 200) ?? id),
     h('p', {}, outcome(entry, events, isQuarantined), isQuarantined && [' ', h('a', {href: link('quarantined', {id})}, 'Look at it, or release it.')]),
@@ -73,8 +90,8 @@ function story({id, entry, events, queuedOn, header}) {
       ['Message-ID', text(header.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
       [first.copy_of ? 'Copy of' : 'Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
     ]),
-    h('div', {class: 'row'}, entry && changes(id, entry), first.score != null && [teaching(id), first.from && senderEntries(first.from)]),
-    first.score != null && scoreSheet(first),
+    h('div', {class: 'row'}, entry && changes(id, entry), isScored && [(isIncoming || isQuarantined) && teaching(id), isIncoming && first.from && senderEntries(first.from)]),
+    isScored && scoreSheet(first),
     h('h3', {}, 'Time line'), h('ol', {class: 'timeline'}, events.map(step)),
   ];
 }

@@ -4,19 +4,27 @@ import {bar, plot, share} from './plots.js';
 
 export function overview() {
   return [
-    h('div', {class: 'columns'}, panel('What needs attention', () => get('cluster/doctor'), checkup, 30), panel('Nodes', () => get('cluster/members'), members, 3)),
+    h('div', {class: 'columns'}, panel('What needs attention', attention, checkup, 30), panel('Nodes', () => get('cluster/members'), members, 3)),
     traffic(),
     h('div', {class: 'columns'}, panel('Queue by destination and age', () => get('overview/queue'), queue, 10), panel('Reasons of the last refusals', () => get('overview/refusals'), refusals, 10)),
   ];
 }
 
-function checkup({findings}) {
+async function attention() {
+  const [{findings}, {total}] = await Promise.all([get('cluster/doctor'), get('overview/held')]);
+  return {findings, held: total};
+}
+
+function checkup({findings, held}) {
   const problems = findings.filter(finding => finding.severity !== 'ok'), notes = findings.filter(finding => finding.severity === 'ok');
   const list = some => h('ul', {class: 'plain'}, some.map(finding => h('li', {},
     finding.severity !== 'ok' && [badge(finding.severity, finding.severity === 'critical' ? 'bad' : 'warn'), ' '], advice(finding.what),
     finding.advice && h('div', {class: 'soft'}, 'What to do: ', advice(finding.advice)))));
-  return [problems.length ? list(problems) : h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
-    notes.length > 0 && h('details', {}, h('summary', {}, plural(notes.length, 'passed check')), list(notes))];
+  return [
+    held > 0 && h('p', {}, badge('held', 'warn'), ` The filter or a milter holds ${plural(held, 'message')}. `, h('a', {href: link('held')}, 'Review the held mail.')),
+    problems.length ? list(problems) : !held && h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
+    notes.length > 0 && h('details', {}, h('summary', {}, `Passed checks and notes (${notes.length})`), list(notes)),
+  ];
 }
 
 const states = {alive: ['up', 'good'], dead: ['down', 'bad'], parked: ['stopped', 'bad'], sick: ['store is sick', 'bad'], left: ['has left', 'soft'], quarantined: ['evicted', 'bad']};

@@ -37,8 +37,9 @@ export function panel(title, load, draw, seconds) {
       if (state !== shown) fill(body, draw(data), missing(data.unanswered));
       shown = state;
     } catch (error) {
-      shown = null;
-      fill(body, h('p', {class: 'bad', role: 'alert'}, advice(error.message)));
+      // A screen reader announces each new alert.
+      if (error.message !== shown) fill(body, h('p', {class: 'bad', role: 'alert'}, advice(error.message)));
+      shown = error.message;
     }
     section.removeAttribute('aria-busy');
   };
@@ -81,7 +82,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
   if (!may(role)) return null;
   async function submit(event) {
     event.preventDefault();
-    const form = event.target, button = form.querySelector('button');
+    const form = event.target, button = form.querySelector('button'), focused = document.activeElement;
     button.disabled = true;
     fill(form.querySelector('[role=alert]'));
     try {
@@ -91,6 +92,8 @@ export function action(label, role, {about, explanation, fields = () => [], run,
     } catch (error) {
       fill(form.querySelector('[role=alert]'), advice(error.message));
       button.disabled = false;
+      // A button loses the focus when it is disabled.
+      if (focused === button) button.focus();
     }
   }
   async function ask() {
