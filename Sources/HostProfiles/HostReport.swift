@@ -14,6 +14,8 @@ package struct HostRow: Sendable, Codable {
     package var usual: Habits.Peak?
     package var recipientLimit = 0
     package var liftedUntil: Moment?
+    /// The operator's last release, drop or isolation.
+    package var decidedAt: Moment?
 
     package init(_ sender: InsideSender) { self.sender = sender.description }
 }

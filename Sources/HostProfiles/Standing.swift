@@ -24,8 +24,10 @@ package struct Ruling: Sendable, Equatable, Codable {
     package var after: Moment?
     /// For an operator's decision: mail that was accepted until then is deleted, also by a node that was down.
     package var droppedUntil: Moment?
-    /// For an operator's decision: the last release. A node that has missed it must not delete the mail that it freed.
+    /// For an operator's decision: the last release.
     package var releasedAt: Moment?
+    /// The last release before `droppedUntil`. A node that has missed it must not delete the mail that it freed.
+    package var releasedBeforeDrop: Moment?
     /// The node was in watch mode, so the ruling has no effect.
     package var isWatched: Bool?
 

@@ -96,6 +96,7 @@ extension HostWatch {
             row.lastHour = state.profiles[sender]?.recent.total ?? Activity()
             row.recipientLimit = state.plan.settings.rules.recipientLimit(row.usual)
             row.liftedUntil = state.standings[sender]?.liftedUntil(now: now)
+            row.decidedAt = state.standings[sender]?.decision?.at
             guard let ruling = state.standings[sender]?.current(now: now, includingWatched: true) else {
                 return row
             }
@@ -157,8 +158,10 @@ extension HostWatch {
         // Later than the last decision, also if that came from a clock that is ahead.
         let time = max(now, standing?.decision.map { $0.at.timestamp + .milliseconds(1) } ?? now)
         var ruling = Ruling(sender, kind, at: time, by: by, reasons: [change.reason])
-        ruling.droppedUntil = kind == .dropped ? ruling.at : standing?.decision?.droppedUntil
-        ruling.releasedAt = kind == .released ? ruling.at : standing?.decision?.releasedAt
+        let last = standing?.decision
+        ruling.releasedAt = kind == .released ? ruling.at : last?.releasedAt
+        ruling.droppedUntil = kind == .dropped ? ruling.at : last?.droppedUntil
+        ruling.releasedBeforeDrop = kind == .dropped ? last?.releasedAt : last?.releasedBeforeDrop
         switch kind {
         case .isolated: ruling.restriction = .isolate
         case .lifted:

@@ -9,26 +9,33 @@ extension HostWatch {
     /// For the other members' rulings, and for applying them to the queue. After that, delivery starts anyway.
     package static let catchUpTimes = (rulings: Duration.seconds(2), queue: Duration.seconds(60))
 
+    private static let retryPause = Duration.milliseconds(20)
+
     package var hasOtherMembers: Bool { seams.cluster.members.count > 1 }
 
     /// Call it once, before the first delivery.
-    package func catchUp() async {
-        let own = seams.cluster.ownMember.id
-        let others = seams.cluster.members.filter { $0.isAlive && $0.id != own }.map(\.id)
-        guard !others.isEmpty else { return }
-        let (ends, feed) = AsyncStream.makeStream(of: Void.self)
-        for member in others {
-            Task { if (try? await rulings.fetch(from: member)) != nil { feed.finish() } }
-        }
-        let timer = Task {
-            try await Task.sleep(for: Self.catchUpTimes.rulings)
-            feed.finish()
-        }
-        for await _ in ends {}
-        timer.cancel()
+    package func catchUp(waiting limit: Duration = catchUpTimes.rulings) async {
+        guard hasOtherMembers else { return }
+        await fetchRulings(waiting: limit)
         guard let dispatcher = state.withLock({ $0.hasNewsSinceLoad ? $0.dispatcher : nil }) else { return }
         let end = ContinuousClock.now + Self.catchUpTimes.queue
-        while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil {}
+        while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: Self.retryPause)) != nil {}
         await settle()
+    }
+
+    /// Returns when one member has answered. Just after the start no member counts as alive, so the first calls fail.
+    private func fetchRulings(waiting limit: Duration) async {
+        await withTaskGroup(of: Void.self) { [rulings] group in
+            group.addTask { try? await Task.sleep(for: limit) }
+            for member in seams.cluster.members where member.id != seams.cluster.ownMember.id {
+                group.addTask {
+                    while (try? await rulings.fetch(from: member.id)) == nil,
+                        (try? await Task.sleep(for: Self.retryPause)) != nil
+                    {}
+                }
+            }
+            await group.next()
+            group.cancelAll()
+        }
     }
 }

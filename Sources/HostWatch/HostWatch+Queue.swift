@@ -47,10 +47,40 @@ extension HostWatch {
         var stillHeld = 0
     }
 
-    /// The clocks of the members differ a little.
-    private static let dropSlack = Duration.seconds(1)
     /// A member that was down for longer is removed from the cluster.
     private static let decisionsMatterFor = Duration.seconds(30 * 86_400)
+
+    /// The leaving member may have missed an isolation or a drop. The hold prevents a delivery before `settle`.
+    package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
+        guard let sender = InsideSender(client: envelope.origin.client, account: envelope.origin.account)
+        else { return nil }
+        let now = seams.clock()
+        let ruling: Ruling? = state.withLock { state in
+            guard envelope.recipients.contains(where: { $0.mailbox != state.plan.postmaster }) else {
+                return nil
+            }
+            if let ruling = state.ruling(about: sender, now: now), ruling.restriction >= .hold {
+                return ruling
+            }
+            guard let decision = state.standings[sender]?.decision else { return nil }
+            return decision.drops(envelope) && now - decision.at.timestamp < Self.decisionsMatterFor
+                ? decision : nil
+        }
+        return ruling.map {
+            Envelope.Hold(by: sender.holdOwner, reason: $0.reasons.joined(separator: "; "), since: now)
+        }
+    }
+
+    /// A message has come back into the schedule, or from another member. It may have missed a ruling.
+    package func handedOver(_ envelope: Envelope) {
+        guard let sender = InsideSender(client: envelope.origin.client, account: envelope.origin.account)
+        else { return }
+        state.withLock { state in
+            guard state.standings[sender] != nil else { return }
+            state.unsettled[sender] = 2
+            settling.request()
+        }
+    }
 
     /// Returns when the queue follows all earlier rulings, as far as it can be read.
     func settle() async {
@@ -110,24 +140,15 @@ extension HostWatch {
                 }
                 if report.busy > 0 { busy.insert(sender) }
             }
-            let dropped = decision?.droppedUntil.map { $0.timestamp + Self.dropSlack }
-            func isDropped(_ envelope: Envelope) -> Bool {
-                guard let dropped else { return false }
-                if let released = decision?.releasedAt?.timestamp, released < dropped - Self.dropSlack,
-                    envelope.holds.contains(where: { $0.isBySender && $0.since < released })
-                {
-                    return false
-                }
-                return envelope.acceptedAt
-                    <= (envelope.holds.contains(where: \.isBySender) ? dropped : dropped - Self.dropSlack * 2)
+            if let decision, decision.droppedUntil != nil {
+                try await carryOut(.delete, decision, where: decision.drops)
             }
-            if let decision, dropped != nil { try await carryOut(.delete, decision, where: isDropped) }
             if let ruling, ruling.restriction >= .hold {
                 try await carryOut(.hold, ruling) { _ in true }
             } else if let decision,
                 state.withLock({ $0.standings[sender]?.current(now: now)?.restriction ?? .none }) < .hold
             {
-                try await carryOut(.release, decision) { !isDropped($0) }
+                try await carryOut(.release, decision) { !decision.drops($0) }
             }
         }
         return busy
@@ -148,6 +169,22 @@ extension HostWatch {
             return true
         }
         return found
+    }
+}
+
+extension Ruling {
+    /// The clocks of the members differ a little.
+    private static let dropSlack = Duration.seconds(1)
+
+    /// Whether the last drop covers this message of the sender.
+    fileprivate func drops(_ envelope: Envelope) -> Bool {
+        guard let dropped = droppedUntil?.timestamp else { return false }
+        let hold = envelope.holds.first(where: \.isBySender)
+        // Released mail is deleted only if it was held again before the drop.
+        if let released = releasedBeforeDrop?.timestamp, envelope.acceptedAt < released {
+            return hold.map { released <= $0.since && $0.since <= dropped + Self.dropSlack } ?? false
+        }
+        return envelope.acceptedAt <= (hold == nil ? dropped - Self.dropSlack : dropped + Self.dropSlack)
     }
 }
 

@@ -32,6 +32,8 @@ extension LeavingShell {
         // † Never overwrite a local record. It may be marked for another node.
         guard !adopting.contains(id), hasNoRecord(id) else { return answer(adoption, .busy) }
         guard store.intakeRefusal == nil else { return answer(adoption, .full) }
+        var adoption = adoption
+        if let hold = seams.hold(adoption.envelope) { adoption.envelope.add(hold) }
         adopting.insert(id)
         adoptionOctets += adoption.envelope.sizeOctets
         adoptions.append(adoption)
@@ -97,9 +99,15 @@ extension LeavingShell {
         }
     }
 
+    /// For an adopted message, and for an own one that is no longer offered.
+    func passToDelivery(_ envelope: Envelope, content: [[UInt8]] = []) {
+        dispatcher.arrived(envelope, content: content)
+        seams.scheduled(envelope)
+    }
+
     /// Schedules an adopted message, before the leaving node gets the answer.
     private func schedule(_ envelope: Envelope, content: [[UInt8]]) {
-        dispatcher.arrived(envelope, content: content)
+        passToDelivery(envelope, content: content)
         guard phase != .staying else { return }
         handle(.leavingNode(.arrived(LeavingNode.Message(envelope))))
     }

@@ -123,7 +123,7 @@ extension LeavingShell {
                 .leavingNode(.marked(marking.receiver, marking.fit, busy: marking.busy, gone: marking.gone)))
         } else {
             // These were never offered, so this node may deliver them whatever mark is on disk.
-            for envelope in marking.former { dispatcher.arrived(envelope, content: []) }
+            for envelope in marking.former { passToDelivery(envelope) }
             handle(.leavingNode(.markFailed(marking.receiver, marking.ids)))
         }
     }
@@ -136,7 +136,7 @@ extension LeavingShell {
 
     func unmarked(_ ids: [QueueID], _ envelopes: [Envelope], isDone: Bool) {
         guard isDone else { return handle(.leavingNode(.unmarkFailed(ids))) }
-        for envelope in envelopes { dispatcher.arrived(envelope, content: []) }
+        for envelope in envelopes { passToDelivery(envelope) }
         handle(.leavingNode(.unmarked(ids)))
     }
 

@@ -29,6 +29,10 @@ package actor LeavingShell {
         package var addOwnName: @Sendable ([UInt8]) -> [UInt8] = { $0 }
         /// Writes a line to the event file.
         package var writeEvent: @Sendable ([UInt8]) -> Void = { _ in }
+        /// A hold that an adopted message gets before it is stored.
+        package var hold: @Sendable (Envelope) -> Envelope.Hold? = { _ in nil }
+        /// Gets each message that a handover adds to the schedule, or returns to it.
+        package var scheduled: @Sendable (Envelope) -> Void = { _ in }
 
         package init(
             wallTime: @escaping @Sendable () -> Timestamp, diskExecutor: (any TaskExecutor)? = nil,

@@ -42,7 +42,7 @@ struct CampaignWatchTests {
                     clock: ManualClock()), seed: 1)
             watch = CampaignWatch(
                 knowledge: world.knowledge, dispatcher: dispatcher, cluster: cluster, store: store,
-                metrics: metrics, rule: { _ in rule })
+                metrics: metrics, dropWait: .seconds(3600), rule: { _ in rule })
         }
 
         private static let counter = Atomic<UInt64>(0)
@@ -221,6 +221,59 @@ struct CampaignWatchTests {
             await second.until { second.hold(of: later) == nil }
         }
         #expect(!second.has(missed) && second.has(later))
+    }
+
+    @Test("a member that missed a revocation and a later drop deletes only the mail that was not freed")
+    func missedRevocation() async throws {
+        let cluster = FakeCluster(members: 2)
+        let (first, second) = (Fixture(cluster: cluster[0]), Fixture(cluster: cluster[1]))
+        let (freed, later) = (second.acceptHeld(), second.acceptHeld(at: Timestamp(seconds: 3)))
+        cluster.setAlive(false, member: 1)
+        first.world.revoke(
+            .fingerprint(World.fingerprint), number: 2000, expires: first.world.now + .seconds(1))
+        first.world.reportCampaign(number: 2500)
+        // The second drop comes after the revocation has expired.
+        for _ in 1...2 {
+            _ = try await first.watch.drop(CampaignDrop(fingerprint: "\(World.fingerprint)", reason: "spam"))
+            first.world.advance(.seconds(2))
+            first.world.knowledge.tick()
+        }
+        await second.watch.drops.fetch(waiting: .seconds(3600))
+        try await second.watch.drops.carryOut()
+        #expect(second.has(freed) && !second.has(later))
+    }
+
+    @Test(
+        "held mail that is handed over follows an earlier revocation or drop at once",
+        arguments: [true, false])
+    func handedOver(isDropped: Bool) async throws {
+        let fixture = Fixture()
+        if isDropped {
+            fixture.world.reportCampaign()
+            _ = try await fixture.watch.drop(
+                CampaignDrop(fingerprint: "\(World.fingerprint)", reason: "spam"))
+            try await fixture.watch.drops.carryOut()
+        } else {
+            fixture.world.revoke(.fingerprint(World.fingerprint))
+        }
+        let id = fixture.acceptHeld()
+        fixture.watch.handedOver(try #require(fixture.store.contents.envelopes[id]))
+        await fixture.watching { await fixture.until { fixture.hold(of: id) == nil } }
+        #expect(fixture.has(id) != isDropped)
+    }
+
+    @Test("a member that does not answer delays a release once, and for a limited time")
+    func frozenMember() async {
+        let cluster = FakeCluster(members: 2)
+        let fixture = Fixture(cluster: cluster[0])
+        let (frozen, thaw) = AsyncStream.makeStream(of: Void.self)
+        cluster[1].answer("table/campaign-drops/checksums") { _, _ in
+            for await _ in frozen {}
+            return []
+        }
+        await fixture.watch.drops.fetch(waiting: .milliseconds(10))
+        await fixture.watch.drops.fetch(waiting: .seconds(3600))
+        thaw.finish()
     }
 
     @Test("a release waits for the members' drops only after a start, a change of members or a stall")

@@ -96,6 +96,17 @@ struct HostWatchFixture {
             kind, HostChange(.account("anna"), reason: "test", seconds: seconds), by: "operator:0")
     }
 
+    func decideWhileSecondIsDown(_ kinds: [Ruling.Kind]) async throws {
+        cluster.setAlive(false, member: 1)
+        for kind in kinds {
+            cluster.clock.advance(by: .seconds(10))
+            try await decide(kind)
+        }
+        cluster.clock.advance(by: .seconds(10))
+        cluster.setAlive(true, member: 1)
+        await nodes[1].catchUp(waiting: .seconds(3600))
+    }
+
     func restriction(of account: String = "anna") -> Restriction {
         nodes[0].row(of: .account(account)).restriction
     }

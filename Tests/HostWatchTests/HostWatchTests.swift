@@ -265,22 +265,66 @@ struct HostWatchTests {
         #expect(world.nodes[0].defers(client, account: "anna") == isIsolated)
     }
 
-    @Test("a member that was down follows the rulings before it delivers, and keeps mail that was released")
-    func catchingUp() async throws {
+    @Test(
+        "a member that was down follows the rulings before it delivers, and keeps mail that was released",
+        arguments: [
+            ([.released, .isolated, .dropped], ["anna>bob"]),
+            ([.released, .isolated, .dropped, .isolated, .released], ["anna>bob"]),
+            ([.released, .isolated, .dropped, .isolated], ["anna>bob!"]),
+            ([.dropped, .isolated, .released], []),
+        ] as [([Ruling.Kind], [String])], [true, false])
+    func catchingUp(_ missed: ([Ruling.Kind], [String]), hasSeenIsolation: Bool) async throws {
         let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue()])
-        func whileDown(_ kinds: Ruling.Kind...) async throws {
-            world.cluster.setAlive(false, member: 1)
-            for kind in kinds {
-                world.cluster.clock.advance(by: .seconds(10))
-                try await world.decide(kind)
-            }
-            world.cluster.setAlive(true, member: 1)
-            await world.nodes[1].catchUp()
-        }
         world.enqueue(on: 1)
-        try await whileDown(.isolated)
+        if hasSeenIsolation {
+            try await world.decideWhileSecondIsDown([.isolated])
+            #expect(world.queued == ["anna>bob!"])
+        }
+        try await world.decideWhileSecondIsDown((hasSeenIsolation ? [] : [.isolated]) + missed.0)
+        await world.nodes[1].settle()
+        #expect(world.queued == missed.1)
+    }
+
+    @Test("released mail is dropped if it was held again")
+    func heldAgain() async throws {
+        let world = try HostWatchFixture()
+        world.enqueue()
+        for kind in [Ruling.Kind.isolated, .released, .isolated, .dropped] {
+            world.cluster.clock.advance(by: .seconds(10))
+            try await world.decide(kind)
+        }
+        #expect(world.queued.isEmpty)
+    }
+
+    @Test("after a start, a member asks until another answers or the time is over; a lone one does not wait")
+    func lateMembers() async throws {
+        let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue()])
+        world.enqueue(on: 1)
+        world.cluster.setAlive(false, member: 1)
+        try await world.decide(.isolated)
+        world.cluster.setAlive(false, member: 0)
+        async let caughtUp: Void = world.nodes[1].catchUp(waiting: .seconds(3600))
+        await world.nodes[0].catchUp(waiting: .milliseconds(100))
+        world.cluster.setAlive(true, member: 0)
+        await caughtUp
         #expect(world.queued == ["anna>bob!"])
-        try await whileDown(.released, .isolated, .dropped)
-        #expect(world.queued == ["anna>bob"])
+        try await HostWatchFixture().nodes[0].catchUp(waiting: .seconds(3600))
+    }
+
+    @Test("mail that is handed over after a decision follows it")
+    func handedOver() async throws {
+        let world = try HostWatchFixture()
+        try await world.decide(.isolated)
+        await world.nodes[0].settle()
+        let envelope = world.enqueue()
+        world.nodes[0].handedOver(envelope)
+        await world.nodes[0].settle()
+        #expect(world.queued == ["anna>bob!"])
+        #expect(world.nodes[0].row(of: .account("anna")).decidedAt != nil)
+        #expect(world.nodes[0].hold(forAdopted: envelope)?.isBySender == true)
+        world.cluster.clock.advance(by: .seconds(10))
+        try await world.decide(.dropped)
+        #expect(world.nodes[0].hold(forAdopted: envelope) != nil)
+        #expect(world.nodes[0].hold(forAdopted: world.enqueue()) == nil)
     }
 }

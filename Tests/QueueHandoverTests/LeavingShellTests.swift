@@ -25,7 +25,21 @@ import Testing
         let sent = leavingNode.handoverEvents.lines
         #expect(sent.count == 300 && sent.allSatisfy { $0.contains(#""receiver":"#) })
         #expect(world.nodes.dropFirst().flatMap(\.handoverEvents.lines).count == 300)
+        #expect(world.nodes.map { $0.scheduledCount.load(ordering: .relaxed) }.reduce(0, +) == 300)
         try world.check(leavingNode: leavingNode)
+        await world.stopAll()
+    }
+
+    @Test("the receiver stores an adopted message with the hold of its restricted sender")
+    func holdsAdopted() async throws {
+        let world = try LeavingWorldOfNodes(2)
+        let hold = Envelope.Hold(by: "host:192.0.2.7", reason: "isolated", since: Timestamp(seconds: 1))
+        world.nodes[1].adoptionHold.withLock { $0 = hold }
+        for node in world.nodes { try node.start() }
+        await world.fill(world.nodes[0], 0..<5)
+        world.nodes[0].leave()
+        try await world.until("left") { world.nodes[0].progress.phase == .left }
+        #expect(try world.nodes[1].holdings().own.values.count { $0.holds.contains(hold) } == 5)
         await world.stopAll()
     }
 

@@ -22,6 +22,8 @@ final class CampaignDrops: Sendable {
     private let dispatcher: Dispatcher
     /// The keys of the drops that may cover queued mail.
     private let pending = Mutex<Set<UInt64>>([])
+    /// The members whose drops are being fetched.
+    private let asked = Mutex<Set<NodeID>>([])
     private let contact = Mutex((alive: Set<NodeID>(), checked: Uptime.start, interrupted: Uptime.start))
 
     init(
@@ -42,7 +44,11 @@ final class CampaignDrops: Sendable {
     func run() async { await table.run(comparingEvery: Self.compareInterval) }
 
     func keep(_ drop: DropRecord) async -> StoreError? {
-        table.set(drop.octets, for: TableRecord.key(for: drop.fingerprint.description))
+        var drop = drop
+        let key = TableRecord.key(for: drop.fingerprint.description)
+        // The revocation may have expired since the last drop.
+        drop.revokedAt = drop.revokedAt ?? table[key].flatMap { DropRecord(octets: $0.value)?.revokedAt }
+        table.set(drop.octets, for: key)
         return await table.flush()
     }
 
@@ -57,14 +63,28 @@ final class CampaignDrops: Sendable {
         }
     }
 
-    /// Fetches the drops that this node may have missed from all members that answer.
-    func fetch() async {
+    /// Fetches the drops that this node may have missed from all members that answer in time. It does not wait again for
+    /// a member that has not answered the last request.
+    func fetch(waiting limit: Duration) async {
         guard checkContact() else { return }
-        await withDiscardingTaskGroup { [table] group in
-            for member in cluster.members where member.isAlive && member.id != cluster.ownMember.id {
-                group.addTask { try? await table.fetch(from: member.id) }
+        let others = cluster.members.filter { $0.isAlive && $0.id != cluster.ownMember.id }.map(\.id)
+        let requests = others.filter { member in asked.withLock { $0.insert(member).inserted } }.map {
+            member in
+            Task {
+                try? await table.fetch(from: member)
+                _ = asked.withLock { $0.remove(member) }
             }
         }
+        let (ends, feed) = AsyncStream.makeStream(of: Void.self)
+        let timer = Task {
+            try? await Task.sleep(for: limit)
+            feed.finish()
+        }
+        Task {
+            for request in requests { await request.value }
+            timer.cancel()
+        }
+        for await _ in ends {}
     }
 
     /// Makes the next `carryOut` apply the drops of this campaign again.
@@ -111,11 +131,17 @@ struct DropRecord: Sendable, Equatable {
     var at: Timestamp
     /// `SharedKnowledge.basis(ofCampaign:)` at that time.
     var basis: UInt64?
+    /// The last revocation before the drop. A node that has missed it must not delete the mail that it freed.
+    var revokedAt: Timestamp?
 
     /// A node that missed the campaign too holds its mail after the drop. That mail is covered only while the campaign
     /// has the same basis: a new order may hold messages that the operator did not mean.
     func covers(_ envelope: Envelope, basis current: UInt64?) -> Bool {
         guard envelope.acceptedAt <= at, let hold = envelope.campaignHold else { return false }
+        // Freed mail is deleted only if it was held again before the drop.
+        if let revokedAt, envelope.acceptedAt < revokedAt {
+            return revokedAt <= hold.since && hold.since <= at
+        }
         return hold.since <= at || (basis != nil && basis == current)
     }
 }
@@ -129,6 +155,7 @@ extension DropRecord {
         writer.number(4, UInt64(clamping: at.milliseconds))
         writer.number(5, basis == nil ? 0 : 1)
         writer.number(6, basis ?? 0)
+        writer.number(7, UInt64(clamping: revokedAt?.milliseconds ?? 0))
         return writer.octets
     }
 
@@ -145,6 +172,7 @@ extension DropRecord {
             fingerprint: fingerprint, by: String(decoding: texts[2] ?? [], as: UTF8.self),
             reason: String(decoding: texts[3] ?? [], as: UTF8.self),
             at: Timestamp(milliseconds: Int64(clamping: numbers[4] ?? 0)),
-            basis: numbers[5] == nil ? nil : numbers[6] ?? 0)
+            basis: numbers[5] == nil ? nil : numbers[6] ?? 0,
+            revokedAt: numbers[7].map { Timestamp(milliseconds: Int64(clamping: $0)) })
     }
 }

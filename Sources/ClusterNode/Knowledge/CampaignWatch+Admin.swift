@@ -39,7 +39,8 @@ extension CampaignWatch {
         Fingerprint(request.fingerprint).map {
             DropRecord(
                 fingerprint: $0, by: request.by ?? "operator", reason: request.reason,
-                at: knowledge.clock().wall, basis: knowledge.basis(ofCampaign: $0))
+                at: knowledge.clock().wall, basis: knowledge.basis(ofCampaign: $0),
+                revokedAt: knowledge.lastRevocation(ofCampaign: $0))
         }
     }
 

@@ -6,6 +6,7 @@ package import Intake
 import MailValues
 import Membership
 package import QueueEngine
+import Synchronization
 package import Telemetry
 
 /// Holds queued messages of a newly reported campaign, and releases them when no report or order remains.
@@ -23,6 +24,8 @@ package final class CampaignWatch: Sendable {
     static let againAfter = 2
     /// Held messages that are read at a start or handed over wait this long for a report of their campaign.
     static let reviewAfterStart: Duration = .seconds(600)
+    /// A release waits this long for the drops of the other members. No mail is held or released meanwhile.
+    package static let dropWait: Duration = .seconds(1)
 
     let knowledge: SharedKnowledge
     let cluster: any ClusterAccess
@@ -31,16 +34,21 @@ package final class CampaignWatch: Sendable {
     private let metrics: NodeMetrics
     /// The campaign rule of a listener.
     private let rule: @Sendable (String) -> CampaignRule
+    private let dropWait: Duration
+    /// The campaigns of held messages that were handed over since the last tick.
+    private let handedOverHolds = Mutex<Set<Fingerprint>>([])
     private let calls: (stream: AsyncStream<Call>, continuation: AsyncStream<Call>.Continuation)
 
     package init(
         knowledge: SharedKnowledge, dispatcher: Dispatcher, cluster: any ClusterAccess, store: any QueueStore,
-        metrics: NodeMetrics, rule: @escaping @Sendable (String) -> CampaignRule
+        metrics: NodeMetrics, dropWait: Duration = CampaignWatch.dropWait,
+        rule: @escaping @Sendable (String) -> CampaignRule
     ) {
         self.knowledge = knowledge
         self.dispatcher = dispatcher
         self.metrics = metrics
         self.rule = rule
+        self.dropWait = dropWait
         self.cluster = cluster
         drops = CampaignDrops(knowledge: knowledge, dispatcher: dispatcher, cluster: cluster, store: store)
         calls = AsyncStream.makeStream()
@@ -51,6 +59,12 @@ package final class CampaignWatch: Sendable {
 
     /// The queue of the last run is in the schedule now.
     package func queueLoaded() { calls.continuation.yield(.loaded) }
+
+    /// A message has come back into the schedule, or from another member. It may have missed a drop.
+    package func handedOver(_ envelope: Envelope) {
+        guard let fingerprint = envelope.campaignHold?.campaign else { return }
+        _ = handedOverHolds.withLock { $0.insert(fingerprint) }
+    }
 
     /// Works until `stop`.
     package func run() async {
@@ -71,8 +85,11 @@ package final class CampaignWatch: Sendable {
             case .loaded: await lookAround(&again)
             case .tick:
                 knowledge.tick()
-                reviewArrivedHolds()
+                await reviewArrivedHolds(&again)
                 drops.checkContact()
+                for campaign in handedOverHolds.withLock({ exchange(&$0, with: []) }) {
+                    drops.repeatDrops(of: campaign)
+                }
                 try? await drops.carryOut()
                 for (fingerprint, ticks) in again {
                     again[fingerprint] = ticks - 1
@@ -94,13 +111,19 @@ package final class CampaignWatch: Sendable {
         for verdict in knowledge.campaigns() where verdict.decision != .none || verdict.revoked != nil {
             await look(at: verdict.fingerprint, &again, isFirst: true)
         }
-        reviewArrivedHolds()
+        await reviewArrivedHolds(&again)
     }
 
-    /// The end of a campaign releases its mail. Mail that is held for any other fingerprint needs a review.
-    private func reviewArrivedHolds() {
-        let unknown = dispatcher.takeCampaignHolds().filter { !knowledge.isInForce($0) }
-        knowledge.review(unknown, after: Self.reviewAfterStart)
+    /// The end of a campaign releases its mail. Mail that is held for any other fingerprint needs a review: at once
+    /// if it was revoked, otherwise when its reports have had time to arrive.
+    private func reviewArrivedHolds(_ again: inout [Fingerprint: Int]) async {
+        for fingerprint in dispatcher.takeCampaignHolds() where !knowledge.isInForce(fingerprint) {
+            if knowledge.isRevoked(fingerprint) {
+                await look(at: fingerprint, &again, isFirst: true)
+            } else {
+                knowledge.review([fingerprint], after: Self.reviewAfterStart)
+            }
+        }
     }
 
     private func look(at fingerprint: Fingerprint, _ again: inout [Fingerprint: Int], isFirst: Bool) async {
@@ -143,7 +166,7 @@ package final class CampaignWatch: Sendable {
         let ids = dispatcher.bearers(of: fingerprint)
         guard !ids.isEmpty else { return false }
         // A node that was down or cut off can receive the end of a campaign before its drop.
-        await drops.fetch()
+        await drops.fetch(waiting: dropWait)
         drops.repeatDrops(of: fingerprint)
         try await drops.carryOut()
         let reason =

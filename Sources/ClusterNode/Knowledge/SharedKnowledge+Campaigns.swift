@@ -27,6 +27,25 @@ extension SharedKnowledge {
         }
     }
 
+    /// Whether a revocation of the campaign, of a similar one or of one of its reporters is in force.
+    func isRevoked(_ fingerprint: Fingerprint) -> Bool {
+        let now = clock().wall
+        return state.withLock {
+            $0.campaigns.revocation(ofAny: [fingerprint], now: now) != nil
+                || !$0.revoked(now: now).isDisjoint(with: ($0.campaigns.reports[fingerprint] ?? [:]).keys)
+        }
+    }
+
+    /// When the campaign, a similar one or one of its reporters was last revoked, also if a newer order overrides that.
+    func lastRevocation(ofCampaign fingerprint: Fingerprint) -> Timestamp? {
+        let orders = state.withLock { state in
+            state.campaigns.matching(fingerprint).compactMap { state.campaigns.revocations[$0] }
+                + (state.campaigns.reports[fingerprint] ?? [:]).keys.compactMap { state.revokedOrigins[$0] }
+        }
+        // The number of an order is the time at which it was signed.
+        return orders.map(\.number).max().map { Timestamp(milliseconds: Int64(clamping: $0)) }
+    }
+
     /// The number of the order that puts a campaign in force; 0 if only reports do, and nil if nothing does.
     func basis(ofCampaign fingerprint: Fingerprint) -> UInt64? {
         guard isInForce(fingerprint) else { return nil }

@@ -8,6 +8,7 @@ import FilterValues
 package import GossipTransport
 import HandoverProtocol
 import HostSystem
+import HostWatch
 package import MailValues
 import Membership
 import NodeConfiguration
@@ -42,6 +43,11 @@ extension RelayNode {
             })
         seams.addOwnName = { [cluster] in Explanation.naming(cluster.sharing.ownMember.name, in: $0) }
         seams.writeEvent = { [events] in events.write($0) }
+        seams.hold = { [hosts] in hosts.hold(forAdopted: $0) }
+        seams.scheduled = { [hosts, campaignWatch] in
+            hosts.handedOver($0)
+            campaignWatch.handedOver($0)
+        }
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { [seams] () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: store, dispatcher: dispatcher, seams: seams)
