@@ -7,7 +7,7 @@ import Glibc
 /// A real admin server on a real socket in a directory of its own, for the length of a test.
 package enum AdminHarness {
     package static func serving<Result: Sendable>(
-        _ backend: any AdminBackend, cluster: (any ClusterBackend)? = nil,
+        _ backend: any AdminBackend, cluster: (any ClusterBackend)? = nil, operations: [AdminOperation] = [],
         _ change: (inout AdminServer.Settings) -> Void = { _ in },
         _ body: @escaping @Sendable (AdminClient) throws -> Result
     ) async throws -> Result {
@@ -19,7 +19,9 @@ package enum AdminHarness {
             change(&settings)
             let client = AdminClient(path: settings.path, timeout: .seconds(60))
             let (running, signal) = AsyncStream<Void>.makeStream()
-            let server = AdminServer(settings, backend: backend, cluster: cluster) { signal.finish() }
+            let server = AdminServer(settings, backend: backend, cluster: cluster, operations: operations) {
+                signal.finish()
+            }
             return try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
                     defer { signal.finish() }

@@ -165,7 +165,7 @@ struct HostReleaseCommand: NodeCommand {
         abstract: "Accept mail from blocked or restricted hosts, networks or accounts again, on all nodes.",
         discussion: """
             For one of our own hosts or accounts that is slowed down, held or isolated, it ends that and delivers \
-            the held mail; --for also lifts its limits. This needs no key.
+            the held mail; --for also lifts its limits. This needs no key, and can be repeated.
             Otherwise it ends blocks. This also ends automatic blocks and prevents new ones. Hosts and networks inside a released \
             network stay blocked if an operator blocked them separately; the command lists them and exits 1. \
             In a cluster this needs the operator's key.
@@ -178,6 +178,7 @@ struct HostReleaseCommand: NodeCommand {
     @OptionGroup var who: BlockSubjectOptions
 
     private static let usualReason = "released by an operator"
+    private static let sendersShown = 5
 
     @Option(name: .long, help: "Reason, recorded in the event log.") var reason = Self.usualReason
     @Option(
@@ -191,11 +192,11 @@ struct HostReleaseCommand: NodeCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         var (blocked, outcome) = ([String](), Outcome.ok)
         for text in who.subjects {
-            guard let sender = try restricted(text, client) else {
+            guard let (sender, isRepeated) = try ownSender(text, client) else {
                 blocked.append(text)
                 continue
             }
-            if try release(sender, client, on: screen) != .ok { outcome = .partial }
+            if try release(sender, isRepeated: isRepeated, client, on: screen) != .ok { outcome = .partial }
             let list: BlockList = try client.get("blocks")
             if list.blocks.contains(where: { InsideSender($0.subject) == sender && $0.consequence != .none })
             {
@@ -207,34 +208,59 @@ struct HostReleaseCommand: NodeCommand {
         return ordered == .ok ? outcome : ordered
     }
 
-    private func restricted(_ text: String, _ client: AdminClient) throws -> InsideSender? {
-        let sender = (try? BlockSubjectOptions.subject(text)).flatMap { InsideSender($0.description) }
-        guard !drop else {
-            if let sender { return sender }
-            throw Complaint("--drop needs an IP address or `account NAME`", .usage)
+    /// Our own host or account, if it is restricted, or if it was released before and is not blocked.
+    private func ownSender(_ text: String, _ client: AdminClient) throws -> (InsideSender, isRepeated: Bool)?
+    {
+        guard let subject = try? BlockSubjectOptions.subject(text),
+            let sender = InsideSender(subject.description)
+        else {
+            if drop { throw Complaint("--drop needs an IP address or `account NAME`", .usage) }
+            return nil
         }
-        let row = sender.flatMap {
-            try? client.get("hosts/profile", query: [("sender", $0.description)]) as HostRow
+        guard !drop else { return (sender, false) }
+        guard let row = try? client.get("hosts/profile", query: [("sender", sender.description)]) as HostRow
+        else { return nil }
+        if row.restriction >= .slow { return (sender, false) }
+        guard row.decidedAt != nil else { return nil }
+        return try (client.get("blocks") as BlockList).concerns(subject) ? nil : (sender, true)
+    }
+
+    /// A subject that nothing stops is often a typing error.
+    private func warnIfNotBlocked(_ subjects: [BlockSubject], _ client: AdminClient, on screen: Screen) {
+        guard let list = try? client.get("blocks") as BlockList else { return }
+        let free = subjects.filter { !list.concerns($0) }
+        guard !free.isEmpty else { return }
+        let own = (try? client.get("hosts") as HostList)?.hosts.filter { $0.restriction >= .slow } ?? []
+        let names = own.prefix(Self.sendersShown).map(\.sender) + (own.count > Self.sendersShown ? ["…"] : [])
+        let hint = own.isEmpty ? "" : ". Restricted senders: \(names.joined(separator: ", "))"
+        for subject in free {
+            screen.warn(
+                Table.harmless(
+                    "chappe: warning: \(subject) is neither blocked nor restricted, so the release only turns off "
+                        + "automatic blocking for it\(hint)"))
         }
-        return row?.restriction ?? .none >= .slow ? sender : nil
     }
 
     /// The reason also stands in the history of each deleted message.
     var decisionReason: String { drop && reason == Self.usualReason ? "dropped by an operator" : reason }
 
-    private func release(_ sender: InsideSender, _ client: AdminClient, on screen: Screen) throws -> Outcome {
+    private func release(
+        _ sender: InsideSender, isRepeated: Bool, _ client: AdminClient, on screen: Screen
+    ) throws -> Outcome {
         if let lifetime {
             let _: HostChangeAnswer = try client.send(
                 HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
         }
         let answer: HostChangeAnswer = try client.send(
             HostChange(sender, reason: decisionReason), to: drop ? "hosts/drop" : "hosts/release")
-        return try answer.tell("\(sender) is released", drop ? "deleted" : "released", form, on: screen)
+        let sentence = "\(sender) \(isRepeated ? "was already" : "is") released"
+        return try answer.tell(sentence, drop ? "deleted" : "released", form, on: screen)
     }
 
     private func unblock(_ subjects: [String], _ client: AdminClient, on screen: Screen) throws -> Outcome {
-        let orders = try OrderSender(key, client, now: screen.now)
         let named = subjects.compactMap { try? BlockSubjectOptions.subject($0) }
+        warnIfNotBlocked(named, client, on: screen)
+        let orders = try OrderSender(key, client, now: screen.now)
         return try Several.order(subjects, form, on: screen) { text in
             let subject = try BlockSubjectOptions.subject(text)
             let blocked = try Self.blocks(inside: subject, besides: named, client)
@@ -266,6 +292,19 @@ struct HostReleaseCommand: NodeCommand {
                 whole.contains(network.address), !named.contains(.network(network))
             else { return nil }
             return network
+        }
+    }
+}
+
+extension BlockList {
+    /// Whether a block covers the subject or a part of it, also one that this node does not apply.
+    fileprivate func concerns(_ subject: BlockSubject) -> Bool {
+        blocks.contains { row in
+            guard row.consequence != .none || row.order?.isLifted != true else { return false }
+            guard case .network(let named) = subject, let network = Network(row.subject) else {
+                return row.subject == subject.description
+            }
+            return network.contains(named.address) || named.contains(network.address)
         }
     }
 }

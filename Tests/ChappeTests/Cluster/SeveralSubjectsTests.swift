@@ -29,6 +29,11 @@ struct SeveralSubjectsTests {
         ])
     func several(_ arguments: [String], _ count: Int, _ outcome: Outcome) async throws {
         try await ClusterOfTwo.with { two in
+            let block = BlockRow(
+                subject: "198.51.100.7/32", consequence: .refuse, origins: ["relay-1"], since: nil,
+                evidence: [],
+                order: nil)
+            two.cluster.with { $0.blocks = [block] }
             let run = try await two.run(arguments)
             #expect(run.outcome == outcome, "\(run.errors)")
             #expect(try two.orders.count == count)
