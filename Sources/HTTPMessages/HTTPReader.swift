@@ -6,6 +6,9 @@ package struct HTTPHead: Sendable, Equatable {
     package var fields: [String: String] = [:]
     /// The client sends no further request on this connection.
     package var isLast = false
+    /// RFC 9110 §10.1.1: the client waits for `HTTPReply.continueOctets` before it sends the body. An HTTP/1.0 client
+    /// must not get them.
+    package var expectsContinue = false
 
     /// RFC 9112 §3.2.2: the target may be a whole URL.
     package var path: Substring {
@@ -27,9 +30,6 @@ package struct HTTPHead: Sendable, Equatable {
         return last.contains(".") && last.count { $0 == ":" } == 1 ? last.prefix { $0 != ":" } : last
     }
 
-    /// RFC 9110 §10.1.1: the client waits for `HTTPReply.continueOctets` before it sends the body.
-    package var expectsContinue: Bool { fields["expect"]?.lowercased() == "100-continue" }
-
     package func cookie(_ name: String) -> String? {
         fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(name + "=") }.map {
             String($0.dropFirst(name.count + 1))
@@ -49,20 +49,26 @@ package struct HTTPReader: Sendable {
         case chunkEnd, chunkSize, trailer, done
     }
 
+    private let headOctetsMost: Int
     private let bodyOctetsMost: Int
     private var input: ArraySlice<UInt8> = []
+    /// Octets at the start of `input` that have no line end. A line that arrives in small pieces is searched only once.
+    private var searchedOctets = 0
     private var place = Place.head
     private var lines: [String] = []
     /// Octets of the head, or of the lines after the last chunk's data.
     private var lineOctets = 0
     private var partialBody: [UInt8] = []
 
-    package init(bodyOctetsMost: Int) { self.bodyOctetsMost = bodyOctetsMost }
+    package init(headOctetsMost: Int = headOctetsLongest, bodyOctetsMost: Int) {
+        self.headOctetsMost = headOctetsMost
+        self.bodyOctetsMost = bodyOctetsMost
+    }
 
     /// No octet of the next request has arrived.
     package var isIdle: Bool { if case .head = place { input.isEmpty && lines.isEmpty } else { false } }
 
-    package mutating func take(_ octets: [UInt8]) { input = ArraySlice(Array(input) + octets) }
+    package mutating func take(_ octets: [UInt8]) { input += octets }
 
     /// Nil while the head is incomplete. After a head, call `body` until it returns one.
     package mutating func head() throws(RequestError) -> HTTPHead? {
@@ -112,16 +118,17 @@ package struct HTTPReader: Sendable {
 
     /// Only CRLF ends a line, so that a proxy before the node cannot see other requests than the node does.
     private mutating func line() throws(RequestError) -> String? {
-        let room = Self.headOctetsLongest - lineOctets
-        guard let end = input.prefix(room).firstIndex(of: 0x0A) else {
+        let room = headOctetsMost - lineOctets
+        guard let end = input.prefix(room).dropFirst(searchedOctets).firstIndex(of: 0x0A) else {
+            searchedOctets = input.count
             guard input.count >= room else { return nil }
-            throw RequestError(431, "the HTTP header is longer than \(Self.headOctetsLongest) bytes")
+            throw RequestError(431, "the HTTP header is longer than \(headOctetsMost) bytes")
         }
         let line = input[...end]
         guard line.suffix(2).elementsEqual(Self.lineEnd),
             line.dropLast(2).allSatisfy({ $0 >= 0x20 || $0 == 0x09 })
         else { throw RequestError(400, "an HTTP line has a control character, or does not end with CRLF") }
-        lineOctets += line.count
+        (lineOctets, searchedOctets) = (lineOctets + line.count, 0)
         input = input[(end + 1)...]
         return String(decoding: line.dropLast(2), as: UTF8.self)
     }
@@ -139,10 +146,12 @@ package struct HTTPReader: Sendable {
             }
             let name = String(decoding: line[..<colon], as: UTF8.self).lowercased()
             let value = String(decoding: line[(colon + 1)...].trimmed, as: UTF8.self)
-            head.fields[name] = head.fields[name].map { $0 + ", " + value } ?? value
+            // In place, because a copy for each repeated field would take quadratic time.
+            if head.fields[name]?.append(", " + value) == nil { head.fields[name] = value }
         }
         head.isLast =
             words[2] == "HTTP/1.0" || head.fields["connection"]?.lowercased().contains("close") == true
+        head.expectsContinue = words[2] == "HTTP/1.1" && head.fields["expect"]?.lowercased() == "100-continue"
         return head
     }
 

@@ -81,8 +81,8 @@ struct InjectConnection {
         if let refusal = await submitter.logIn(login, tls: stream.facts.tls) {
             throw RequestError(refusal.isTransient ? 503 : 401, refusal.description)
         }
-        if head.fields["expect"]?.lowercased() == "100-continue" {
-            await stream.write(Array("HTTP/1.1 100 Continue\r\n\r\n".utf8), timeout: limits.contentTimeout)
+        if head.expectsContinue {
+            await stream.write(HTTPReply.continueOctets, timeout: limits.contentTimeout)
         }
         var held = 0
         defer { service.release(held) }

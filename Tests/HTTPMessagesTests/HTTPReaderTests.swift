@@ -53,6 +53,25 @@ struct HTTPReaderTests {
         #expect(error?.status == 431)
     }
 
+    @Test("a larger limit admits many repeated fields, and a long line in small pieces")
+    func largerHead() throws {
+        var reader = HTTPReader(headOctetsMost: 1 << 20, bodyOctetsMost: 0)
+        reader.take(Array(("POST / HTTP/1.1\r\n" + String(repeating: "A: b\r\n", count: 5000) + "C: ").utf8))
+        for _ in 0..<20_000 {
+            reader.take([0x64])
+            _ = try reader.head()
+        }
+        reader.take(Array("\r\n\r\n".utf8))
+        #expect(try reader.head()?.fields.mapValues(\.utf8.count) == ["a": 5000 * 3 - 2, "c": 20_000])
+    }
+
+    @Test("only an HTTP/1.1 client gets 100 Continue", arguments: ["1.0", "1.1"])
+    func expectation(version: String) throws {
+        var reader = HTTPReader(bodyOctetsMost: 0)
+        reader.take(Array("POST / HTTP/\(version)\r\nExpect: 100-Continue\r\n\r\n".utf8))
+        #expect(try reader.head()?.expectsContinue == (version == "1.1"))
+    }
+
     @Test("a reply states its length, and announces the end of the connection")
     func reply() {
         let octets = HTTPReply(404, type: "text/plain", body: Array("né".utf8)).octets(isLast: true)

@@ -81,6 +81,25 @@ struct FilterServerTests {
         #expect(text.contains(expected))
     }
 
+    @Test("answers Exim in its own protocol, with 1,000 recipients and for a head above the limit")
+    func eximHead() async throws {
+        let start = "CHECK RSPAMC/1.3\r\n"
+        let recipients = (1...1000).map { "Rcpt: <recipient-\($0)@b.test>\r\n" }.joined()
+        let many = try await answer(.rspamd, Array((start + recipients + Self.length + Self.message).utf8))
+        #expect(many.hasPrefix("RSPAMD/1.3 0 EX_OK"))
+        // The server reads the request with a request line that is 6 octets longer.
+        let filler = [UInt8](repeating: 0x41, count: FilterServer.headOctetsLongest - start.utf8.count - 6)
+        #expect(
+            try await answer(.rspamd, start.utf8 + filler)
+                == "RSPAMD/1.3 76 the HTTP header is longer than 1048576 bytes\r\n")
+    }
+
+    @Test("sends no 100 Continue to an HTTP/1.0 client")
+    func oldClient() async throws {
+        let request = "POST /checkv2 HTTP/1.0\r\nExpect: 100-continue\r\n" + Self.length + Self.message
+        #expect(try await answer(.rspamd, Array(request.utf8)).hasPrefix("HTTP/1.1 200"))
+    }
+
     @Test(
         "answers as spamd",
         arguments: [

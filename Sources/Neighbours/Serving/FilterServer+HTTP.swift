@@ -13,8 +13,11 @@ import NodeConfiguration
 
 /// rspamd's HTTP protocol. The fields `File`, `Path` and `Shm` are ignored, because they would let a client read files.
 extension FilterServer {
+    /// The head has one field for each recipient, and an address may have 254 octets.
+    static let headOctetsLongest = 1 << 20
+
     func serveHTTP(_ socket: PeerSocket, name: String) async throws(NeighbourFailure) {
-        var reader = HTTPReader(bodyOctetsMost: plan.messageOctets)
+        var reader = HTTPReader(headOctetsMost: Self.headOctetsLongest, bodyOctetsMost: plan.messageOctets)
         let start = try await socket.within(Self.timeouts.request) { await Self.start(from: socket) }
         let isExim = start.starts(with: Self.eximLine)
         reader.take(
@@ -37,6 +40,10 @@ extension FilterServer {
                         head.isLast || head.fields["connection"]?.lowercased() != "keep-alive"
                     )
                 } catch {
+                    guard !isExim else {
+                        try await socket.write(Array("RSPAMD/1.3 \(Exit.badProtocol) \(error)\r\n".utf8))
+                        return true
+                    }
                     (reply, isLast) = (Self.json(["error": error.description], status: error.status), true)
                 }
                 try await socket.write(reply.octets(isLast: isLast))
@@ -64,9 +71,7 @@ extension FilterServer {
         while true {  // ends: with the connection
             if head == nil {
                 head = try reader.head()
-                if head?.fields["expect"]?.lowercased() == "100-continue" {
-                    try? await socket.write(Array("HTTP/1.1 100 Continue\r\n\r\n".utf8))
-                }
+                if head?.expectsContinue == true { try? await socket.write(HTTPReply.continueOctets) }
             }
             if let head, let body = try reader.body() { return (head, body) }
             guard let octets = await socket.read() else { return nil }

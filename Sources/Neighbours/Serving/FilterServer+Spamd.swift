@@ -11,7 +11,8 @@ import NodeConfiguration
 import SpamModel
 
 extension FilterServer {
-    private enum Exit {
+    /// The codes of sysexits.h.
+    enum Exit {
         static let (data, unavailable, badProtocol, forbidden) = (65, 69, 76, 77)
     }
 
@@ -119,24 +120,28 @@ extension FilterServer {
             return SpamdRequest.failure(
                 Exit.forbidden, "teaching needs a password, which only rspamc can send")
         }
-        let (isSet, kind) = (
-            request.fields["set"]?.contains("local") == true, request.fields["message-class"]?.lowercased()
-        )
+        // `spamc -C` asks for `remote`, and fails unless the answer repeats it. Here both words mean the same lesson.
+        func confirmation(_ name: String) -> [String] {
+            let places = ["local", "remote"].filter {
+                request.fields[name.lowercased()]?.contains($0) == true
+            }
+            return places.isEmpty ? [] : ["Did\(name): \(places.joined(separator: ","))"]
+        }
+        let (set, removed) = (confirmation("Set"), confirmation("Remove"))
+        let kind = request.fields["message-class"]?.lowercased()
         let by = name + (request.fields["user"].map { " for \($0)" } ?? "")
         guard let lesson = try? filter.lesson(from: message, isSpam: kind == "spam", by: by),
-            !isSet || kind == "spam" || kind == "ham"
+            set.isEmpty || kind == "spam" || kind == "ham"
         else {
             return SpamdRequest.failure(Exit.data, "expected a message, and Message-class: spam or ham")
         }
-        guard isSet else {
-            let isRemoved =
-                request.fields["remove"]?.contains("local") == true
-                && filter.undo(lesson.features.identity, by: by) != nil
-            return SpamdRequest.answer(fields: isRemoved ? ["DidRemove: local"] : [])
+        guard !set.isEmpty else {
+            let isRemoved = !removed.isEmpty && filter.undo(lesson.features.identity, by: by) != nil
+            return SpamdRequest.answer(fields: isRemoved ? removed : [])
         }
         do { try await filter.teach([lesson]) } catch {
             return SpamdRequest.failure(Exit.unavailable, error.message)
         }
-        return SpamdRequest.answer(fields: ["DidSet: local"])
+        return SpamdRequest.answer(fields: set + removed)
     }
 }
