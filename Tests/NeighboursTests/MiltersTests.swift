@@ -107,6 +107,29 @@ struct MiltersTests {
         #expect(!milter.commands.withLock { $0 }.contains("E"))
     }
 
+    @Test(
+        "keeps a refusal of HELO for the rest of the session",
+        arguments: [MilterPacket.Response.reject, .tempfail])
+    func helloRefusal(response: MilterPacket.Response) async throws {
+        let (milter, port) = (ScriptedMilter([.hello: [MilterPacket(response: response)]]), Loopback())
+        let listener = try await PeerSocket.accept(at: port.descriptor) { socket in
+            Task { try? await milter.serve(socket) }
+        }
+        defer { listener.close(promise: nil) }
+        var settings = MilterSettings(name: "policy")
+        settings.address = port.address
+        let link = MilterLink(settings, listener: "mx", milters)
+        let host = try #require(IPAddress("192.0.2.1"))
+        var client = MilterClient(
+            facts: ConnectionFacts(session: 1, client: host, clientPort: 1, local: host, localPort: 25),
+            direction: .incoming)
+        client.helloName = "client.test"
+        for stage in [MilterStage.hello, .hello, .mail(MailCommand(reversePath: .null))] {
+            #expect(await link.ask(stage, client)?.code == (response == .reject ? 550 : 451))
+        }
+        #expect(milter.commands.withLock { $0 }.count { $0 == "H" } == 1)
+    }
+
     @Test("does not begin for mail of another direction")
     func direction() async throws {
         let milter = ScriptedMilter([:])

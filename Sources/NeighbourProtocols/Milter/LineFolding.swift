@@ -48,8 +48,12 @@ struct LineFolding {
             if line.last == 0x0D { line.removeLast() }
             if line.startIndex > 0 { result += [0x0D, 0x0A] }
             while column + line.count > Self.lineOctetsLongest {
-                let places = line.indices.dropFirst()
-                let fitting = places.prefix(max(0, Self.lineOctetsLongest - column))
+                // Some programs take a line of only blanks for the end of the header, so both parts need text.
+                guard let first = column == 0 ? line.firstIndex(where: { !$0.isBlank }) : line.startIndex,
+                    let last = line.lastIndex(where: { !$0.isBlank })
+                else { break }
+                let places = (first..<last + 1).dropFirst()
+                let fitting = places.prefix { column + $0 - line.startIndex <= Self.lineOctetsLongest }
                 guard
                     let cut = fitting.last(where: isBeforeBlank) ?? fitting.last(where: isFree)
                         ?? places.first(where: { isBeforeBlank($0) || isFree($0) })

@@ -24,6 +24,8 @@ final class MilterLink {
     private var connection: MilterConnection?
     private var progress = Progress.uninvolved
     private var hasAcceptedSession = false
+    /// As in Postfix, a refusal of the connection or of a HELO name applies to the rest of the session.
+    private var sessionRefusal: Reply?
     private var hasHello = false
     /// The milter has got a MAIL command, and not the end of that message.
     private var isInMessage = false
@@ -42,6 +44,7 @@ final class MilterLink {
         switch stage {
         case .connect, .hello:
             guard applies, earlyFailure == nil else { return nil }
+            if let sessionRefusal { return sessionRefusal }
             if case .hello = stage { hasHello = false }
             do { return try await introduce(client) } catch { earlyFailure = failed(error) }
             return nil
@@ -113,6 +116,7 @@ final class MilterLink {
     /// Runs one stage of a message, if the milter is still involved.
     private func step(_ stage: () async throws(NeighbourFailure) -> MilterVerdict) async -> Reply? {
         if case .involved = progress {
+            if let sessionRefusal { return sessionRefusal }
             do {
                 switch try await stage() {
                 case .proceed, .skip: break
@@ -148,8 +152,6 @@ final class MilterLink {
             let client = await Self.withName(client)
             connection = try await MilterConnection(address, timeout: settings.timeout)
             verdict = try await send(.connect, Self.connectData(client), macros: connectMacros(client))
-            // The milter must get the chance to refuse the next attempt too.
-            if case .refuse = verdict { await quit() }
         }
         if exchange(&isInMessage, with: false) { connection?.queue(.abort) }
         if verdict == .proceed, !hasHello, let name = client.helloName {
@@ -160,8 +162,10 @@ final class MilterLink {
             hasHello = verdict == .proceed
         }
         if verdict == .accept { hasAcceptedSession = true }
-        if case .refuse(let reply) = verdict { return reply }
-        return nil
+        guard case .refuse(let reply) = verdict else { return nil }
+        sessionRefusal = reply
+        await quit()
+        return reply
     }
 
     /// rspamd and other milters read the client's name only at connect.

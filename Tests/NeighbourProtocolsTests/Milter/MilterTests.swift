@@ -92,6 +92,8 @@ struct EditableMessageTests {
             (["B|" + String(repeating: "x", count: 995)], [998]),
             (["B|" + String(repeating: "x", count: 996)], [998, 2]),
             (["B|~ ~\n\t~  ~"], [603, 601, 601, 602]),
+            (["B|" + String(repeating: "x", count: 993) + "    "], [995, 6]),
+            (["B|x" + String(repeating: " ", count: 1100) + "y"], [4, 1101]),
             (["B|~~"], [998, 206]),
             (["B|" + String(repeating: "é", count: 600)], [997, 207]),
             (["DKIM-Signature|h=a; b=~~"], [998, 226]),
