@@ -11,6 +11,8 @@ package enum ImportLimits {
     static let networks = 4096
     /// Services in master.cf that receive SMTP.
     static let listeners = 64
+    /// Entries of `smtpd_milters`.
+    static let milters = 64
     /// Phrases that one regular expression may stand for.
     static let phrases = 64
     static let patternOctets = 1024

@@ -147,6 +147,26 @@ struct RspamdImportTests {
         let steps = try rspamd(["local.d/antivirus.conf": ""]).steps.joined()
         #expect(steps.contains("no virus scanner") && steps.contains("greylist: 3.4"))
     }
+
+    @Test("DKIM signing and refused file names become steps")
+    func signingAndFiles() throws {
+        let steps = try rspamd([
+            "local.d/dkim_signing.conf": "",
+            "local.d/multimap.conf": "R { type = filename; regexp = true; map = [exe]; action = reject }",
+        ]).steps.joined()
+        #expect(steps.contains("runbooks/dkim.md") && steps.contains("`filter.files.blocked-types`"))
+    }
+
+    @Test("a recipient's threshold above the general rewrite_subject is listed once")
+    func inheritedTag() throws {
+        let items = try rspamd([
+            "local.d/actions.conf": "rewrite_subject = 8",
+            "local.d/settings.conf":
+                "s { rcpt = \"@example.org\"; apply { actions { \"add header\" = 10 } } }",
+        ]).items.filter { $0.place.file.hasSuffix("settings.conf") }
+        #expect(items.map(\.state) == [.changed])
+        #expect(items.first?.reason.contains("tag: 6.8`; that is the general rewrite_subject") == true)
+    }
 }
 
 @Suite("Import: SpamAssassin and Proxmox Mail Gateway")

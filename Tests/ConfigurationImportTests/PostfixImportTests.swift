@@ -11,6 +11,16 @@ struct PostfixImportTests {
 
     private static let settings: [Case] = [
         Case(
+            "smtpd_milters = inet:[::1]:8891 local:dkim/dkim.sock\nmilter_default_action = quarantine",
+            gives: #"milters: milter-8891: address: "[::1]:8891" on-failure: hold "#
+                + "dkim: address: /var/spool/postfix/dkim/dkim.sock on-failure: hold"),
+        Case(
+            "smtpd_milters = { unix:/run/a, default_action=accept, { command_timeout = 1h }, content_timeout=60 }",
+            gives: "a: address: /run/a on-failure: accept timeout: 2m message-timeout: 1m"),
+        Case(
+            "smtpd_milters = unix:/run/a", ["master.cf": "smtp inet n - y - - smtpd"],
+            gives: "address: /var/spool/postfix/run/a on-failure: tempfail"),
+        Case(
             "myhostname = MX.example.org.",
             gives: "hostname: mx.example.org postmaster: postmaster@example.org"),
         Case(
@@ -84,7 +94,19 @@ struct PostfixImportTests {
         Case(
             "biff = no\nbiff = yes",
             gives: "not-taken 1 biff: line 2 sets it again\nnot-taken 2 biff: Chappe has no mailboxes"),
-        Case("smtpd_milters = inet:localhost:8891", gives: "`smtpd_milters` is not taken over"),
+        Case(
+            "smtpd_milters = inet:8891@localhost", gives: "In `smtpd_milters`, `inet:8891@localhost` is not"),
+        Case("smtpd_milters = unix:/" + String(repeating: "x", count: 107), gives: "at most 107 bytes"),
+        Case(
+            "smtpd_milters =" + (0...ImportLimits.milters).map { " inet:h:\($0 + 1)" }.joined(),
+            gives: "it has more than 64 entries"),
+        Case("smtpd_milters = { inet:h:1, protocol=2 }", gives: "`protocol=2` is left out"),
+        Case(
+            "smtpd_milters = inet:h:1\nnon_smtpd_milters = inet:h:2",
+            gives: "`non_smtpd_milters` is not taken"),
+        Case(
+            "", ["master.cf": "smtp inet n - n - - smtpd -o smtpd_milters=inet:h:1"],
+            gives: "The service `smtp` has its own `smtpd_milters`"),
         Case(
             "relayhost = h.example",
             gives:

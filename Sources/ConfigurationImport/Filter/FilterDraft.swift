@@ -60,8 +60,10 @@ final class FilterDraft {
     }
 
     /// Nil points turn the action off.
-    func threshold(_ action: String, _ points: Double?, for recipient: String? = nil, _ origin: Origin) {
-        var note = scale == 1 || points == nil ? "" : "; scaled by \(scale)"
+    func threshold(
+        _ action: String, _ points: Double?, for recipient: String? = nil, _ origin: Origin, note: String = ""
+    ) {
+        var note = note + (scale == 1 || points == nil ? "" : "; scaled by \(scale)")
         if points != nil, action == "reject" || action == "discard" {
             note += "; it means quarantine until `filter.reject-by-score` applies"
         }

@@ -5,6 +5,12 @@ extension RspamdImport {
     private static let valueReason = "the entry has a value of its own, and Chappe's entries have no points"
 
     mutating func multimap(_ rule: Rule) {
+        if rule["type"]?.value == "filename", rule["action"]?.value == "reject", !rule.isOff {
+            draft.steps.append(
+                "The rule \(rule.name.shown) refuses attachments by name. Add their types to `filter.files.blocked-types`."
+            )
+            return draft.leave(rule.origin, "add the file types to `filter.files.blocked-types`")
+        }
         let known = [
             "type", "header", "filter", "map", "symbol", "score", "action", "prefilter", "message", "group",
         ]

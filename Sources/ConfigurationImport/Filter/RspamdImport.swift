@@ -47,6 +47,10 @@ package struct RspamdImport {
             run.draft.steps.append(
                 "This result has no virus scanner. Add those of antivirus.conf to `filter.viruses.engines`.")
         }
+        if paths.contains(where: { $0.fileName == "dkim_signing.conf" }) {
+            run.draft.steps.append(
+                "This result signs no mail. Add the keys of dkim_signing.conf as runbooks/dkim.md describes.")
+        }
         let used = Set(run.maps)
         for path in files[""] ?? [] where !used.contains(path) {
             run.draft.leave(.init(Place(file: path), "the whole file"), reason(forFile: path.fileName))
@@ -74,6 +78,7 @@ package struct RspamdImport {
         if ["classifier-bayes.conf", "statistic.conf"].contains(name) { return FilterDraft.bayesReason }
         if ["regexp.conf", "composites.conf"].contains(name) { return FilterDraft.ruleReason }
         if name == "antivirus.conf" { return "add the scanners to `filter.viruses.engines`" }
+        if name == "dkim_signing.conf" { return "add the keys as runbooks/dkim.md describes" }
         return "the import does not read this file, and no imported rule uses it as a map"
     }
 
@@ -141,6 +146,17 @@ package struct RspamdImport {
         let all = own.merging(actions) { own, _ in own }
         let marks = [all["add_header", default: Self.defaults["tag"]], all["rewrite_subject", default: nil]]
         let tag = marks.compactMap { $0 }.min()
+        // The lower one may be a general setting, which a recipient's rule inherits.
+        if recipient != nil, !own.contains(where: { names[$0.key] == "tag" && $0.value == tag }),
+            let name = ["add_header", "rewrite_subject"].first(where: found.keys.contains),
+            let origin = found.removeValue(forKey: name)?.origin
+        {
+            let other = name == "add_header" ? "rewrite_subject" : "add_header"
+            draft.threshold(
+                "tag", tag, for: recipient, origin,
+                note: "; that is the general \(other), which is lower, because Chappe has one action for both"
+            )
+        }
         for (name, (points, origin)) in found.sorted(by: { $0.key < $1.key }) {
             guard let action = names[name] else { continue }
             if action == "tag", points != tag {
@@ -150,12 +166,6 @@ package struct RspamdImport {
             } else {
                 draft.threshold(action, points, for: recipient, origin)
             }
-        }
-        // The lower one may be a general setting, which a recipient's rule inherits.
-        if recipient != nil, !own.contains(where: { names[$0.key] == "tag" && $0.value == tag }),
-            let origin = (found["add_header"] ?? found["rewrite_subject"])?.origin
-        {
-            draft.threshold("tag", tag, for: recipient, origin)
         }
         if all["rewrite_subject", default: nil] != nil {
             draft.steps.append(

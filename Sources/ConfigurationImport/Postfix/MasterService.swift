@@ -3,6 +3,8 @@ struct MasterService {
     var name: String
     var type: String
     var command: String
+    /// `y`, `n`, or `-` for the default.
+    var chroot = "n"
     /// The `-o` options.
     var overrides: [String: String] = [:]
     var place: Place
@@ -23,7 +25,8 @@ struct MasterService {
                     "a service has fewer than 8 fields; correct the line, or indent it if it continues the line above"
                 )
             }
-            var service = MasterService(name: words[0], type: words[1], command: words[7], place: place)
+            var service = MasterService(
+                name: words[0], type: words[1], command: words[7], chroot: words[4], place: place)
             words.removeFirst(8)
             while let word = words.popFirst() {
                 // Options without an argument may stand before the `o`, as in `-vo`.

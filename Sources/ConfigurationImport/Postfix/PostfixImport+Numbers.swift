@@ -144,6 +144,8 @@ extension PostfixImport {
         }
     }
 
+    static func seconds(_ text: String) -> Int? { value(text, .time(secondsIfBare: 1)) }
+
     private static func value(_ text: String, _ unit: Number.Unit) -> Int? {
         guard case .time(let bare) = unit else { return text.number }
         let units: [Character: Int] = ["s": 1, "m": 60, "h": 3600, "d": day, "w": 7 * day]

@@ -53,6 +53,7 @@ package final class PostfixImport {
         ]
         settings += routes.settings() + aliases.settings
         settings.append(YAMLEntry("delivery", delivery(hostname: hostname) + [routes.tlsForMX()]))
+        settings.append(YAMLEntry("milters", milters()))
         reportTheRest()
         if let failure = parameters.failure { throw failure }
         return ImportResult(

@@ -4,7 +4,10 @@ enum PostfixRemarks {
     /// without the parameter, so the operator must act.
     private static let table = """
         *_milters|!add each milter to `milters`; see runbooks/neighbours.md
-        milter_*|each entry of `milters` has its own `timeout` and `on-failure`
+        smtpd_milter_maps|!Chappe chooses milters by their `directions` and `listeners`, not by the client's address
+        milter_default_action milter_*_timeout|each entry of `milters` has its own `timeout` and `on-failure`
+        milter_header_checks|!Chappe does not check the headers that a milter adds
+        milter_*|Chappe negotiates the protocol with each milter, and sends a fixed set of macros
         content_filter smtpd_proxy_filter|!Chappe passes no mail through an SMTP filter; use `filter` or `milters`
         receive_override_options|Chappe passes no mail through an SMTP filter
         *header_checks *body_checks|!Chappe does not change or check mail with such tables; see `filter.rules`
