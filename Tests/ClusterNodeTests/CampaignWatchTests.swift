@@ -14,7 +14,7 @@ import Testing
 
 @testable import ClusterNode
 
-@Suite("Verdicts on what waits in the queue")
+@Suite("Verdicts on what waits in the queue", .timeLimit(.minutes(10)))
 struct CampaignWatchTests {
     typealias World = KnowledgeFixture
     private static let other = Fingerprint(.attachment, digest: [UInt8](repeating: 4, count: 32))!
@@ -80,7 +80,9 @@ struct CampaignWatchTests {
             await running
         }
 
-        func until(_ condition: () -> Bool) async { while !condition() { await Task.yield() } }
+        func until(_ condition: () -> Bool) async {
+            while !Task.isCancelled, !condition() { await Task.yield() }
+        }
     }
 
     private final class NowLane: Lane {
@@ -274,6 +276,33 @@ struct CampaignWatchTests {
         await fixture.watch.drops.fetch(waiting: .milliseconds(10))
         await fixture.watch.drops.fetch(waiting: .seconds(3600))
         thaw.finish()
+    }
+
+    @Test("after an interruption, drops may be missing until a member answers or the time to catch up ends")
+    func unanswered() async {
+        let cluster = FakeCluster(members: 2)
+        let (first, second) = (Fixture(cluster: cluster[0]), Fixture(cluster: cluster[1]))
+        #expect(await first.watch.drops.fetch(waiting: .seconds(3600)))
+        cluster.setAlive(false, member: 1)
+        for _ in 0..<CampaignDrops.catchUpTime.components.seconds {
+            #expect(await !first.watch.drops.fetch(waiting: .seconds(3600)))
+            first.world.advance(.seconds(1))
+        }
+        #expect(await first.watch.drops.fetch(waiting: .seconds(3600)))
+        withExtendedLifetime(second) {}
+    }
+
+    @Test("a drop also deletes mail that was first held for another campaign, if its own is in force")
+    func secondCampaign() async throws {
+        let fixture = Fixture()
+        let hold = Envelope.Hold(by: "verdict:\(Self.other)", reason: "x", since: Timestamp(seconds: 1))
+        let id = fixture.accept([Self.other, World.fingerprint], hold: hold)
+        let drop = CampaignDrop(fingerprint: "\(World.fingerprint)", reason: "spam")
+        _ = try await fixture.watch.drop(drop)
+        #expect(fixture.has(id))
+        fixture.world.reportCampaign()
+        _ = try await fixture.watch.drop(drop)
+        #expect(!fixture.has(id))
     }
 
     @Test("a release waits for the members' drops only after a start, a change of members or a stall")

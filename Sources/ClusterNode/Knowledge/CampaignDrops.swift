@@ -3,12 +3,20 @@ import Convergence
 import Delivery
 import FilterValues
 import HostSystem
-import MailValues
-import QueueEngine
+package import MailValues
+package import QueueEngine
 import Synchronization
 
 /// The last `chappe campaign drop` of each campaign. All members store it, so one that was down deletes its mail later.
 final class CampaignDrops: Sendable {
+    private struct Contact {
+        var alive = Set<NodeID>()
+        var checked = Uptime.start
+        var interrupted = Uptime.start
+        /// A member has sent its drops since the interruption.
+        var isAnswered = false
+    }
+
     static let countMost = 1024
     private static let compareInterval = Duration.seconds(5)
     /// After an interruption, the regular comparison has fetched all missed drops within this time.
@@ -24,7 +32,7 @@ final class CampaignDrops: Sendable {
     private let pending = Mutex<Set<UInt64>>([])
     /// The members whose drops are being fetched.
     private let asked = Mutex<Set<NodeID>>([])
-    private let contact = Mutex((alive: Set<NodeID>(), checked: Uptime.start, interrupted: Uptime.start))
+    private let contact = Mutex(Contact())
 
     init(
         knowledge: SharedKnowledge, dispatcher: Dispatcher, cluster: any ClusterAccess, store: any QueueStore
@@ -57,7 +65,9 @@ final class CampaignDrops: Sendable {
     func checkContact() -> Bool {
         let (alive, now) = (Set(cluster.members.filter(\.isAlive).map(\.id)), knowledge.clock().uptime)
         return contact.withLock {
-            if alive != $0.alive || now - $0.checked > Self.tickGapLongest { $0.interrupted = now }
+            if alive != $0.alive || now - $0.checked > Self.tickGapLongest {
+                ($0.interrupted, $0.isAnswered) = (now, false)
+            }
             ($0.alive, $0.checked) = (alive, now)
             return now - $0.interrupted < Self.catchUpTime
         }
@@ -65,13 +75,16 @@ final class CampaignDrops: Sendable {
 
     /// Fetches the drops that this node may have missed from all members that answer in time. It does not wait again for
     /// a member that has not answered the last request.
-    func fetch(waiting limit: Duration) async {
-        guard checkContact() else { return }
+    ///
+    /// - Returns: false if a drop may still be missing, because no member has answered yet.
+    @discardableResult
+    func fetch(waiting limit: Duration) async -> Bool {
+        guard checkContact(), cluster.members.count > 1 else { return true }
         let others = cluster.members.filter { $0.isAlive && $0.id != cluster.ownMember.id }.map(\.id)
         let requests = others.filter { member in asked.withLock { $0.insert(member).inserted } }.map {
             member in
             Task {
-                try? await table.fetch(from: member)
+                if (try? await table.fetch(from: member)) != nil { contact.withLock { $0.isAnswered = true } }
                 _ = asked.withLock { $0.remove(member) }
             }
         }
@@ -85,6 +98,7 @@ final class CampaignDrops: Sendable {
             timer.cancel()
         }
         for await _ in ends {}
+        return contact.withLock { $0.isAnswered }
     }
 
     /// Makes the next `carryOut` apply the drops of this campaign again.
@@ -114,12 +128,21 @@ final class CampaignDrops: Sendable {
         _ drop: DropRecord, where fits: @escaping @Sendable (Envelope) -> Bool
     ) async throws(OperationError) -> OperationReport {
         let ids = dispatcher.bearers(of: drop.fingerprint)
+        let isInForce = knowledge.isInForce(drop.fingerprint)
         let order = OperationOrder(.delete, by: drop.by, reason: drop.reason)
         return try await withTaskExecutorPreference(DiskExecutor.shared) { () async throws(OperationError) in
             try await dispatcher.carryOut(order, on: .ids(ids)) {
-                $0.envelope.campaignHold?.campaign.map(drop.fingerprint.matches) == true && fits($0.envelope)
+                $0.envelope.isHeld(for: drop.fingerprint, isInForce: isInForce) && fits($0.envelope)
             }
         }
+    }
+}
+
+extension Envelope {
+    /// A hold keeps the name of the first campaign. A second one that is in force keeps the message held as well.
+    package func isHeld(for campaign: Fingerprint, isInForce: Bool) -> Bool {
+        guard let named = campaignHold?.campaign else { return false }
+        return campaign.matches(named) || isInForce && fingerprints.contains(where: campaign.matches)
     }
 }
 

@@ -165,8 +165,9 @@ package final class CampaignWatch: Sendable {
     private func free(_ fingerprint: Fingerprint) async throws(OperationError) -> Bool {
         let ids = dispatcher.bearers(of: fingerprint)
         guard !ids.isEmpty else { return false }
-        // A node that was down or cut off can receive the end of a campaign before its drop.
-        await drops.fetch(waiting: dropWait)
+        // A node that was down or cut off can receive the end of a campaign before its drop. An expiry needs no
+        // contact at all, so it waits for one.
+        guard await drops.fetch(waiting: dropWait) || knowledge.isRevoked(fingerprint) else { return true }
         drops.repeatDrops(of: fingerprint)
         try await drops.carryOut()
         let reason =

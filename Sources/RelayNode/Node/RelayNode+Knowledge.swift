@@ -65,7 +65,7 @@ extension RelayNode {
             ? 0
             : try await reading { () throws(StoreError) in
                 try dispatcher.list(.ids(ids), limit: ids.count) {
-                    $0.envelope.campaignHold?.campaign.map(campaign.fingerprint.matches) == true
+                    $0.envelope.isHeld(for: campaign.fingerprint, isInForce: campaign.decision != .none)
                 }.count
             }
         return VerdictRow(
