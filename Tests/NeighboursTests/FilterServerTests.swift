@@ -14,13 +14,9 @@ import Testing
 private final class EnvelopePart: FilterPart {
     func adopt(_ configuration: Configuration) {}
 
-    func query(for message: ExaminedMessage) -> Query? {
+    func examine(_ message: ExaminedMessage, result: inout CheckResult) {
         let evidence = "\(message.context.client?.description ?? "-") \(message.context.recipients.count)"
-        return {
-            CheckResult(findings: [
-                Finding("test.envelope", weight: 50, evidence: evidence, hardReason: .test)
-            ])
-        }
+        result.findings.append(Finding("test.envelope", weight: 50, evidence: evidence, hardReason: .test))
     }
 }
 
@@ -70,15 +66,21 @@ struct FilterServerTests {
                 "POST /learnham HTTP/1.1\r\nOrigin: null\r\nPassword: sesame\r\n" + length + message,
                 "web pages"
             ),
-            (
-                "CHECK RSPAMC/1.3\r\n" + length + message,
-                "RSPAMD/1.3 0 EX_OK\r\nMetric: default; True; 50.0 / 50.0 / 0.0\r\nAction: reject\r\nSymbol: test.envelope(50.0)"
-            ),
             ("POST /learnham HTTP/1.1\r\nPassword: other\r\n" + length + message, "the password is wrong"),
         ])
     func http(request: String, expected: String) async throws {
         let text = try await answer(.rspamd, Array(request.utf8), serve: "password-file: password")
         #expect(text.contains(expected))
+    }
+
+    /// The shipped rules add points and symbols of their own.
+    @Test("gives Exim a score that reaches its threshold, the action and the symbols")
+    func exim() async throws {
+        let text = try await answer(
+            .rspamd, Array(("CHECK RSPAMC/1.3\r\n" + Self.length + Self.message).utf8))
+        let start =
+            /RSPAMD\/1\.3 0 EX_OK\r\nMetric: default; True; (5\d\.\d+) \/ \1 \/ 0\.0\r\nAction: reject\r\n/
+        #expect(text.starts(with: start) && text.contains("\r\nSymbol: test.envelope(50.0)\r\n"))
     }
 
     @Test("answers Exim in its own protocol, with 1,000 recipients and for a head above the limit")

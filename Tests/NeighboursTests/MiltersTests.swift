@@ -49,6 +49,8 @@ struct MiltersTests {
     ) async throws -> MilterResult {
         var settings = MilterSettings(name: "policy")
         settings.address = address
+        // These run on the real clock, and the scripted milter shares its threads with all other tests.
+        (settings.timeout, settings.messageTimeout) = (.seconds(3600), .seconds(3600))
         change(&settings)
         milters.adopt([settings], hostname: "relay.test")
         let session = try #require(milters.session(at: "mx"))
@@ -117,7 +119,7 @@ struct MiltersTests {
         }
         defer { listener.close(promise: nil) }
         var settings = MilterSettings(name: "policy")
-        settings.address = port.address
+        (settings.address, settings.timeout) = (port.address, .seconds(3600))
         let link = MilterLink(settings, listener: "mx", milters)
         let host = try #require(IPAddress("192.0.2.1"))
         var client = MilterClient(
