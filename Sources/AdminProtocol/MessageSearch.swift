@@ -58,7 +58,7 @@ package struct FoundMessages: Codable, Sendable {
         package var id: String?
         package var node = ""
         package var at: Moment
-        /// refused, accepted, quarantined, held, deferred, delivered, bounced, deleted, released, moved or checked.
+        /// refused, accepted, quarantined, held, deferred, delivered, bounced, deleted, released or checked.
         package var state: String
         package var client: String?
         package var sender: String?
