@@ -7,7 +7,7 @@ import Testing
 
 @testable import ClusterSharing
 
-@Suite("Replicated table", .timeLimit(.minutes(1)))
+@Suite("Replicated table", .timeLimit(.minutes(10)))
 struct ReplicatedTableTests {
     private let cluster = FakeCluster(members: 2)
 

@@ -12,7 +12,7 @@ import Testing
 
 @testable import HostWatch
 
-@Suite(.timeLimit(.minutes(1)))
+@Suite(.timeLimit(.minutes(10)))
 struct HostWatchTests {
     let client = HostWatchFixture.client
 

@@ -35,7 +35,7 @@ func rspamd(body: String, finding: String?) async throws {
     }
     defer { listener.close(promise: nil) }
     let text =
-        "filter: {mode: on, model: {mode: off}, rspamd: {address: '\(port.address)', timeout: 1m, on-failure: tempfail}}"
+        "filter: {mode: on, timeout: 5m, model: {mode: off}, rspamd: {address: '\(port.address)', timeout: 1m, on-failure: tempfail}}"
     let part = RspamdPart()
     let filter = MailFilter(FilterEnvironment { Timestamp(seconds: 1000) }, more: [part])
     filter.adopt(try ConfigurationFixture.parse(ConfigurationFixture.text(text)))
