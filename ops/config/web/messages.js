@@ -102,7 +102,7 @@ function outcome(entry, events, isQuarantined) {
   if (last.kind === 'rejection') return [badge('refused', 'bad'), ' ', text(last.reply, 400)];
   if (!entry) {
     const ends = new Set(events.map(event => endings[event.kind]).filter(Boolean));
-    return [[...ends].map(state => [badge(state, tones[state]), ' ']), 'It is not in the queue.'];
+    return ends.size ? [...ends].map(state => [badge(state, tones[state]), ' ']) : 'It is not in the queue.';
   }
   if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(hold.by, 40), ': ', text(hold.reason, 400), '. '])];
   const cause = entry.obstacle ?? entry.recipients.find(each => each.state === 'waiting')?.lastReply;
@@ -134,12 +134,13 @@ export function scoreSheet(event) {
   const lines = (title, some) => some?.length > 0 && [title, h('ul', {class: 'plain'}, some.map(line => h('li', {}, text(line, 400))))];
   return [
     h('h3', {}, 'What the filter found'),
+    event.decision?.length > 0 && facts([lines('Decision', event.decision)]),
     rows.length === 1 ? h('p', {}, `Nothing. The score is ${points(event.score)}.`) : table([
       ['Finding', row => row.name, 'short'], ['Points', row => row.weight.toFixed(2), 'number'],
       ['Sum', row => bar([[row.from, row.to, row.tone ?? (row.weight > 0 ? 'bad' : 'good')]], lowest, highest, {mark: 0}), 'graph'],
       ['Evidence', row => text(row.evidence, 300)],
     ], rows),
-    facts([lines('Decision', event.decision), lines('Authentication', event.authentication), lines('Not checked', event.not_checked)].filter(Boolean)),
+    facts([lines('Authentication', event.authentication), lines('Not checked', event.not_checked)].filter(Boolean)),
   ];
 }
 

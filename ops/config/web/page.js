@@ -99,7 +99,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
   async function ask() {
     const dialog = h('dialog', {'aria-labelledby': 'dialog-title', 'aria-describedby': 'dialog-text', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
       h('h2', {id: 'dialog-title'}, label), about && h('p', {}, h('b', {}, text(about, 100))), h('p', {id: 'dialog-text'}, explanation), await fields(),
-      field('Reason, recorded with your name', 'reason', '', {required: true}), h('p', {role: 'alert', class: 'bad'}),
+      field('Reason (required), recorded with your name', 'reason', '', {required: true}), h('p', {role: 'alert', class: 'bad'}),
       h('div', {class: 'row'}, h('button', {class: tone ?? 'primary'}, label), h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'))));
     document.body.append(dialog);
     dialog.showModal();
