@@ -35,9 +35,14 @@ package enum MessageShape {
         of view: MessageView, wordHashes: [UInt32], provenDomain: String?,
         isOwn: (HostName) -> Bool = { _ in false }
     ) -> [Fingerprint] {
-        let text = TextSketch(wordHashes: wordHashes)?.fingerprint
-        let links = links(view) { $0.registrableDomain == provenDomain || isOwn($0) }
-        return ([text] + files(view) + [links, structure(view)]).compactMap { $0 }
+        var all: [Fingerprint] = []
+        if let text = TextSketch(wordHashes: wordHashes)?.fingerprint { all.append(text) }
+        for case let file? in files(view) { all.append(file) }
+        if let links = links(view, besides: { $0.registrableDomain == provenDomain || isOwn($0) }) {
+            all.append(links)
+        }
+        if let structure = structure(view) { all.append(structure) }
+        return all
     }
 
     private static func files(_ view: MessageView) -> [Fingerprint?] {
@@ -65,7 +70,7 @@ package enum MessageShape {
     }
 
     private static func structure(_ view: MessageView) -> Fingerprint? {
-        guard let html = view.texts.lazy.compactMap(\.html).first, html.tagCount >= tagsLeast else {
+        guard let html = view.texts.first(where: { $0.html != nil })?.html, html.tagCount >= tagsLeast else {
             return nil
         }
         // Servers add their fields on top, so those from From on are the sender's.

@@ -5,6 +5,8 @@ package struct SHA256: ~Copyable {
     package static let sizeOctets = 32
 
     private let raw: OpaquePointer
+    /// Beginning allocates memory, and most digests are used once. So the next one begins only when it is needed.
+    private var isBegun = false
 
     /// Fetched once: each look-up by name takes a lock that all threads share.
     nonisolated(unsafe) private static let algorithm: OpaquePointer = {
@@ -17,12 +19,12 @@ package struct SHA256: ~Copyable {
     package init() {
         guard let raw = EVP_MD_CTX_new() else { fatalError("no memory for a digest") }
         self.raw = raw
-        restart()
     }
 
     deinit { EVP_MD_CTX_free(raw) }
 
     package mutating func update(_ octets: UnsafeRawBufferPointer) {
+        begin()
         let done = EVP_DigestUpdate(raw, octets.baseAddress, octets.count)
         precondition(done == 1, "a digest that was begun takes octets")
     }
@@ -32,16 +34,18 @@ package struct SHA256: ~Copyable {
 
     /// The digest of all that came; the next octet begins a new one.
     package mutating func finish() -> [UInt8] {
+        begin()
         let digest = [UInt8](unsafeUninitializedCapacity: Self.sizeOctets) { buffer, count in
             let done = EVP_DigestFinal_ex(raw, buffer.baseAddress, nil)
             precondition(done == 1, "a digest that was begun ends")
             count = Self.sizeOctets
         }
-        restart()
+        isBegun = false
         return digest
     }
 
-    private mutating func restart() {
+    private mutating func begin() {
+        guard !exchange(&isBegun, with: true) else { return }
         let done = EVP_DigestInit_ex(raw, Self.algorithm, nil)
         precondition(done == 1, "SHA-256 can always begin")
     }

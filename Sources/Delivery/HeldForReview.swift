@@ -4,7 +4,7 @@ import QueueEngine
 /// A check that holds single messages until an operator has reviewed them.
 ///
 /// The raw value is the owner of the hold up to its colon, as `--held-by` takes it.
-package enum HoldingCheck: String, Sendable {
+package enum HoldingCheck: String, Sendable, CaseIterable {
     case filter, milter
     case failedMilter = "milter-failure"
 }
@@ -19,8 +19,8 @@ struct HeldForReview: Sendable {
     func sample(limit: Int) -> [QueueID] { Array(ids.values.joined().prefix(limit)) }
 
     mutating func add(_ id: QueueID, firstHold: Envelope.Hold?) {
-        guard let owner = firstHold?.by.prefix(while: { $0 != ":" }),
-            let check = HoldingCheck(rawValue: String(owner))
+        guard let owner = firstHold?.by.utf8.prefix(while: { $0 != UInt8(ascii: ":") }),
+            let check = HoldingCheck.allCases.first(where: { $0.rawValue.utf8.elementsEqual(owner) })
         else { return }
         ids[check, default: []].insert(id)
     }

@@ -27,9 +27,17 @@ package struct Activity: Sendable, Equatable, Codable {
 
     package init() {}
 
-    @inlinable
-    package static func hash(_ octets: some Sequence<UInt8>) -> UInt32 {
+    // Not generic: another module would call a generic function without specialising it.
+    package static func hash(_ text: String) -> UInt32 { hash(octets: text.utf8) }
+    package static func hash(_ octets: [UInt8]) -> UInt32 { hash(octets: octets) }
+
+    private static func hash(octets: some Sequence<UInt8>) -> UInt32 {
         octets.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+    }
+
+    /// One message to one recipient, with nothing that counts as abuse.
+    package var isPlain: Bool {
+        messages == 1 && recipients == 1 && unknownRecipients == 0 && spam == 0 && viruses == 0 && traps == 0
     }
 
     /// Any values are safe to add, also those of another member.

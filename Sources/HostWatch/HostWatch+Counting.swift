@@ -31,13 +31,15 @@ extension HostWatch: FilterPart {
     package func adopt(_ configuration: Configuration) {
         let filter = configuration.filter
         var plan = Plan(
-            settings: filter.hosts, spamPoints: filter.spamPoints,
-            traps: Set(filter.relays.traps.map { $0.description.lowercased() }),
+            settings: filter.hosts,
+            marks: Marks(
+                spamPoints: filter.spamPoints,
+                traps: Set(filter.relays.traps.map { $0.description.lowercased() })),
             postmaster: configuration.postmaster, relayNetworks: configuration.relay.networks)
         if filter.mode == .off || plan.settings.mode == .on { plan.settings.mode = filter.mode }
         let path = filter.hosts.countryDatabase ?? HostConfiguration.usualCountryDatabase
         if plan.settings.mode != .off, access(path, F_OK) == 0 {
-            do { plan.countries = try CountryDatabase(path: path) } catch {
+            do { plan.marks.countries = try CountryDatabase(path: path) } catch {
                 plan.countryProblem = "\(path): \(error)"
             }
         }
@@ -54,9 +56,9 @@ extension HostWatch: FilterPart {
         guard context.direction != .incoming, !context.isForNeighbour, !actions.contains(.tempfail),
             let sender = InsideSender(client: context.client, account: context.account)
         else { return }
-        let plan = state.withLock { $0.plan }
-        guard plan.settings.mode != .off else { return }
-        let activity = Self.activity(of: message, result: result, score: score, actions: actions, plan)
+        let (mode, marks) = state.withLock { ($0.plan.settings.mode, $0.plan.marks) }
+        guard mode != .off else { return }
+        let activity = Self.activity(of: message, result: result, score: score, actions: actions, marks)
         let isSuspicious = activity.spam + activity.viruses + activity.traps > 0
         add(activity, of: sender, isOwn: true, startedAt: context.receivedAt) { profile, isRestricted in
             profile.report.stopped += activity.stopped
@@ -76,7 +78,8 @@ extension HostWatch: FilterPart {
     }
 
     private static func activity(
-        of message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction], _ plan: Plan
+        of message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction],
+        _ marks: Marks
     ) -> Activity {
         let context = message.context
         var activity = Activity()
@@ -84,27 +87,27 @@ extension HostWatch: FilterPart {
             1, context.recipients.count, result.newRecipients.count
         )
         if message.isBulk { activity.bulkRecipients = context.recipients.count }
-        if score >= plan.spamPoints, !message.passesSpamOn {
+        if score >= marks.spamPoints, !message.passesSpamOn {
             // One user's report of an alert must not stop the monitoring server.
             let learned = result.findings.filter { $0.name.hasPrefix("learned.") && !$0.isWatched }
-            if learned.reduce(score, { $0 - max($1.weight, 0) }) >= plan.spamPoints { activity.spam = 1 }
+            if learned.reduce(score, { $0 - max($1.weight, 0) }) >= marks.spamPoints { activity.spam = 1 }
         }
         if actions.contains(where: { $0 != .accept && $0 != .tag }) { activity.stopped = 1 }
         if result.findings.contains(where: { $0.hardReason == .virus && !$0.isWatched }) {
             activity.viruses = 1
         }
-        if !plan.traps.isEmpty, context.reversePath != .null,
-            context.recipients.contains(where: { plan.traps.contains($0.description.lowercased()) })
+        if !marks.traps.isEmpty, context.reversePath != .null,
+            context.recipients.contains(where: { marks.traps.contains($0.description.lowercased()) })
         {
             activity.traps = 1
         }
-        if let name = context.helloName { activity.helloNames = [Activity.hash(name.utf8)] }
+        if let name = context.helloName { activity.helloNames = [Activity.hash(name)] }
         if let domain = context.reversePath?.mailbox?.domain {
-            activity.senderDomains = [Activity.hash(domain.name.utf8)]
+            activity.senderDomains = [Activity.hash(domain.name)]
         }
         if context.account != nil, let client = context.client {
             activity.networks = [Activity.hash(client.masked(to: client.isV4 ? 16 : 32).octets)]
-            if let country = plan.countries?.country(of: client) { activity.countries = [country] }
+            if let country = marks.countries?.country(of: client) { activity.countries = [country] }
         }
         return activity
     }
@@ -130,7 +133,7 @@ extension HostWatch: FilterPart {
     /// Each address counts once: writing to a colleague who has left is not guessing.
     package func count(unknown recipient: Mailbox, of client: IPAddress?, account: String?) {
         guard let sender = InsideSender(client: client, account: account) else { return }
-        let hash = Activity.hash(recipient.description.lowercased().utf8)
+        let hash = Activity.hash(recipient.description.lowercased())
         guard !state.withLock({ $0.profiles[sender]?.deadAddresses.contains(hash) ?? false }) else { return }
         var activity = Activity()
         activity.unknownRecipients = 1
@@ -164,8 +167,15 @@ extension HostWatch: FilterPart {
         let now = seams.clock()
         let found: (ruling: Ruling, isNew: Bool)? = state.withLock { state in
             guard state.plan.settings.mode != .off else { return nil }
+            if isOwn { state.unsent[sender, default: Activity()].add(activity) }
+            if activity.stopped == 0, state.profiles[sender]?.addWithoutJudging(activity, now: now) == true {
+                return nil
+            }
             if state.profiles[sender] == nil {
-                guard state.profiles.count < Self.profilesMost else { return nil }
+                guard state.profiles.count < Self.profilesMost else {
+                    state.unsent[sender] = nil
+                    return nil
+                }
                 state.profiles[sender] = Profile(
                     usual: habits(of: sender)?.usual(now: now), now: startedAt ?? now)
             }
@@ -183,8 +193,9 @@ extension HostWatch: FilterPart {
                 note(&profile, current != nil)
             }
             update(&state.profiles[sender, default: Profile(usual: nil, now: now)])
-            if isOwn { state.unsent[sender, default: Activity()].add(activity) }
-            return judge(sender, current: current, &state, now: now)
+            let found = judge(sender, current: current, &state, now: now)
+            state.profiles[sender]?.judged(isCalm: found == nil && current?.restriction ?? .none < .slow)
+            return found
         }
         if isOwn { sending.request() }
         guard let (ruling, isNew) = found else { return }

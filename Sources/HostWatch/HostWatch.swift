@@ -29,13 +29,18 @@ package final class HostWatch: Sendable {
         }
     }
 
-    struct Plan {
-        var settings = HostConfiguration()
+    /// What the counting of each message needs.
+    struct Marks {
         var spamPoints = 5.0
         var traps: Set<String> = []
+        var countries: CountryDatabase?
+    }
+
+    struct Plan {
+        var settings = HostConfiguration()
+        var marks = Marks()
         var postmaster: Mailbox?
         var relayNetworks = NetworkSet()
-        var countries: CountryDatabase?
         var countryProblem: String?
     }
 
@@ -133,6 +138,7 @@ package final class HostWatch: Sendable {
             let isNewDecision =
                 ruling.slot == "decision" && state.standings[sender]?.decision?.at != ruling.at
             state.standings[sender, default: Standing()].apply(ruling)
+            state.profiles[sender]?.judged(isCalm: false)
             if isNewDecision {
                 state.settled[sender] = nil
                 // The operator has seen the signs, so they must not count again.

@@ -45,9 +45,9 @@ package struct TextSketch: Hashable, Sendable {
     }
 
     package var fingerprint: Fingerprint {
-        let digest = [words.x, words.y, moreWords.x, moreWords.y].map(\.littleEndian).withUnsafeBytes {
-            Array($0)
-        }
+        let all = SIMD4(
+            words.x.littleEndian, words.y.littleEndian, moreWords.x.littleEndian, moreWords.y.littleEndian)
+        let digest = withUnsafeBytes(of: all) { Array($0) }
         guard let fingerprint = Fingerprint(.similar, digest: digest) else {
             preconditionFailure("a sketch has 32 octets")
         }

@@ -39,7 +39,8 @@ package struct Model: Sendable, Equatable {
             weight -= excess * 0.7
             note = "; points are reduced because the sender is authenticated"
         }
-        let text = evidence(features, sums: sums, weight: weight) + note
+        var text = evidence(features, sums: sums, weight: weight)
+        text += note
         return Finding(Self.findingKind.name, weight: weight, evidence: text)
     }
 
@@ -47,7 +48,7 @@ package struct Model: Sendable, Equatable {
         let sign = weight > 0 ? 1 : -1
         var text =
             weight > 2.5 ? "resembles spam" : weight > 0 ? "slightly resembles spam" : "resembles good mail"
-        text.reserveCapacity(160)
+        text.reserveCapacity(220)
         let strongest = FeatureGroup.allCases.max {
             (sums[$0.rawValue] - sums[$1.rawValue]) * Double(sign) < 0
         }
@@ -58,8 +59,10 @@ package struct Model: Sendable, Equatable {
         case .shape: text += ", mainly in its addresses, links and structure"
         case .header: text += ", mainly in its header and sending host"
         }
-        let words = strongestWords(features, sign: sign)
-        if !words.isEmpty { text += "; strongest words: " + words.joined(separator: ", ") }
+        for (index, word) in strongestWords(features, sign: sign).enumerated() {
+            text += index == 0 ? "; strongest words: " : ", "
+            text += word
+        }
         return text
     }
 

@@ -111,6 +111,22 @@ struct HostWatchTests {
         }
     }
 
+    @Test(
+        "a busy sender's plain messages are all counted but judged in steps; other messages are judged at once"
+    )
+    func busy() throws {
+        let limit = Profile.busyMessages + 1
+        for isPlain in [true, false] {
+            let world = try HostWatchFixture("mode: on, hold-above: \(limit)")
+            world.send(Profile.busyMessages + (isPlain ? Profile.skipsMost : 0))
+            #expect(world.restriction() == .unusual)
+            world.send(recipients: isPlain ? 1 : 2)
+            #expect(world.restriction() == .hold)
+            let counted = world.nodes[0].row(of: .account("anna")).lastHour.messages
+            #expect(counted == limit + (isPlain ? Profile.skipsMost : 0))
+        }
+    }
+
     @Test("the slow rate counts recipients")
     func slowRate() throws {
         let world = try HostWatchFixture()

@@ -55,13 +55,17 @@ package struct Judgement: Sendable, Equatable {
 
     /// The results of both. If both refuse, the earlier reply is sent.
     package func merging(_ later: Judgement) -> Judgement {
+        // Usually one of the two lists is empty, and then nothing is copied.
+        func add<Element>(_ more: [Element], to list: inout [Element]) {
+            if list.isEmpty { list = more } else if !more.isEmpty { list += more }
+        }
         var merged = self
-        merged.findings += later.findings
-        merged.tags += later.tags
-        merged.holds += later.holds
-        merged.groups += later.groups
-        merged.fields += later.fields
-        merged.fingerprints += later.fingerprints
+        add(later.findings, to: &merged.findings)
+        add(later.tags, to: &merged.tags)
+        add(later.holds, to: &merged.holds)
+        add(later.groups, to: &merged.groups)
+        add(later.fields, to: &merged.fields)
+        add(later.fingerprints, to: &merged.fingerprints)
         merged.isFromKnownSender = isFromKnownSender || later.isFromKnownSender
         merged.delay = delay ?? later.delay
         merged.offence = offence ?? later.offence
