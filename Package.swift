@@ -349,7 +349,7 @@ let filterUsers: [Target] = [
             "HTTPMessages",
             "Telemetry", "AdminProtocol", "MessageAnalysis", "NeighbourProtocols", "SpamModel",
             "FilterPolicy", "Intake", "SMTPTransport",
-            "AdminClient", "NodeConfiguration", "FilterService", nioCore, nioPosix,
+            "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", nioCore, nioPosix,
         ]),
 ]
 
