@@ -35,11 +35,6 @@ package struct Activity: Sendable, Equatable, Codable {
         octets.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
     }
 
-    /// One message to one recipient, with nothing that counts as abuse.
-    package var isPlain: Bool {
-        messages == 1 && recipients == 1 && unknownRecipients == 0 && spam == 0 && viruses == 0 && traps == 0
-    }
-
     /// Any values are safe to add, also those of another member.
     package mutating func add(_ other: Activity) {
         func add(_ amount: Int, to count: inout Int) {

@@ -28,27 +28,29 @@ package struct SignRules: Sendable, Equatable {
         add(
             .spam, Self.points(spam, of: hour.messages, [(3, 30, 2), (5, 40, 3), (8, 50, 4)]), spam,
             hour.messages)
-        for (kind, count) in [(Sign.Kind.viruses, hour.viruses), (.traps, hour.traps)] where count > 0 {
+        func addClearAbuse(_ kind: Sign.Kind, _ count: Int) {
             add(
                 kind, Self.points(count, of: hour.messages, [(1, 0, 1), (1, 10, 2), (2, 10, 4)]), count,
                 hour.messages)
         }
+        addClearAbuse(.viruses, hour.viruses)
+        addClearAbuse(.traps, hour.traps)
         guard !isLifted else { return signs }
         let tried = max(hour.recipients, hour.unknownRecipients)
         add(
             .unknownRecipients, Self.points(unknown: hour.unknownRecipients, of: tried),
             hour.unknownRecipients, tried)
-        signs += volume(hour, usual)
+        if let sign = volume(hour, usual) { signs.append(sign) }
         // Without habits, many names are normal for a gateway that several machines share.
-        let varieties: [(Sign.Kind, Int, Int?)] = [
-            (.helloNames, hour.helloNames.count, usual?.helloNames),
-            (.senderDomains, hour.senderDomains.count, usual?.senderDomains),
-            (.networks, hour.networks.count, usual?.networks),
-        ]
-        let excesses = varieties.map { (kind: $0, count: $1, limit: Self.limit($2, least: 5)) }.filter {
-            $0.count > $0.limit
+        var widest: (kind: Sign.Kind, count: Int, limit: Int)?
+        func compare(_ kind: Sign.Kind, _ count: Int, with usual: Int?) {
+            let limit = Self.limit(usual, least: 5)
+            if count - limit > widest.map({ $0.count - $0.limit }) ?? 0 { widest = (kind, count, limit) }
         }
-        if let widest = excesses.max(by: { $0.count - $0.limit < $1.count - $1.limit }) {
+        compare(.helloNames, hour.helloNames.count, with: usual?.helloNames)
+        compare(.senderDomains, hour.senderDomains.count, with: usual?.senderDomains)
+        compare(.networks, hour.networks.count, with: usual?.networks)
+        if let widest {
             add(
                 widest.kind, usual != nil && widest.count > 4 * widest.limit ? 2 : 1, widest.count,
                 widest.limit)
@@ -72,26 +74,22 @@ package struct SignRules: Sendable, Equatable {
     }
 
     /// Volume alone slows a sender at most, and only one whose habits are known.
-    private func volume(_ hour: Activity, _ usual: Habits.Peak?) -> [Sign] {
+    private func volume(_ hour: Activity, _ usual: Habits.Peak?) -> Sign? {
         if let recipientsMost, hour.recipients > recipientsMost {
-            return [
-                Sign(
-                    kind: .volume, points: Restriction.hold.points, count: hour.recipients,
-                    base: recipientsMost)
-            ]
+            return Sign(
+                kind: .volume, points: Restriction.hold.points, count: hour.recipients,
+                base: recipientsMost)
         }
         let isNewsletter = hour.bulkRecipients * 10 >= hour.recipients * 9
         let limit = recipientLimit(usual)
         if hour.recipients > limit {
-            return [
-                Sign(
-                    kind: .volume, points: usual == nil || isNewsletter ? 1 : 2, count: hour.recipients,
-                    base: limit)
-            ]
+            return Sign(
+                kind: .volume, points: usual == nil || isNewsletter ? 1 : 2, count: hour.recipients,
+                base: limit)
         }
         let newLimit = Self.limit(usual?.newRecipients, least: recipientsLeast / 2)
-        guard hour.newRecipients > newLimit, !isNewsletter else { return [] }
-        return [Sign(kind: .newRecipients, points: 1, count: hour.newRecipients, base: newLimit)]
+        guard hour.newRecipients > newLimit, !isNewsletter else { return nil }
+        return Sign(kind: .newRecipients, points: 1, count: hour.newRecipients, base: newLimit)
     }
 
     private static func limit(_ usual: Int?, least: Int) -> Int {

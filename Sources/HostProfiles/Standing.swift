@@ -50,21 +50,26 @@ package struct Ruling: Sendable, Equatable, Codable {
 
 /// All rulings about one sender.
 package struct Standing: Sendable {
-    private var rulings: [String: Ruling] = [:]
+    /// One for each slot. They are few, and each message of the sender reads them.
+    private var rulings: [Ruling] = []
 
     package init() {}
 
-    package mutating func apply(_ ruling: Ruling) { rulings[ruling.slot] = ruling }
-
-    /// The operator's last release, drop or isolation.
-    package var decision: Ruling? { rulings["decision"] }
-
-    package var history: [Ruling] {
-        rulings.values.sorted { ($0.at, $0.restriction) < ($1.at, $1.restriction) }
+    package mutating func apply(_ ruling: Ruling) {
+        let slot = ruling.slot
+        rulings.removeAll { $0.slot == slot }
+        rulings.append(ruling)
     }
 
-    package func liftedUntil(now: Timestamp) -> Moment? {
-        rulings["lift"]?.until.flatMap { $0.timestamp > now ? $0 : nil }
+    /// The operator's last release, drop or isolation.
+    package var decision: Ruling? { rulings.first { $0.kind != .found && $0.kind != .lifted } }
+
+    package var history: [Ruling] { rulings.sorted { ($0.at, $0.restriction) < ($1.at, $1.restriction) } }
+
+    package func liftedUntil(now: Timestamp) -> Moment? { lift(now: now)?.until }
+
+    private func lift(now: Timestamp) -> Ruling? {
+        rulings.first { $0.kind == .lifted && $0.until.map { $0.timestamp > now } == true }
     }
 
     /// The strictest ruling in force. Those of watch mode count only if `includingWatched`.
@@ -72,10 +77,10 @@ package struct Standing: Sendable {
         let decision = decision
         if decision?.kind == .isolated { return decision }
         // A lift ends what would end by itself.
-        let lifted = liftedUntil(now: now) == nil ? nil : rulings["lift"]?.at.timestamp
+        let lifted = lift(now: now)?.at.timestamp
         var real: Ruling?
         var strictest: Ruling?
-        for ruling in rulings.values where ruling.kind == .found && ruling.after == decision?.at {
+        for ruling in rulings where ruling.kind == .found && ruling.after == decision?.at {
             if let until = ruling.until?.timestamp {
                 guard now < until, lifted.map({ $0 < ruling.at.timestamp }) ?? true else { continue }
             }

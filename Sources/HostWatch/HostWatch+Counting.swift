@@ -167,22 +167,14 @@ extension HostWatch: FilterPart {
         let now = seams.clock()
         let found: (ruling: Ruling, isNew: Bool)? = state.withLock { state in
             guard state.plan.settings.mode != .off else { return nil }
-            if isOwn { state.unsent[sender, default: Activity()].add(activity) }
-            if activity.stopped == 0, state.profiles[sender]?.addWithoutJudging(activity, now: now) == true {
+            guard let index = profileIndex(of: sender, &state, since: startedAt ?? now, now: now) else {
                 return nil
             }
-            if state.profiles[sender] == nil {
-                guard state.profiles.count < Self.profilesMost else {
-                    state.unsent[sender] = nil
-                    return nil
-                }
-                state.profiles[sender] = Profile(
-                    usual: habits(of: sender)?.usual(now: now), now: startedAt ?? now)
-            }
-            let current = state.standings[sender]?.current(
-                now: now, includingWatched: state.plan.settings.mode == .watch)
-            let slowRate = state.plan.settings.slowPerMinute
-            func update(_ profile: inout Profile) {
+            if isOwn { state.unsent[sender, default: Activity()].add(activity) }
+            let standing = state.standings[sender]
+            let current = standing?.current(now: now, includingWatched: state.plan.settings.mode == .watch)
+            let (rules, slowRate) = (state.plan.settings.rules, state.plan.settings.slowPerMinute)
+            func update(_ profile: inout Profile) -> [Sign] {
                 profile.recent.add(activity, now: now)
                 if current?.restriction == .hold { profile.whileHeld.add(activity) }
                 // The first recipient was counted at MAIL.
@@ -191,11 +183,10 @@ extension HostWatch: FilterPart {
                 }
                 profile.lastActive = now
                 note(&profile, current != nil)
+                return profile.signs(by: rules, isLifted: standing?.liftedUntil(now: now) != nil)
             }
-            update(&state.profiles[sender, default: Profile(usual: nil, now: now)])
-            let found = judge(sender, current: current, &state, now: now)
-            state.profiles[sender]?.judged(isCalm: found == nil && current?.restriction ?? .none < .slow)
-            return found
+            let signs = update(&state.profiles.values[index])
+            return judge(sender, by: signs, current: current, &state, now: now)
         }
         if isOwn { sending.request() }
         guard let (ruling, isNew) = found else { return }
@@ -205,18 +196,27 @@ extension HostWatch: FilterPart {
         announcing.request()
     }
 
+    /// Begins a profile for a new sender. Nil if there are too many.
+    private func profileIndex(
+        of sender: InsideSender, _ state: inout State, since: Timestamp, now: Timestamp
+    ) -> [InsideSender: Profile].Index? {
+        if let index = state.profiles.index(forKey: sender) { return index }
+        guard state.profiles.count < Self.profilesMost else { return nil }
+        state.profiles[sender] = Profile(usual: habits(of: sender)?.usual(now: now), now: since)
+        return state.profiles.index(forKey: sender)
+    }
+
     /// Returns a stricter ruling, or one that renews the current.
     private func judge(
-        _ sender: InsideSender, current: Ruling?, _ state: inout State, now: Timestamp
+        _ sender: InsideSender, by signs: [Sign], current: Ruling?, _ state: inout State, now: Timestamp
     ) -> (Ruling, isNew: Bool)? {
-        let signs = state.signs(of: sender, now: now)
-        guard !signs.isEmpty, !state.plan.isExempt(sender) else { return nil }
+        guard !signs.isEmpty else { return nil }
         let restriction = Restriction(for: signs)
         let isNew = restriction > current?.restriction ?? .none
         let isEnding =
             restriction == .slow && current?.restriction == .slow
             && current?.until.map { $0.timestamp - now < Self.slowFor / 2 } == true
-        guard isNew || isEnding else { return nil }
+        guard isNew || isEnding, !state.plan.isExempt(sender) else { return nil }
         var ruling = Ruling(
             sender, .found, at: isNew ? now : current?.at.timestamp ?? now, by: seams.cluster.ownMember.name,
             reasons: (signs.contains { $0.kind == .whileHeld } ? current?.reasons ?? [] : [])

@@ -138,7 +138,6 @@ package final class HostWatch: Sendable {
             let isNewDecision =
                 ruling.slot == "decision" && state.standings[sender]?.decision?.at != ruling.at
             state.standings[sender, default: Standing()].apply(ruling)
-            state.profiles[sender]?.judged(isCalm: false)
             if isNewDecision {
                 state.settled[sender] = nil
                 // The operator has seen the signs, so they must not count again.
@@ -216,14 +215,7 @@ extension HostWatch.State {
     }
 
     func signs(of sender: InsideSender, now: Timestamp) -> [Sign] {
-        guard let profile = profiles[sender] else { return [] }
-        if let sign = plan.settings.rules.sign(
-            recipientsWhileHeld: profile.whileHeld.recipients, in: profile.recent.total, usual: profile.usual)
-        {
-            return [sign]
-        }
-        return plan.settings.rules.signs(
-            in: profile.recent.total, usual: profile.usual,
-            isLifted: standings[sender]?.liftedUntil(now: now) != nil)
+        let isLifted = standings[sender]?.liftedUntil(now: now) != nil
+        return profiles[sender]?.signs(by: plan.settings.rules, isLifted: isLifted) ?? []
     }
 }

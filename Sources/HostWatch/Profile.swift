@@ -11,9 +11,6 @@ struct Profile {
     static let delayLongest = Duration.seconds(30)
     /// With more, the sender begins a new set.
     static let deadAddressesMost = 128
-    /// A calm sender with so many messages in the last hour is judged only after each `skipsMost` plain ones.
-    static let busyMessages = 1000
-    static let skipsMost = 15
 
     /// Of the whole cluster.
     var recent: RecentActivity
@@ -26,7 +23,6 @@ struct Profile {
     var report = HostReport.Node()
     /// When the mail of a slowed sender so far would have been sent at the slow rate.
     private var slowedUntil: Timestamp?
-    private var skipsLeft = 0
 
     init(usual: Habits.Peak?, now: Timestamp) {
         recent = RecentActivity(now: now)
@@ -39,18 +35,9 @@ struct Profile {
         report.messages.append(message)
     }
 
-    /// Counts a plain message of a busy sender, which changes little. Returns false if the sender must be judged.
-    mutating func addWithoutJudging(_ activity: Activity, now: Timestamp) -> Bool {
-        guard skipsLeft > 0, activity.isPlain else { return false }
-        skipsLeft -= 1
-        recent.add(activity, now: now)
-        lastActive = now
-        return true
-    }
-
-    /// - Parameter isCalm: the sender is not restricted, and its ruling has not changed.
-    mutating func judged(isCalm: Bool) {
-        skipsLeft = isCalm && recent.total.messages >= Self.busyMessages ? Self.skipsMost : 0
+    func signs(by rules: SignRules, isLifted: Bool) -> [Sign] {
+        rules.sign(recipientsWhileHeld: whileHeld.recipients, in: recent.total, usual: usual).map { [$0] }
+            ?? rules.signs(in: recent.total, usual: usual, isLifted: isLifted)
     }
 
     mutating func remember(deadAddress hash: UInt32) {

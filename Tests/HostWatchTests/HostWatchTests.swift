@@ -111,20 +111,13 @@ struct HostWatchTests {
         }
     }
 
-    @Test(
-        "a busy sender's plain messages are all counted but judged in steps; other messages are judged at once"
-    )
+    @Test("a busy sender is held by the first message above its limit")
     func busy() throws {
-        let limit = Profile.busyMessages + 1
-        for isPlain in [true, false] {
-            let world = try HostWatchFixture("mode: on, hold-above: \(limit)")
-            world.send(Profile.busyMessages + (isPlain ? Profile.skipsMost : 0))
-            #expect(world.restriction() == .unusual)
-            world.send(recipients: isPlain ? 1 : 2)
-            #expect(world.restriction() == .hold)
-            let counted = world.nodes[0].row(of: .account("anna")).lastHour.messages
-            #expect(counted == limit + (isPlain ? Profile.skipsMost : 0))
-        }
+        let world = try HostWatchFixture("mode: on, hold-above: 1001")
+        world.send(1001)
+        #expect(world.restriction() == .unusual)
+        world.send()
+        #expect(world.restriction() == .hold)
     }
 
     @Test("the slow rate counts recipients")
