@@ -49,3 +49,11 @@ package struct DomainTable<Value: Sendable>: Sendable {
 }
 
 extension DomainTable: Equatable where Value: Equatable {}
+
+extension DomainTable<Bool> {
+    /// A table that only says whether a domain matches one of the patterns.
+    package init(patterns: [String]) {
+        self.init()
+        for pattern in patterns { insert(true, for: pattern) }
+    }
+}

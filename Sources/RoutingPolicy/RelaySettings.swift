@@ -27,6 +27,8 @@ package struct RelaySettings: Sendable {
     package var aliases: [Alias] = []
     package var routes = RouteTable()
 
+    package var ownDomains: DomainTable<Bool> { DomainTable(patterns: relayDomains.map(\.pattern)) }
+
     package init(hostname: Domain, postmaster: Mailbox) {
         self.hostname = hostname
         self.postmaster = postmaster

@@ -10,11 +10,11 @@ import RoutingPolicy
 ///
 /// A result that DNS trouble may have caused is reported as not checked, never as a finding.
 struct SenderRules: Sendable {
-    private var ownDomains = DomainTable<Bool>()
+    private let ownDomains: DomainTable<Bool>
     private var wellKnown = DomainTable<Bool>()
 
     init(_ configuration: Configuration) {
-        for domain in configuration.relay.relayDomains { ownDomains.insert(true, for: domain.pattern) }
+        ownDomains = configuration.relay.ownDomains
         for domain in configuration.filter.decision.wellKnownSenders {
             wellKnown.insert(true, for: domain.name)
             wellKnown.insert(true, for: ".\(domain)")

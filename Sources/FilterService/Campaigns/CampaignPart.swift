@@ -6,7 +6,7 @@ import Filtering
 package import MailValues
 import MessageAnalysis
 import NodeConfiguration
-import RoutingPolicy
+package import RoutingPolicy
 import SpamModel
 import Synchronization
 import Telemetry
@@ -53,9 +53,8 @@ final class CampaignPart: FilterPart {
         var settings = configuration.filter.campaigns
         if settings.mode == .on { settings.mode = configuration.filter.mode }
         let points = configuration.filter.spamPoints
-        var ownDomains = DomainTable<Bool>()
-        for domain in configuration.relay.relayDomains { ownDomains.insert(true, for: domain.pattern) }
-        state.withLock { [ownDomains] in
+        let ownDomains = configuration.relay.ownDomains
+        state.withLock {
             ($0.settings, $0.spamPoints, $0.counts.spamLeast) = (settings, points, settings.spamLeast)
             $0.ownDomains = ownDomains
         }
@@ -133,9 +132,14 @@ final class CampaignPart: FilterPart {
 }
 
 extension ExaminedMessage {
-    /// The approximate fingerprints, as for a sender that is not authenticated.
-    package var shapeFingerprints: [Fingerprint] {
-        MessageShape.fingerprints(of: view, wordHashes: features.wordHashes, provenDomain: nil)
+    /// The approximate fingerprints. Links to our own domains and to the sender's proven one do not count.
+    package func shapeFingerprints(
+        ownDomains: DomainTable<Bool>, provenDomain: String? = nil
+    ) -> [Fingerprint] {
+        MessageShape.fingerprints(of: view, wordHashes: features.wordHashes, provenDomain: provenDomain) {
+            host in
+            [host.name, host.registrableDomain].contains { ownDomains.value(for: Domain($0)) != nil }
+        }
     }
 }
 
@@ -144,11 +148,7 @@ extension Assessment {
 
     fileprivate func fingerprints(rating: Sighting.Rating, ownDomains: DomainTable<Bool>) -> [Fingerprint] {
         let proven = result.circumstances.contains(.authenticated) ? authorDomain : nil
-        let all = MessageShape.fingerprints(
-            of: message.view, wordHashes: message.features.wordHashes, provenDomain: proven
-        ) { host in
-            [host.name, host.registrableDomain].contains { ownDomains.value(for: Domain($0)) != nil }
-        }
+        let all = message.shapeFingerprints(ownDomains: ownDomains, provenDomain: proven)
         func has(_ name: String) -> Bool { result.findings.contains { $0.name == name && !$0.isWatched } }
         if has(LearnedModel.good.name) { return [] }
         // Spam also has the links of common footers.

@@ -35,8 +35,7 @@ extension FilterConfiguration {
                 "never applies, because `\(other.rawValue)` begins at \(Points.text(points)) points; raise that threshold too, or set it to `off`"
             )
         }
-        var own = DomainTable<Bool>()
-        for domain in configuration.relay.relayDomains { own.insert(true, for: domain.pattern) }
+        var own = configuration.relay.ownDomains
         own.insert(true, for: "\(configuration.hostname)")
         for key in table.recipients.keys where key.first != "." {
             let domain = Domain(key.split(separator: "@").last ?? "")

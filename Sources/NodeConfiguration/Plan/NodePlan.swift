@@ -65,9 +65,7 @@ package struct NodePlan: Sendable {
         intake = Self.intake(configuration, accounts, pools, delivery)
         self.delivery = delivery
         self.delivery.readers = { [relay = intake.relay] in relay.reportReaders(of: $0) }
-        var ownDomains = DomainTable<Bool>()
-        for domain in configuration.relay.relayDomains { ownDomains.insert(true, for: domain.pattern) }
-        self.delivery.isOwnDomain = { [ownDomains] in ownDomains.value(for: $0) != nil }
+        self.delivery.isOwnDomain = { [own = configuration.relay.ownDomains] in own.value(for: $0) != nil }
         self.accounts = AccountTable(
             accounts, certificates: Self.certificateAccounts(configuration), tokens: tokens)
         self.clientTLS = clientTLS

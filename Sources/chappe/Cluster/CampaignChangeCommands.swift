@@ -6,6 +6,7 @@ import FilterService
 import Filtering
 import MailValues
 import Membership
+import RoutingPolicy
 
 /// `chappe campaign add FINGERPRINT`, or `--file MESSAGE`
 struct CampaignAddCommand: NodeCommand {
@@ -87,7 +88,7 @@ struct CampaignAddCommand: NodeCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         if let file {
             return try addCampaign(
-                try MessageFile.campaign(file, isOuter: outer, adding: try kinds(client)), client, on: screen)
+                try MessageFile.campaign(file, isOuter: outer, adding: try shape(client)), client, on: screen)
         }
         let orders = try OrderSender(key, client, now: screen.now)
         return try Several.order(fingerprint, form, on: screen) { text in
@@ -101,7 +102,7 @@ struct CampaignAddCommand: NodeCommand {
         }
     }
 
-    private func kinds(_ client: AdminClient) throws -> Set<Fingerprint.Kind> {
+    private func shape(_ client: AdminClient) throws -> MessageFile.Shape {
         let mode = (try? client.quick.get(RuleListing.resource) as RuleListing)?.campaigns
         guard mode != "off" || !(similar || links || structure) else {
             throw Complaint(
@@ -111,7 +112,9 @@ struct CampaignAddCommand: NodeCommand {
         let wanted: [(Fingerprint.Kind, Bool)] = [
             (.similar, similar || mode == "on"), (.links, links), (.structure, structure),
         ]
-        return Set(wanted.filter(\.1).map(\.0))
+        let ownDomains = links ? (try client.get("selftest") as SelftestFacts).relayDomains : []
+        return MessageFile.Shape(
+            kinds: Set(wanted.filter(\.1).map(\.0)), ownDomains: DomainTable(patterns: ownDomains))
     }
 
     private func addCampaign(

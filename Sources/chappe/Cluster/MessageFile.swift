@@ -4,6 +4,7 @@ import Glibc
 import Intake
 import MailValues
 import MessageAnalysis
+import RoutingPolicy
 import SmallFiles
 
 /// Reads a message from a file or from standard input.
@@ -14,23 +15,29 @@ enum MessageFile {
         var taken: String?
     }
 
+    /// The approximate fingerprints to add, and what a node computes them with.
+    struct Shape {
+        var kinds: Set<Fingerprint.Kind> = []
+        var ownDomains = DomainTable<Bool>()
+    }
+
     /// The fingerprints of a message or, if it has messages attached, of those.
     ///
     /// - Parameters:
     ///   - path: a file, or `-`.
     ///   - isOuter: use the message itself, even if it has messages attached.
     static func campaign(
-        _ path: String, isOuter: Bool, adding kinds: Set<Fingerprint.Kind> = []
+        _ path: String, isOuter: Bool, adding shape: Shape = Shape()
     ) throws -> Campaign {
         let message = FileText.unwrapped(try read(path))
         let enclosed = MessageFingerprints.enclosed(in: message)
         guard !enclosed.isEmpty, !isOuter else {
             let taken = enclosed.isEmpty ? nil : "the outer message itself\(subject(of: message))"
-            return Campaign(fingerprints: try known(fingerprints(of: message, kinds), path), taken: taken)
+            return Campaign(fingerprints: try known(fingerprints(of: message, shape), path), taken: taken)
         }
         var found: [Fingerprint] = []
         for each in enclosed {
-            for fingerprint in fingerprints(of: each, kinds) where !found.contains(fingerprint) {
+            for fingerprint in fingerprints(of: each, shape) where !found.contains(fingerprint) {
                 found.append(fingerprint)
             }
         }
@@ -40,11 +47,14 @@ enum MessageFile {
         return Campaign(fingerprints: try known(found, path), taken: "\(what); --outer uses the outer one")
     }
 
-    private static func fingerprints(of message: [UInt8], _ kinds: Set<Fingerprint.Kind>) -> [Fingerprint] {
+    private static func fingerprints(of message: [UInt8], _ shape: Shape) -> [Fingerprint] {
         let octets = MessageOctets(saved: message)
         let examined = ExaminedMessage(
             context: MailContext(receivedAt: Clock.now), octets: octets, view: MessageView(octets))
-        return MessageFingerprints.of(message) + examined.shapeFingerprints.filter { kinds.contains($0.kind) }
+        return MessageFingerprints.of(message)
+            + examined.shapeFingerprints(ownDomains: shape.ownDomains).filter {
+                shape.kinds.contains($0.kind)
+            }
     }
 
     /// The subject without decoding, formatted as ` ("Your parcel")`.

@@ -131,6 +131,22 @@ struct OrderCommandTests {
         }
     }
 
+    @Test("the links of a campaign leave out the relay domains, as on a node")
+    func ownLinks() async throws {
+        let path = "/tmp/chappe-message-\(UInt64.random(in: 0 ... .max))"
+        defer { unlink(path) }
+        let backend = FakeBackend()
+        backend.with { $0.facts.relayDomains = ["example.org"] }
+        var found: [Substring?] = []
+        for other in ["", "https://www.example.org/", "https://www.example.net/"] {
+            try write("Subject: x\n\nSee https://parcel.example.com/ \(other)\n", to: path)
+            let run = try await CommandRun.of(
+                ["campaign", "add", "--file", path, "--links", "--dry-run"], backend)
+            found.append(run.output.split(separator: "\n").first { $0.hasPrefix("links:") })
+        }
+        #expect(found[0] != nil && found[0] == found[1] && found[0] != found[2])
+    }
+
     @Test("a message that says too little is nobody's campaign")
     func telling() async throws {
         let path = "/tmp/chappe-message-\(UInt64.random(in: 0 ... .max))"
