@@ -23,15 +23,17 @@ package final class ClusterViews: Sendable {
         /// Messages accepted, commands refused, and recipients delivered and deferred, since the start.
         let counts: @Sendable () -> [Int]
         let clock: @Sendable () -> Timestamp
+        let monotonicClock: @Sendable () -> Timestamp
 
         package init(
             cluster: any ClusterAccess, store: any QueueStore, ledger: @escaping Ledger,
             census: @escaping @Sendable ([Duration]) -> [Domain: EntryCensus], held: @escaping Held,
             counts: @escaping @Sendable () -> [Int],
-            clock: @escaping @Sendable () -> Timestamp
+            clock: @escaping @Sendable () -> Timestamp, monotonicClock: @escaping @Sendable () -> Timestamp
         ) {
             (self.cluster, self.store, self.ledger) = (cluster, store, ledger)
-            (self.census, self.held, self.counts, self.clock) = (census, held, counts, clock)
+            (self.census, self.held, self.counts) = (census, held, counts)
+            (self.clock, self.monotonicClock) = (clock, monotonicClock)
         }
     }
 
@@ -76,7 +78,7 @@ package final class ClusterViews: Sendable {
                 uniqueKeysWithValues: refusals.reasons.sorted { $0.value > $1.value }.prefix(Self.reasonsMost)
                     .map { ($0.key, $0.value) })
         }
-        let census = CostlyValue(clock: seams.clock) {
+        let census = CostlyValue(clock: seams.monotonicClock) {
             QueueOverview(seams.census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
         }
         seams.cluster.answer("views/queue", to: Bool.self) { _ in

@@ -9,8 +9,9 @@ final class CostlyValue<Value: Sendable>: Sendable {
 
     private let clock: @Sendable () -> Timestamp
     private let compute: @Sendable () -> Value
-    private let last = Mutex<(value: Value, from: Timestamp, until: Timestamp)?>(nil)
+    private let last = Mutex<(value: Value, until: Timestamp)?>(nil)
 
+    /// - Parameter clock: a monotonic clock.
     init(clock: @escaping @Sendable () -> Timestamp, _ compute: @escaping @Sendable () -> Value) {
         (self.clock, self.compute) = (clock, compute)
     }
@@ -19,11 +20,11 @@ final class CostlyValue<Value: Sendable>: Sendable {
     var value: Value {
         last.withLock { last in
             let start = clock()
-            if let last, last.from <= start, start < last.until { return last.value }
+            if let last, start < last.until { return last.value }
             let value = compute()
             let end = clock()
             let cost = Duration.milliseconds(end.milliseconds - start.milliseconds)
-            last = (value, end, end + min(cost * Self.pausePerCost, Self.pauseLongest))
+            last = (value, end + min(cost * Self.pausePerCost, Self.pauseLongest))
             return value
         }
     }

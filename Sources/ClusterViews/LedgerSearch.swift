@@ -12,13 +12,17 @@ struct LedgerSearch {
 
     private let query: MessageQuery
     private let seams: ClusterViews.Seams
-    private let range: Range<QueueID>
+    /// The ids of the whole search, and those that earlier steps have left.
+    private let wholeRange, range: Range<QueueID>
     /// A part of the search text that every matching line contains, in the form of `folded`.
     private let needle: [CChar]
     private var folded: [UInt8] = []
 
     init(_ query: MessageQuery, _ seams: ClusterViews.Seams) {
-        self.query = query
+        var bare = query
+        (bare.text, bare.subject) = (query.text.map(Self.bare), query.subject.map(Self.bare))
+        (bare.sender, bare.recipient) = (query.sender.map(Self.bare), query.recipient.map(Self.bare))
+        self.query = bare
         self.seams = seams
         func id(_ time: Timestamp) -> QueueID {
             QueueID(
@@ -30,22 +34,19 @@ struct LedgerSearch {
         if let exact = query.text.flatMap({ QueueID($0) }) {
             (first, end) = (max(first, id(exact.time)), min(end, id(exact.time + .milliseconds(1))))
         }
+        wholeRange = min(first, end)..<end
         end = min(end, query.cursor.flatMap { QueueID($0) } ?? end)
         range = min(first, end)..<end
-        let terms = [query.text, query.sender, query.recipient, query.subject].compactMap {
-            $0.map(Self.bare)
-        }
-        // JSON escapes some characters, and only ASCII has a case that `folded` ignores.
-        let runs = terms.flatMap { $0.utf8.split { $0 < 0x20 || $0 >= 0x7F || $0 == 0x22 || $0 == 0x5C } }
+        let terms = [query.text, query.sender, query.recipient, query.subject].compactMap { $0 }
+        // JSON escapes some characters, `bare` changes spaces and brackets, and `folded` ignores only the case of ASCII.
+        let runs = terms.flatMap { $0.utf8.split { $0 <= 0x20 || $0 >= 0x7F || #""\<>"#.utf8.contains($0) } }
         needle = (runs.max { $0.count < $1.count }?.map { CChar($0 | 0x20) } ?? []) + [0]
     }
 
     mutating func run(
         refusals: [(number: Int, line: [UInt8])], timeLimit: Duration = timeLimit
     ) throws -> FoundMessages {
-        let start = seams.clock()
-        // A range, so that a clock that is set back also ends the step.
-        let period = start..<start + timeLimit
+        let end = seams.monotonicClock() + timeLimit
         var (found, last, stop, count): ([(QueueID, EventRecord)], QueueID?, QueueID?, Int) = (
             [], nil, nil, 0
         )
@@ -53,7 +54,7 @@ struct LedgerSearch {
             guard id >= range.lowerBound else { return false }
             count += 1
             if id != last, let last,
-                found.count >= FoundMessages.rowsMost || count >= 64 && !period.contains(seams.clock())
+                found.count >= FoundMessages.rowsMost || count >= 64 && seams.monotonicClock() >= end
             {
                 stop = last
                 return false
@@ -63,7 +64,11 @@ struct LedgerSearch {
             if found.last?.0 != id, let event = matching(line) { found.append((id, event)) }
             return true
         }
-        var rows = found.map { Self.row($1, key: $0, history: history(of: $0)) }
+        var rows: [FoundMessages.Row] = []
+        for (id, event) in found {
+            let history = history(of: id)
+            if !isFoundAsCopy(history) { rows.append(Self.row(event, key: id, history: history)) }
+        }
         for (number, line) in refusals where rows.count < 2 * FoundMessages.rowsMost + found.count {
             guard let at = EventLine.time(of: line) else { continue }
             let key = QueueID(at: at.timestamp, entropyHigh: 0, entropyLow: UInt64(number))
@@ -86,11 +91,12 @@ struct LedgerSearch {
         guard isWanted else { return nil }
         let isCopy = EventLine.isFromQuarantine(line)
         guard isCopy || containsNeedle(line), var event = Self.record(line) else { return nil }
-        if isCopy { event.fields.merge(headerFields(ofOriginal: event)) { own, _ in own } }
+        if isCopy { event.fields.merge(fields(ofOriginal: event)) { own, _ in own } }
         func matches(_ term: String?, _ names: String...) -> Bool {
-            guard let term = term.map(Self.bare)?.lowercased() else { return true }
+            guard let term else { return true }
             return names.contains {
-                ($0 == "id" ? event.id : event.fields[$0]?.description)?.lowercased().contains(term) == true
+                let text = $0 == "id" ? event.id : event.fields[$0]?.description
+                return text.map(SearchText.normalised)?.contains(term) == true
             }
         }
         let isMatch =
@@ -102,12 +108,25 @@ struct LedgerSearch {
         return isMatch ? event : nil
     }
 
-    /// Released mail is queued as a new message, whose event has nothing from the header.
-    private func headerFields(ofOriginal copy: EventRecord) -> [String: EventRecord.Value] {
+    /// Whether a message has left the quarantine, and the search also finds the copy that the release queued.
+    private mutating func isFoundAsCopy(_ history: [EventRecord]) -> Bool {
+        guard let release = history.last(where: { $0.kind == "release" }),
+            release.fields["remaining"] == .number(0),
+            case .list(let copies) = release.fields["copies"],
+            let copy = copies.first.flatMap({ QueueID($0) }), wholeRange.contains(copy),
+            let reception = (try? seams.store.ledger(copy))?.first
+        else { return false }
+        return reception.line.withUnsafeBytes { matching($0) } != nil
+    }
+
+    /// Released mail is queued as a new message, whose event has nothing from the header, the session or the filter.
+    private func fields(ofOriginal copy: EventRecord) -> [String: EventRecord.Value] {
         guard let id = copy.fields["copy_of"].flatMap({ QueueID($0.description) }),
             let original = (try? seams.store.ledger(id))?.first.flatMap({ Self.record($0.line) })
         else { return [:] }
-        return original.fields.filter { ["subject", "header_from", "message_id"].contains($0.key) }
+        return original.fields.filter {
+            ["subject", "header_from", "message_id", "client", "account", "score"].contains($0.key)
+        }
     }
 
     static func record(_ line: some Sequence<UInt8>) -> EventRecord? {
@@ -131,7 +150,7 @@ struct LedgerSearch {
 
     /// People paste addresses and Message-IDs with their brackets.
     private static func bare(_ term: String) -> String {
-        term.trimmingCharacters(in: CharacterSet(charactersIn: "<> \t"))
+        SearchText.normalised(term).trimmingCharacters(in: CharacterSet(charactersIn: "<> "))
     }
 
     /// The last few events. A message to thousands has as many.
@@ -158,6 +177,12 @@ struct LedgerSearch {
     private static func state(after event: EventRecord) -> String? {
         if event.kind == "reception", let owner = event.fields["held_by"] {
             return owner == .text("quarantine") ? "quarantined" : "held"
+        }
+        // A release or a deletion for some recipients leaves the message in quarantine for the others.
+        if case .number(1...) = event.fields["remaining"],
+            event.fields["operation"]?.description.hasPrefix("quarantine-") == true
+        {
+            return "quarantined"
         }
         return [
             "reception": "accepted", "rejection": "refused", "filter": "checked", "hold": "held",

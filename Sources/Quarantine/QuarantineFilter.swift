@@ -38,7 +38,8 @@ struct QuarantineFilter: Codable, Sendable {
         {
             return []
         }
-        if let text = subject?.lowercased(), !"\(record.subject) \(record.author)".lowercased().contains(text)
+        if let text = subject.map(SearchText.normalised),
+            !SearchText.normalised("\(record.subject) \(record.author)").contains(text)
         {
             return []
         }

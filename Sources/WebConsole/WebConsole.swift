@@ -33,17 +33,20 @@ package final class WebConsole: Sendable {
     let logins: Logins
     let events: any EventSink
     let clock: @Sendable () -> Timestamp
+    private let monotonicClock: @Sendable () -> Timestamp
     private let current = Mutex(WebConfiguration())
     private let connections = Mutex<[IPAddress: Int]>([:])
 
     package init(
         folder: String, authenticator: Authenticator, events: any EventSink,
-        clock: @escaping @Sendable () -> Timestamp, api: @escaping API
+        clock: @escaping @Sendable () -> Timestamp, monotonicClock: @escaping @Sendable () -> Timestamp,
+        api: @escaping API
     ) {
         files = PageFiles(folder: folder)
         logins = Logins(authenticator)
         self.events = events
         self.clock = clock
+        self.monotonicClock = monotonicClock
         self.api = api
     }
 
@@ -91,7 +94,7 @@ package final class WebConsole: Sendable {
     private func request(
         from stream: any ClientStream, _ reader: inout HTTPReader
     ) async throws(RequestError) -> (HTTPHead, [UInt8])? {
-        let start = clock()
+        let end = monotonicClock() + Self.timeout
         var head: HTTPHead?
         while true {  // ends: with the connection or the timeout
             if head == nil {
@@ -101,7 +104,7 @@ package final class WebConsole: Sendable {
                 }
             }
             if let head, let body = try reader.body() { return (head, body) }
-            let left = min(start + Self.timeout - clock(), Self.timeout)
+            let left = end - monotonicClock()
             guard left > .zero, let octets = await stream.read(timeout: left, isIdle: reader.isIdle) else {
                 return nil
             }

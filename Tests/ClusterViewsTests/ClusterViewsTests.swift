@@ -18,7 +18,7 @@ private final class Member: Sendable {
 
     init(
         _ cluster: FakeCluster, _ index: Int = 0, store: MemoryQueue = MemoryQueue(), counts: [Int] = [],
-        census: [Domain: EntryCensus] = [:]
+        census: [Domain: EntryCensus] = [:], clock: (@Sendable () -> Timestamp)? = nil
     ) {
         self.store = store
         seams = ClusterViews.Seams(
@@ -29,7 +29,7 @@ private final class Member: Sendable {
                 where !each.line.withUnsafeBytes({ body(each.id, $0) }) { return }
             }, census: { _ in census },
             held: { (store.contents.envelopes.count, Array(store.contents.envelopes.keys.prefix($0))) },
-            counts: { counts }, clock: { cluster.clock.now })
+            counts: { counts }, clock: clock ?? { cluster.clock.now }, monotonicClock: { cluster.clock.now })
         views = ClusterViews(seams, refusals: refusals)
     }
 
@@ -45,6 +45,10 @@ private final class Member: Sendable {
                 ("from", .text("Anna\(second)@from.example")), ("to", .list(["bob@to.example"])),
                 ("subject", .text(subject)), ("header_from", .text("Carla <carla\(second)@author.example>")),
             ])
+        try await record(event, of: id)
+    }
+
+    func record(_ event: Event, of id: QueueID) async throws {
         try await store.commit([.ledger(LedgerLine(id: id, at: id.time, line: event.encoded()))])
     }
 
@@ -143,19 +147,49 @@ struct ClusterViewsTests {
         #expect(held.messages.allSatisfy { $0.reply == "filter: score 14" })
     }
 
-    @Test("mail released from quarantine is found by the subject and the author of its original")
-    func released() async throws {
-        let (member, copy) = (Member(cluster), Member.id(2))
-        try await member.record(.reception, 1, subject: "Invoice")
-        let event = Event(
-            .reception, at: copy.time, message: copy,
-            fields: [("listener", .text("quarantine")), ("copy_of", .text(Member.id(1).description))])
-        try await member.store.commit([.ledger(LedgerLine(id: copy, at: copy.time, line: event.encoded()))])
+    @Test(
+        "all kinds of spaces match each other, and other letters match in any case",
+        arguments: [
+            ("Your\u{A0}invoice", "your invoice"), ("Your invoice", "your\u{A0}invoice"),
+            ("Счет\u{202F} № 1", "счет №"), ("BİLGİ", "BİLGİ"),
+        ])
+    func spaces(subject: String, text: String) async throws {
+        let member = Member(cluster)
+        try await member.record(.reception, 1, subject: subject)
+        try await member.record(.reception, 2, subject: "Yourinvoice")
         var query = MessageQuery()
-        (query.subject, query.sender) = ("invoice", "carla1@")
-        #expect(await member.views.search(query).messages.map(\.subject) == ["Invoice", "Invoice"])
-        query.subject = "other"
-        #expect(await member.views.search(query).messages.isEmpty)
+        query.text = text
+        #expect(await member.views.search(query).messages.map(\.subject) == [subject])
+    }
+
+    @Test(
+        "released mail is listed once, and again only if it stays in quarantine for other recipients",
+        arguments: [(0, ["accepted"]), (1, ["accepted", "quarantined"])])
+    func released(remaining: Int, states: [String]) async throws {
+        let (member, original, copy) = (Member(cluster), Member.id(1), Member.id(2))
+        try await member.record(.reception, 1, subject: "Invoice")
+        var release = Event(.release, at: copy.time, message: original)
+        release.add("operation", "quarantine-release")
+        release.add("remaining", .number(Int64(remaining)))
+        release.add("copies", .list([copy.description]))
+        try await member.record(release, of: original)
+        let reception = Event(
+            .reception, at: copy.time, message: copy,
+            fields: [("listener", .text("quarantine")), ("copy_of", .text(original.description))])
+        try await member.record(reception, of: copy)
+        func found(_ edit: (inout MessageQuery) -> Void) async -> [FoundMessages.Row] {
+            var query = MessageQuery()
+            edit(&query)
+            return await member.views.search(query).messages
+        }
+        let rows = await found { ($0.subject, $0.sender) = ("invoice", "carla1@") }
+        #expect(rows.map(\.state) == states && rows.allSatisfy { $0.subject == "Invoice" })
+        #expect(await found { $0.subject = "other" }.isEmpty)
+        // The copy was on the page before.
+        #expect(await found { $0.cursor = copy.description }.count == states.count - 1)
+        // These searches do not find the copy.
+        #expect(await found { $0.text = original.description }.map(\.id) == [original.description])
+        #expect(await found { $0.until = Moment(original.time) }.map(\.id) == [original.description])
     }
 
     @Test("the pages of a search list each message of each member once, newest first")
@@ -191,6 +225,19 @@ struct ClusterViewsTests {
             (query.cursor, found, steps) = (page.next, found + page.messages.count, steps + 1)
         } while query.cursor != nil
         #expect(found == 1 && steps > 1)
+    }
+
+    @Test("a step of the wall clock does not end a search")
+    func clockStep() async throws {
+        let wall = ManualClock()
+        let member = Member(cluster) {
+            wall.advance(by: .seconds(3600))
+            return wall.now
+        }
+        for second in 0..<100 { try await member.record(.reception, second) }
+        var query = MessageQuery()
+        query.sender = "anna0@"
+        #expect(await member.views.search(query).messages.count == 1)
     }
 
     @Test("only the last refusals count, and replies that differ in an address or an id are one reason")

@@ -114,6 +114,13 @@ struct QuarantineServiceTests {
         #expect(early.isEmpty && due == [id])
     }
 
+    @Test("a space in a search matches a no-break space in the subject")
+    func spaces() async throws {
+        let site = try QuarantineFixture()
+        for subject in ["Your\u{A0}invoice", "Yourinvoice"] { site.add(subject) }
+        #expect(await site.subjects(QuarantineFilter(subject: "your invoice")) == "Your\u{A0}invoice")
+    }
+
     @Test("a subject cannot change the stored record, and is cut")
     func record() {
         let subject = "\u{301}\trelease=recipient\r\n\u{1B}" + String(repeating: "x", count: 999)

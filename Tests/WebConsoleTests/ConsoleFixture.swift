@@ -32,7 +32,7 @@ struct ConsoleFixture {
         let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3)
         console = WebConsole(
             folder: (root + ["ops/config/web"]).joined(separator: "/"), authenticator: authenticator,
-            events: events, clock: { [clock] in clock.now },
+            events: events, clock: { [clock] in clock.wallTime }, monotonicClock: { [clock] in clock.now },
             api: { target, body, caller in (200, Array("\(caller.recordName) \(target) ".utf8) + (body ?? []))
             })
         change { $0.roles = ["anna": .administrator, "ben": .helpDesk, "vera": .view] }

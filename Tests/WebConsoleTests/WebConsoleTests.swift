@@ -63,6 +63,17 @@ struct WebConsoleTests {
         #expect(reads.value.load(ordering: .relaxed) == 1)
     }
 
+    @Test("a step of the wall clock does not end a request")
+    func clockStep() async {
+        let reads = Counter()
+        await web.console.serve(
+            ScriptedStream("GET / HT", from: "192.0.2.1") {
+                reads.value.add(1, ordering: .relaxed)
+                web.clock.setWall(ahead: WebConsole.timeout)
+            })
+        #expect(reads.value.load(ordering: .relaxed) == 2)
+    }
+
     @Test(
         "each role reaches its own routes and no others",
         arguments: [

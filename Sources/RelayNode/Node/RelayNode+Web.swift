@@ -66,7 +66,7 @@ extension RelayNode {
                     Int(metrics.messagesAccepted.value), Int((commands + sessions).reduce(0, +)),
                     counters.delivered, counters.deferred,
                 ]
-            }, clock: { WallClock.now() })
+            }, clock: { WallClock.now() }, monotonicClock: Self.monotonicClock)
         return ClusterViews(seams, refusals: refusals)
     }
 
@@ -126,7 +126,7 @@ extension RelayNode {
         let plan = inForce.withLock { $0.plan }
         let console = WebConsole(
             folder: ShippedFiles.folder + "/web", authenticator: authenticator, events: events,
-            clock: { WallClock.now() },
+            clock: { WallClock.now() }, monotonicClock: Self.monotonicClock,
             api: adminServer().insideResponder)
         console.adopt(plan.configuration.admin.web)
         let page = Page(console: console, tls: plan.webTLS.map(TLSServerContextStore.init))
