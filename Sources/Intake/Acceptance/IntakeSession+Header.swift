@@ -58,13 +58,9 @@ extension IntakeSession {
     }
 
     private static func firstCharset(in edit: HeaderEdit) -> String? {
-        let mark = Array("charset=".utf8)
-        let pieces: [[UInt8]] = edit.values(of: "Content-Type") + [[0x0A]] + edit.body
-        let octets = Array(pieces.joined().prefix(charsetOctetsFarthest))
-        let text = Array(String(decoding: octets, as: UTF8.self).lowercased().utf8)
-        guard let start = text.indices.first(where: { text[$0...].starts(with: mark) }) else { return nil }
-        let label = text[(start + mark.count)...].drop { $0 == 0x22 }.prefix { $0 > 0x22 && $0 != 0x3B }
-        return String(decoding: label, as: UTF8.self)
+        var (walk, first) = (MIMEWalk(), FirstCharset())
+        walk.take(edit.originalSection + edit.body.joined().prefix(charsetOctetsFarthest), &first)
+        return first.label
     }
 
     /// The lines of the head that do not depend on the body.
@@ -124,4 +120,13 @@ extension IntakeSession {
             senders: edit.senderAddresses().compactMap(\.mailbox))
         return policy.relay.authorDecision(account: account, rule, named)
     }
+}
+
+/// Keeps the first charset that a part declares.
+private struct FirstCharset: LeafTaker {
+    var label: String?
+
+    mutating func began(_ part: MIMEPart) { label = label ?? part.parameters().charset }
+    func take(_ octets: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind) {}
+    func ended(_ kind: MIMEWalk.LeafKind) {}
 }

@@ -21,7 +21,12 @@ struct RecordedSubjectTests {
                 "Счет"
             ),
             ("text/plain; charset=utf-16\r\n", "Ñ÷åò"),
-            ("text/plain\r\n\r\nFILLERcharset=cp1251\r\n", "Ñ÷åò"),
+            ("text/plain; charset = cp1251\r\n", "Счет"),
+            ("text/plain\r\n\r\nUse charset=cp1251\r\n", "Ñ÷åò"),
+            (
+                "multipart/mixed; boundary=b\r\n\r\nFILLER--b\r\nContent-Type: text/plain; charset=cp1251\r\n",
+                "Ñ÷åò"
+            ),
         ])
     func undeclared(rest: String, subject: String) {
         let fixture = IntakeFixture { $0.recordsSubjects = true }
