@@ -2,11 +2,17 @@ import MailValues
 import QueueEngine
 
 /// A check that holds single messages until an operator has reviewed them.
-///
-/// The raw value is the owner of the hold up to its colon, as `--held-by` takes it.
-package enum HoldingCheck: String, Sendable, CaseIterable {
-    case filter, milter
-    case failedMilter = "milter-failure"
+package enum HoldingCheck: Sendable, CaseIterable {
+    case filter, milter, failedMilter
+
+    /// The owner of the hold up to its colon, as `--held-by` takes it.
+    package var owner: String {
+        switch self {
+        case .filter: "filter"
+        case .milter: "milter"
+        case .failedMilter: String(Envelope.Hold.failedMilterPrefix.dropLast())
+        }
+    }
 }
 
 /// The messages whose first hold is that of a `HoldingCheck`.
@@ -20,7 +26,7 @@ struct HeldForReview: Sendable {
 
     mutating func add(_ id: QueueID, firstHold: Envelope.Hold?) {
         guard let owner = firstHold?.by.utf8.prefix(while: { $0 != UInt8(ascii: ":") }),
-            let check = HoldingCheck.allCases.first(where: { $0.rawValue.utf8.elementsEqual(owner) })
+            let check = HoldingCheck.allCases.first(where: { $0.owner.utf8.elementsEqual(owner) })
         else { return }
         ids[check, default: []].insert(id)
     }

@@ -151,12 +151,6 @@ struct MiltersTests {
         #expect(!result.message.isHeaderChanged && milters.problems.count == 1)
     }
 
-    @Test("leaves a warning with the release command while mail is held")
-    func held() {
-        #expect(Milters.problems(held: 0).isEmpty)
-        #expect(Milters.problems(held: 1).first?.advice?.contains("release --held-by milter-failure") == true)
-    }
-
     @Test("has a time limit for the negotiation")
     func silence() async throws {
         let port = Loopback()

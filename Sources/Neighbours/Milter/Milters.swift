@@ -43,19 +43,6 @@ package final class Milters: MilterSource {
         failures.withLock { $0[milter] = failure }
     }
 
-    /// Reports the queued messages that `on-failure: hold` has held. They wait also when the milter works again.
-    package static func problems(held count: Int) -> [NodeStatus.Problem] {
-        guard count > 0 else { return [] }
-        return [
-            NodeStatus.Problem(
-                .degraded,
-                "\(count) \(count == 1 ? "message is" : "messages are") held because a milter failed",
-                advice:
-                    "check this mail with `chappe queue ls --held-by milter-failure`; `chappe queue release --held-by milter-failure` sends it without the milter"
-            )
-        ]
-    }
-
     package var problems: [NodeStatus.Problem] {
         let failures = failures.withLock { $0 }
         return settings.withLock { $0 }.compactMap { milter in

@@ -238,17 +238,23 @@ extension RelayNode: AdminBackend, HealthSource {
         return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
     }
 
-    /// A check that holds a message works as configured, so that is only a note.
+    /// A check that holds a message works as configured, so that is only a note. A failed milter has not checked it.
     static func problems(held: [HoldingCheck: Int]) -> [NodeStatus.Problem] {
-        let notes = [(HoldingCheck.filter, "the filter"), (.milter, "a milter")].compactMap { check, name in
-            held[check].map { count in
-                NodeStatus.Problem(
-                    .ok, "\(count) \(count == 1 ? "message is" : "messages are") held by \(name)",
-                    advice: "review this mail with `chappe queue ls --held-by \(check.rawValue)`, "
+        [HoldingCheck.failedMilter, .filter, .milter].compactMap { check -> NodeStatus.Problem? in
+            guard let count = held[check], count > 0 else { return nil }
+            let what = "\(count) \(count == 1 ? "message is" : "messages are") held"
+            let list = "`chappe queue ls --held-by \(check.owner)`"
+            guard check == .failedMilter else {
+                return NodeStatus.Problem(
+                    .ok, "\(what) by \(check == .filter ? "the filter" : "a milter")",
+                    advice: "review this mail with \(list), "
                         + "then `chappe queue release ID` or `chappe queue delete ID --reason TEXT`")
             }
+            return NodeStatus.Problem(
+                .degraded, "\(what) because a milter failed",
+                advice: "check this mail with \(list); "
+                    + "`chappe queue release --held-by \(check.owner)` sends it without the milter")
         }
-        return Milters.problems(held: held[.failedMilter] ?? 0) + notes
     }
 
     // MARK: Configuration
