@@ -1,6 +1,7 @@
 import ClusterSharing
 import Delivery
 import FilterValues
+import HostSystem
 import MailValues
 import Synchronization
 
@@ -16,7 +17,7 @@ extension HostWatch {
     /// Call it once, before the first delivery.
     package func catchUp(waiting limit: Duration = catchUpTimes.rulings) async {
         guard hasOtherMembers else { return }
-        await fetchRulings(waiting: limit)
+        _ = await Patience.answer(within: limit) { await self.fetchRulings() }
         guard let dispatcher = state.withLock({ $0.hasNewsSinceLoad ? $0.dispatcher : nil }) else { return }
         let end = ContinuousClock.now + Self.catchUpTimes.queue
         while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: Self.retryPause)) != nil {}
@@ -24,9 +25,8 @@ extension HostWatch {
     }
 
     /// Returns when one member has answered. Just after the start no member counts as alive, so the first calls fail.
-    private func fetchRulings(waiting limit: Duration) async {
+    private func fetchRulings() async {
         await withTaskGroup(of: Void.self) { [rulings] group in
-            group.addTask { try? await Task.sleep(for: limit) }
             for member in seams.cluster.members where member.id != seams.cluster.ownMember.id {
                 group.addTask {
                     while (try? await rulings.fetch(from: member.id)) == nil,

@@ -1,4 +1,5 @@
 import FilterValues
+import HostSystem
 import Intake
 import MailValues
 import NeighbourProtocols
@@ -171,15 +172,8 @@ final class MilterLink {
     /// rspamd and other milters read the client's name only at connect.
     static func withName(_ client: MilterClient, wait: Duration = nameWait) async -> MilterClient {
         guard client.name == nil, let lookup = client.nameLookup else { return client }
-        let (names, feed) = AsyncStream.makeStream(of: String?.self)
-        Task { feed.yield(await lookup.value) }
-        let timer = Task {
-            try await Task.sleep(for: wait)
-            feed.yield(nil)
-        }
-        defer { timer.cancel() }
         var named = client
-        named.name = await names.first { _ in true } ?? nil
+        named.name = await Patience.answer(within: wait) { await lookup.value } ?? nil
         return named
     }
 

@@ -68,23 +68,3 @@ extension RelayNode {
         return status
     }
 }
-
-/// Waits for an answer, with a timeout.
-enum Patience {
-    /// Nil: there was none in time. Whoever was asked goes on, and nobody hears the answer.
-    static func answer<Answer: Sendable>(
-        within limit: Duration, on executor: (any TaskExecutor)? = nil,
-        _ ask: @escaping @Sendable () async -> Answer
-    ) async -> Answer? {
-        let (answers, continuation) = AsyncStream.makeStream(
-            of: Answer?.self, bufferingPolicy: .bufferingOldest(1))
-        Task(executorPreference: executor) { continuation.yield(await ask()) }
-        let timer = Task {
-            try? await Task.sleep(for: limit)
-            continuation.yield(nil)
-        }
-        defer { timer.cancel() }
-        for await answer in answers { return answer }
-        return nil
-    }
-}
