@@ -33,7 +33,7 @@ extension LeavingShell {
         guard !adopting.contains(id), hasNoRecord(id) else { return answer(adoption, .busy) }
         guard store.intakeRefusal == nil else { return answer(adoption, .full) }
         var adoption = adoption
-        if let hold = seams.hold(adoption.envelope) { adoption.envelope.add(hold) }
+        for hold in seams.holds(adoption.envelope) { adoption.envelope.add(hold) }
         adopting.insert(id)
         adoptionOctets += adoption.envelope.sizeOctets
         adoptions.append(adoption)

@@ -29,8 +29,8 @@ package actor LeavingShell {
         package var addOwnName: @Sendable ([UInt8]) -> [UInt8] = { $0 }
         /// Writes a line to the event file.
         package var writeEvent: @Sendable ([UInt8]) -> Void = { _ in }
-        /// A hold that an adopted message gets before it is stored.
-        package var hold: @Sendable (Envelope) -> Envelope.Hold? = { _ in nil }
+        /// The holds that an adopted message gets before it is stored.
+        package var holds: @Sendable (Envelope) -> [Envelope.Hold] = { _ in [] }
         /// Gets each message that a handover adds to the schedule, or returns to it.
         package var scheduled: @Sendable (Envelope) -> Void = { _ in }
 

@@ -264,6 +264,58 @@ struct CampaignWatchTests {
         #expect(fixture.has(id) != isDropped)
     }
 
+    @Test(
+        "mail whose leaving member missed the campaign gets its hold, if the listener holds campaigns",
+        arguments: [CampaignRule.hold, .note])
+    func adopted(rule: CampaignRule) throws {
+        let fixture = Fixture(rule: rule)
+        fixture.world.receiveCampaign(from: 2)
+        let ids = [fixture.accept([World.fingerprint]), fixture.accept([Self.other]), fixture.acceptHeld()]
+        let owners = try ids.map {
+            fixture.watch.hold(forAdopted: try #require(fixture.store.contents.envelopes[$0]))?.by
+        }
+        #expect(owners == [rule == .hold ? "verdict:\(World.fingerprint)" : nil, nil, nil])
+    }
+
+    @Test("mail that returns to the schedule after the campaign was checked is held")
+    func returned() async throws {
+        let fixture = Fixture()
+        fixture.world.reportCampaign()
+        // A new watch has no pending check of this campaign.
+        let watch = CampaignWatch(
+            knowledge: fixture.world.knowledge, dispatcher: fixture.dispatcher, cluster: FakeCluster()[0],
+            store: fixture.store, metrics: fixture.metrics, rule: { _ in .hold })
+        let id = fixture.accept([World.fingerprint])
+        watch.handedOver(try #require(fixture.store.contents.envelopes[id]))
+        watch.stop()
+        await watch.run()
+        #expect(fixture.hold(of: id)?.by == "verdict:\(World.fingerprint)")
+    }
+
+    @Test("a drop in the first stored form opens and deletes its mail")
+    func storedForm() async throws {
+        let key: [UInt8] = [0x0A, 0x59, 0x40, 0xAE, 0x70, 0x7C, 0xA9, 0x9D]
+        let time: [UInt8] = [0x00, 0x00, 0x01, 0xA3, 0x18, 0x5C, 0x50, 0x00]
+        let fields: [UInt8] = [
+            0x12, 0x04, 0x61, 0x6E, 0x6E, 0x61, 0x1A, 0x04, 0x73, 0x70, 0x61, 0x6D, 0x20, 0x80, 0xA0, 0xF1,
+            0xC2, 0xB1, 0x34, 0x28, 0x01, 0x30, 0x07, 0x38, 0xD0, 0x0F,
+        ]
+        let value = [0x0A, 0x21, 0x01] + [UInt8](repeating: 3, count: 32) + fields
+        let fixture = Fixture()
+        let drop = DropRecord(
+            fingerprint: World.fingerprint, by: "anna", reason: "spam", at: Timestamp(seconds: 1_800_000_000),
+            basis: 7, revokedAt: Timestamp(seconds: 2))
+        #expect(DropRecord(octets: value) == drop && drop.octets == value)
+        let name = Array("table/campaign-drops/".utf8) + key
+        try await fixture.store.commit([.note(key: name, value: key + time + value)])
+        let (freed, held) = (fixture.acceptHeld(), fixture.acceptHeld(at: Timestamp(seconds: 3)))
+        await fixture.watch.drops.load()
+        try await fixture.watch.drops.carryOut()
+        #expect(fixture.has(freed) && !fixture.has(held))
+        _ = await fixture.watch.drops.keep(drop)
+        #expect(Array(fixture.store.contents.notes.keys) == [name], "a new drop replaces it")
+    }
+
     @Test("a member that does not answer delays a release once, and for a limited time")
     func frozenMember() async {
         let cluster = FakeCluster(members: 2)

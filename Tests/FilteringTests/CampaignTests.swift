@@ -49,6 +49,13 @@ struct CampaignTests {
         for turn in 0..<3 { #expect(CampaignFact.merge(Array(said[turn...] + said[..<turn])) == truth) }
     }
 
+    @Test("in a drop, a number of 0 means the same as a missing one")
+    func dropWithZeros() throws {
+        let octets = [0x0A, 0x21, 0x01] + [UInt8](repeating: 3, count: 32)
+        let drop = try #require(DropRecord(octets: octets + [0x28, 0x00, 0x38, 0x00]))
+        #expect(drop.basis == nil && drop.revokedAt == nil && drop.octets == octets)
+    }
+
     @Test("octets lead back to verdicts and revocations")
     func coding() throws {
         #expect(CampaignFact(octets: fact().octets) == fact())

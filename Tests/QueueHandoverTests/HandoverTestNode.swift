@@ -57,7 +57,7 @@ final class HandoverTestNode: Sendable {
             send: { world.link.send($0, from: id, to: $1) },
             hasLeft: { [weak self] in self?.saidLeft.add(1, ordering: .relaxed) })
         seams.writeEvent = { [handoverEvents] in handoverEvents.write($0) }
-        seams.hold = { [weak self] _ in self?.adoptionHold.withLock { $0 } }
+        seams.holds = { [weak self] _ in self?.adoptionHolds.withLock { $0 } ?? [] }
         seams.scheduled = { [weak self] _ in self?.scheduledCount.add(1, ordering: .relaxed) }
         let shell = try LeavingShell(
             me: id, store: store, dispatcher: dispatcher, seams: seams, limits: limits,
@@ -121,7 +121,7 @@ final class HandoverTestNode: Sendable {
         return try await body(queue)
     }
 
-    let adoptionHold = Mutex<Envelope.Hold?>(nil)
+    let adoptionHolds = Mutex<[Envelope.Hold]>([])
     let scheduledCount = Atomic(0)
     /// How often the shell said that all is given away.
     let saidLeft = Atomic<Int>(0)

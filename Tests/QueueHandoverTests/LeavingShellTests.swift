@@ -30,16 +30,18 @@ import Testing
         await world.stopAll()
     }
 
-    @Test("the receiver stores an adopted message with the hold of its restricted sender")
+    @Test("the receiver stores an adopted message with the holds of its sender and its campaign")
     func holdsAdopted() async throws {
         let world = try LeavingWorldOfNodes(2)
-        let hold = Envelope.Hold(by: "host:192.0.2.7", reason: "isolated", since: Timestamp(seconds: 1))
-        world.nodes[1].adoptionHold.withLock { $0 = hold }
+        let holds = ["host:192.0.2.7", "verdict:x"].map {
+            Envelope.Hold(by: $0, reason: "spam", since: Timestamp(seconds: 1))
+        }
+        world.nodes[1].adoptionHolds.withLock { $0 = holds }
         for node in world.nodes { try node.start() }
         await world.fill(world.nodes[0], 0..<5)
         world.nodes[0].leave()
         try await world.until("left") { world.nodes[0].progress.phase == .left }
-        #expect(try world.nodes[1].holdings().own.values.count { $0.holds.contains(hold) } == 5)
+        #expect(try world.nodes[1].holdings().own.values.count { holds.allSatisfy($0.holds.contains) } == 5)
         await world.stopAll()
     }
 

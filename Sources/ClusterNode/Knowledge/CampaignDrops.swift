@@ -2,6 +2,7 @@ import ClusterSharing
 import Convergence
 import Delivery
 import FilterValues
+import Filtering
 import HostSystem
 package import MailValues
 package import QueueEngine
@@ -88,16 +89,7 @@ final class CampaignDrops: Sendable {
                 _ = asked.withLock { $0.remove(member) }
             }
         }
-        let (ends, feed) = AsyncStream.makeStream(of: Void.self)
-        let timer = Task {
-            try? await Task.sleep(for: limit)
-            feed.finish()
-        }
-        Task {
-            for request in requests { await request.value }
-            timer.cancel()
-        }
-        for await _ in ends {}
+        _ = await Patience.answer(within: limit) { for request in requests { await request.value } }
         return contact.withLock { $0.isAnswered }
     }
 
@@ -146,17 +138,7 @@ extension Envelope {
     }
 }
 
-/// One `chappe campaign drop`, as the members store it.
-struct DropRecord: Sendable, Equatable {
-    var fingerprint: Fingerprint
-    var by: String
-    var reason: String
-    var at: Timestamp
-    /// `SharedKnowledge.basis(ofCampaign:)` at that time.
-    var basis: UInt64?
-    /// The last revocation before the drop. A node that has missed it must not delete the mail that it freed.
-    var revokedAt: Timestamp?
-
+extension DropRecord {
     /// A node that missed the campaign too holds its mail after the drop. That mail is covered only while the campaign
     /// has the same basis: a new order may hold messages that the operator did not mean.
     func covers(_ envelope: Envelope, basis current: UInt64?) -> Bool {
@@ -166,36 +148,5 @@ struct DropRecord: Sendable, Equatable {
             return revokedAt <= hold.since && hold.since <= at
         }
         return hold.since <= at || (basis != nil && basis == current)
-    }
-}
-
-extension DropRecord {
-    var octets: [UInt8] {
-        var writer = FieldWriter()
-        writer.bytes(1, fingerprint.octets)
-        writer.bytes(2, by.utf8)
-        writer.bytes(3, reason.utf8)
-        writer.number(4, UInt64(clamping: at.milliseconds))
-        writer.number(5, basis == nil ? 0 : 1)
-        writer.number(6, basis ?? 0)
-        writer.number(7, UInt64(clamping: revokedAt?.milliseconds ?? 0))
-        return writer.octets
-    }
-
-    init?(octets: [UInt8]) {
-        var texts: [UInt8: [UInt8]] = [:]
-        var numbers: [UInt8: UInt64] = [:]
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            if case .bytes(let text) = value { texts[field] = Array(text) }
-            if case .number(let number) = value { numbers[field] = number }
-        }
-        guard !reader.isBroken, let fingerprint = Fingerprint(octets: texts[1] ?? []) else { return nil }
-        self.init(
-            fingerprint: fingerprint, by: String(decoding: texts[2] ?? [], as: UTF8.self),
-            reason: String(decoding: texts[3] ?? [], as: UTF8.self),
-            at: Timestamp(milliseconds: Int64(clamping: numbers[4] ?? 0)),
-            basis: numbers[5] == nil ? nil : numbers[6] ?? 0,
-            revokedAt: numbers[7].map { Timestamp(milliseconds: Int64(clamping: $0)) })
     }
 }

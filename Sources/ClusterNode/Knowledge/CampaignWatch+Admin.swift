@@ -3,6 +3,7 @@ import ClusterSharing
 import Convergence
 import Delivery
 import FilterValues
+import Filtering
 import MailValues
 
 extension CampaignWatch {

@@ -1,3 +1,4 @@
+import Convergence
 package import Delivery
 package import FilterValues
 import Filtering
@@ -60,10 +61,32 @@ package final class CampaignWatch: Sendable {
     /// The queue of the last run is in the schedule now.
     package func queueLoaded() { calls.continuation.yield(.loaded) }
 
-    /// A message has come back into the schedule, or from another member. It may have missed a drop.
+    /// The hold for a message from a leaving member, which may have missed the campaign.
+    package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
+        guard let missed = missedCampaign(of: envelope) else { return nil }
+        metrics.verdictsHeld.increment()
+        return Envelope.Hold(
+            by: "\(Dispatcher.verdictHold)\(missed.fingerprint)", reason: missed.reason,
+            since: knowledge.clock().wall)
+    }
+
+    /// A message has come back into the schedule, or from another member. It may have missed a campaign or a drop.
     package func handedOver(_ envelope: Envelope) {
+        if let missed = missedCampaign(of: envelope) {
+            calls.continuation.yield(.changed([missed.fingerprint]))
+        }
         guard let fingerprint = envelope.campaignHold?.campaign else { return }
         _ = handedOverHolds.withLock { $0.insert(fingerprint) }
+    }
+
+    /// The campaign for which a message should be held, but is not.
+    private func missedCampaign(of envelope: Envelope) -> (fingerprint: Fingerprint, reason: String)? {
+        guard envelope.campaignHold == nil, envelope.quarantine == nil else { return nil }
+        let opinion = knowledge.opinion(of: envelope.fingerprints)
+        guard let fingerprint = opinion.fingerprint,
+            [.hold, .reject].contains(rule(envelope.origin.listener).action(about: opinion))
+        else { return nil }
+        return (fingerprint, opinion.reason)
     }
 
     /// Works until `stop`.

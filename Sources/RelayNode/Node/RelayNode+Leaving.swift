@@ -43,7 +43,9 @@ extension RelayNode {
             })
         seams.addOwnName = { [cluster] in Explanation.naming(cluster.sharing.ownMember.name, in: $0) }
         seams.writeEvent = { [events] in events.write($0) }
-        seams.hold = { [hosts] in hosts.hold(forAdopted: $0) }
+        seams.holds = { [hosts, campaignWatch] envelope in
+            [hosts.hold(forAdopted: envelope), campaignWatch.hold(forAdopted: envelope)].compactMap { $0 }
+        }
         seams.scheduled = { [hosts, campaignWatch] in
             hosts.handedOver($0)
             campaignWatch.handedOver($0)
