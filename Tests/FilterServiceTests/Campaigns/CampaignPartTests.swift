@@ -4,6 +4,7 @@ import Filtering
 import Intake
 import MailValues
 import NodeConfiguration
+import QueueEngine
 import Synchronization
 import TestSupport
 import Testing
@@ -156,6 +157,23 @@ struct CampaignPartTests {
         cluster.clock.advance(by: .seconds(hours * 3600))
         await startAndStop(try after.filter(mode))
         #expect(after.reported.count == reports)
+    }
+
+    @Test("a report in the first stored form opens")
+    func storedForm() async throws {
+        let (store, digest) = (MemoryQueue(), [UInt8](repeating: 3, count: 32))
+        let value: [UInt8] = [
+            0x08, 0x14, 0x10, 0x03, 0x18, 0x02, 0x20, 0x01, 0x28, 0xA0, 0xCB, 0xED, 0xC2, 0xB1, 0x34, 0x30,
+            0x80, 0xA0, 0xF1, 0xC2, 0xB1, 0x34, 0x38, 0x01,
+        ]
+        try await store.commit([.note(key: Array("campaign/".utf8) + [0x03] + digest, value: value)])
+        let (node, last) = (Node(), Timestamp(seconds: 1_800_000_000))
+        await StoredReports(store: store, register: node).restore(lifetime: .seconds(60), now: last)
+        #expect(node.reported == [Fingerprint(.similar, digest: digest)])
+        let fact = CampaignFact(
+            seen: 20, senders: 3, networks: 2, band: 1, first: last - .seconds(60), last: last,
+            isCertain: true)
+        #expect(CampaignFact(octets: value) == fact)
     }
 
     @Test("the messages of one node count on another")

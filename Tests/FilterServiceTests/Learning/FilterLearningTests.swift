@@ -201,6 +201,40 @@ struct FilterLearningTests {
         #expect(known(message(), part) == ["domain"])
     }
 
+    @Test("lessons, correspondents and sender domains in the first stored form open")
+    func storedForm() async throws {
+        let lesson: [UInt8] = [
+            0x0A, 0x03, 0x00, 0x00, 0x07, 0x0A, 0x00, 0x0A, 0x00, 0x0A, 0x00, 0x0A, 0x00, 0x0A, 0x00,
+        ]
+        let notes: [(table: String, key: [UInt8], value: [UInt8])] = [
+            ("lessons", [0, 0, 0, 0, 0, 0, 0, 1], lesson + [0x22, 0x01, 0x61]),
+            ("answered", [0, 0, 0, 0, 0, 0, 0, 2], lesson + [0x22, 0x01, 0x62]),
+            // Ann and Carla, Carla alone, her domain, and new.example.
+            ("correspondents", [0x1D, 0x50, 0x7E, 0xEC, 0xC0, 0x83, 0x7C, 0xDA], []),
+            ("correspondents", [0x0B, 0xF0, 0xF9, 0xFA, 0xCA, 0x07, 0x12, 0xE7], []),
+            ("correspondents", [0x41, 0xA7, 0x84, 0x57, 0x79, 0xA9, 0xF3, 0x19], []),
+            ("sender-domains", [0x4B, 0x08, 0x8F, 0xE5, 0xE3, 0xFE, 0xCD, 0xA6], []),
+        ]
+        let time: [UInt8] = [0x00, 0x00, 0x01, 0xA3, 0x18, 0x5C, 0x50, 0x00]
+        let store = MemoryQueue()
+        try await store.commit(
+            notes.map {
+                .note(key: Array("table/\($0.table)/".utf8) + $0.key, value: $0.key + time + $0.value)
+            })
+        let filter = try filter(store: store)
+        for table in [filter.learning.taught, filter.learning.answered] { await table?.load() }
+        #expect(teachers(filter) == ["a", "b"])
+        let part = CorrespondentPart(environment(1, store: store))
+        part.adopt(try configuration())
+        let loading = Task { await part.run() }
+        loading.cancel()
+        await loading.value
+        cluster.clock.advance(by: CorrespondentPart.probation)
+        #expect(known(message(from: "x@club.example"), part) == ["domain"])
+        #expect(known(message(), part) == ["known.correspondent", "domain"])
+        #expect(known(message(from: "x@new.example"), part) == ["domain"])
+    }
+
     @Test("automatic mail and mailings add no correspondents, and one author adds a bounded number each hour")
     func correspondentLimits() throws {
         let part = CorrespondentPart(environment())
