@@ -3,6 +3,8 @@ package enum FileLimits {
     /// An attachment or nested archive that is larger is not opened.
     package static let fileOctetsLargest = 64 * 1024 * 1024
     package static let nestingDeepest = 6
+    /// The archives inside each other that are open at once. They must fit into `memoryOctetsMost`.
+    static let nestedOctetsMost = 2 * fileOctetsLargest
     /// The attachments of a message share these entries. Each gets at least `entriesLeast`.
     package static let entriesMost = 4000
     package static let entriesLeast = 200

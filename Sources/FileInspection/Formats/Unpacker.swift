@@ -14,6 +14,7 @@ package struct Unpacker {
     private var lookupsLeft: Int
     /// The octets that may still be unpacked.
     private var room: Int
+    private var nestedOctets = 0
 
     /// Without libmagic.
     package init(name: String, content: [UInt8]) {
@@ -172,13 +173,15 @@ package struct Unpacker {
         var isIntact = !isReadable || archive.read(into: &content, limit: Self.leadingOctets)
         var isWhole = content.count < Self.leadingOctets
         if isIntact, !isWhole, Self.isContainer(name, content) {
-            let limit = min(room, FileLimits.fileOctetsLargest)
+            let limit = min(room, FileLimits.fileOctetsLargest, FileLimits.nestedOctetsMost - nestedOctets)
             isIntact = archive.read(into: &content, limit: limit)
             isWhole = content.count < limit
             if !isWhole { mark(index, .exceedsLimits) }
         }
         if !isIntact { mark(index, archive.failedForEncryption ? .encrypted : .damaged) }
         room -= content.count
+        nestedOctets += content.count
+        defer { nestedOctets -= content.count }
         add(name, content, depth: entries[index].depth + 1, isWhole: isWhole)
         return content.count
     }
