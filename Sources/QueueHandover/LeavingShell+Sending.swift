@@ -130,7 +130,10 @@ extension LeavingShell {
 
     private func unmark(_ ids: [QueueID]) {
         guard var envelopes = read(ids) else { return handle(.leavingNode(.unmarkFailed(ids))) }
-        for index in envelopes.indices { envelopes[index].offered = nil }
+        for index in envelopes.indices {
+            envelopes[index].offered = nil
+            for hold in seams.holds(envelopes[index]) { envelopes[index].add(hold) }
+        }
         commit(envelopes.map { .amend($0) }, .unmark(ids, envelopes))
     }
 

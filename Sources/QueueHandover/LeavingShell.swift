@@ -29,7 +29,7 @@ package actor LeavingShell {
         package var addOwnName: @Sendable ([UInt8]) -> [UInt8] = { $0 }
         /// Writes a line to the event file.
         package var writeEvent: @Sendable ([UInt8]) -> Void = { _ in }
-        /// The holds that an adopted message gets before it is stored.
+        /// The holds that a message gets before it is stored, when it is adopted or comes back from an offer.
         package var holds: @Sendable (Envelope) -> [Envelope.Hold] = { _ in [] }
         /// Gets each message that a handover adds to the schedule, or returns to it.
         package var scheduled: @Sendable (Envelope) -> Void = { _ in }

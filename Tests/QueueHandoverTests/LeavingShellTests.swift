@@ -164,6 +164,30 @@ import Testing
         await world.stopAll()
     }
 
+    @Test("a message that comes back from an offer gets the holds that it missed")
+    func holdsReturned() async throws {
+        let world = try LeavingWorldOfNodes(2)
+        let (leavingNode, receiver) = (world.nodes[0], world.nodes[1])
+        let hold = Envelope.Hold(by: "verdict:x", reason: "spam", since: Timestamp(seconds: 1))
+        leavingNode.adoptionHolds.withLock { $0 = [hold] }
+        try leavingNode.start()
+        try receiver.start(wrap: { FullStore($0) })
+        await world.fill(leavingNode, 0..<5)
+        leavingNode.leave()
+        try await world.until("offered") {
+            leavingNode.progress.offered > 0 && leavingNode.progress.waitsFor == .noSpace
+        }
+        await receiver.stop()
+        await leavingNode.stop()
+        leavingNode.stay()
+        try leavingNode.start()
+        try await world.until("counted") { leavingNode.progress.offered > 0 }
+        try receiver.start()
+        try await world.until("ours again") { leavingNode.progress.offered == 0 }
+        #expect(try leavingNode.holdings().own.values.contains { $0.holds.contains(hold) })
+        await world.stopAll()
+    }
+
     @Test("marks that nobody can settle any more are taken back, and every message is there")
     func takesBack() async throws {
         let world = try LeavingWorldOfNodes(2)

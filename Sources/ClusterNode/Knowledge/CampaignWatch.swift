@@ -17,6 +17,7 @@ package import Telemetry
 package final class CampaignWatch: Sendable {
     private enum Call: Sendable {
         case changed([Fingerprint])
+        case missed
         case loaded
         case tick
     }
@@ -38,6 +39,8 @@ package final class CampaignWatch: Sendable {
     private let dropWait: Duration
     /// The campaigns of held messages that were handed over since the last tick.
     private let handedOverHolds = Mutex<Set<Fingerprint>>([])
+    /// The campaigns of handed-over messages that are not held yet. Many messages share one look at the queue.
+    private let missedCampaigns = Mutex<Set<Fingerprint>>([])
     private let calls: (stream: AsyncStream<Call>, continuation: AsyncStream<Call>.Continuation)
 
     package init(
@@ -61,7 +64,7 @@ package final class CampaignWatch: Sendable {
     /// The queue of the last run is in the schedule now.
     package func queueLoaded() { calls.continuation.yield(.loaded) }
 
-    /// The hold for a message from a leaving member, which may have missed the campaign.
+    /// The hold for a message that missed its campaign during a handover.
     package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
         guard let missed = missedCampaign(of: envelope) else { return nil }
         metrics.verdictsHeld.increment()
@@ -72,8 +75,10 @@ package final class CampaignWatch: Sendable {
 
     /// A message has come back into the schedule, or from another member. It may have missed a campaign or a drop.
     package func handedOver(_ envelope: Envelope) {
-        if let missed = missedCampaign(of: envelope) {
-            calls.continuation.yield(.changed([missed.fingerprint]))
+        if let missed = missedCampaign(of: envelope),
+            missedCampaigns.withLock({ $0.insert(missed.fingerprint).inserted })
+        {
+            calls.continuation.yield(.missed)
         }
         guard let fingerprint = envelope.campaignHold?.campaign else { return }
         _ = handedOverHolds.withLock { $0.insert(fingerprint) }
@@ -105,6 +110,10 @@ package final class CampaignWatch: Sendable {
             switch call {
             case .changed(let fingerprints):
                 for fingerprint in fingerprints { await look(at: fingerprint, &again, isFirst: true) }
+            case .missed:
+                for fingerprint in missedCampaigns.withLock({ exchange(&$0, with: []) }) {
+                    await look(at: fingerprint, &again, isFirst: true)
+                }
             case .loaded: await lookAround(&again)
             case .tick:
                 knowledge.tick()
