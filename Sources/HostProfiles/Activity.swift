@@ -19,9 +19,9 @@ package struct Activity: Sendable, Equatable, Codable {
     package var viruses = 0
     package var traps = 0
     /// Hashes, by `hash(_:)`.
-    package var helloNames: Set<UInt32> = []
-    package var senderDomains: Set<UInt32> = []
-    package var networks: Set<UInt32> = []
+    package var helloNames = DistinctHashes()
+    package var senderDomains = DistinctHashes()
+    package var networks = DistinctHashes()
     /// ISO 3166 codes.
     package var countries: Set<String> = []
 
@@ -40,9 +40,6 @@ package struct Activity: Sendable, Equatable, Codable {
         func add(_ amount: Int, to count: inout Int) {
             count = min(count + min(max(amount, 0), Self.countHighest), Self.countHighest)
         }
-        func add<Value>(_ values: Set<Value>, to set: inout Set<Value>) {
-            for value in values where set.count < Self.distinctMost { set.insert(value) }
-        }
         add(other.messages, to: &messages)
         add(other.recipients, to: &recipients)
         add(other.newRecipients, to: &newRecipients)
@@ -52,9 +49,10 @@ package struct Activity: Sendable, Equatable, Codable {
         add(other.stopped, to: &stopped)
         add(other.viruses, to: &viruses)
         add(other.traps, to: &traps)
-        add(other.helloNames, to: &helloNames)
-        add(other.senderDomains, to: &senderDomains)
-        add(other.networks, to: &networks)
-        if other.countries.allSatisfy({ $0.utf8.count == 2 }) { add(other.countries, to: &countries) }
+        helloNames.add(other.helloNames)
+        senderDomains.add(other.senderDomains)
+        networks.add(other.networks)
+        guard !other.countries.isEmpty, other.countries.allSatisfy({ $0.utf8.count == 2 }) else { return }
+        for country in other.countries where countries.count < Self.distinctMost { countries.insert(country) }
     }
 }

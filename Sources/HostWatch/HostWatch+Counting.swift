@@ -101,12 +101,12 @@ extension HostWatch: FilterPart {
         {
             activity.traps = 1
         }
-        if let name = context.helloName { activity.helloNames = [Activity.hash(name)] }
+        if let name = context.helloName { activity.helloNames.insert(Activity.hash(name)) }
         if let domain = context.reversePath?.mailbox?.domain {
-            activity.senderDomains = [Activity.hash(domain.name)]
+            activity.senderDomains.insert(Activity.hash(domain.name))
         }
         if context.account != nil, let client = context.client {
-            activity.networks = [Activity.hash(client.masked(to: client.isV4 ? 16 : 32).octets)]
+            activity.networks.insert(Activity.hash(client.masked(to: client.isV4 ? 16 : 32).octets))
             if let country = marks.countries?.country(of: client) { activity.countries = [country] }
         }
         return activity

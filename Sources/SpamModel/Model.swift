@@ -68,20 +68,31 @@ package struct Model: Sendable, Equatable {
 
     /// Short words and words with digits are left out, because they tell the reader little.
     private func strongestWords(_ features: MessageFeatures, sign: Int) -> [String] {
-        var best: [(strength: Int, word: Words.Word, source: Int)] = []
-        best.reserveCapacity(Self.evidenceWordsMost + 1)
-        var weakest = 0
-        let sources = [features.subject, features.body]
-        for (source, words) in sources.enumerated() {
-            for word in words.all {
-                let strength = weights[word.hash.key(in: .words)] * sign
-                guard strength > weakest, word.range.count > 3, !words.hasDigit(word),
-                    !best.contains(where: { $0.word.hash.value == word.hash.value })
-                else { continue }
-                best.insert((strength, word, source), at: best.count { $0.strength >= strength })
-                if best.count > Self.evidenceWordsMost { weakest = best.removeLast().strength }
+        typealias Candidate = (strength: Int, word: Words.Word, isInSubject: Bool)
+        return withUnsafeTemporaryAllocation(of: Candidate.self, capacity: Self.evidenceWordsMost + 1) {
+            best in
+            var (count, weakest) = (0, 0)
+            func consider(_ words: Words, isSubject: Bool) {
+                for word in words.all {
+                    let strength = weights[word.hash.key(in: .words)] * sign
+                    guard strength > weakest, word.range.count > 3, !words.hasDigit(word),
+                        !(0..<count).contains(where: { best[$0].word.hash.value == word.hash.value })
+                    else { continue }
+                    var place = count
+                    while place > 0, best[place - 1].strength < strength {
+                        best[place] = best[place - 1]
+                        place -= 1
+                    }
+                    best[place] = (strength, word, isSubject)
+                    if count < Self.evidenceWordsMost { count += 1 }
+                    if count == Self.evidenceWordsMost { weakest = best[count - 1].strength }
+                }
+            }
+            consider(features.subject, isSubject: true)
+            consider(features.body, isSubject: false)
+            return best[..<count].map {
+                String(decoding: ($0.isInSubject ? features.subject : features.body)[$0.word], as: UTF8.self)
             }
         }
-        return best.map { String(decoding: sources[$0.source][$0.word], as: UTF8.self) }
     }
 }

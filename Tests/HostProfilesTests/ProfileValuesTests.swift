@@ -1,4 +1,5 @@
 import AdminProtocol
+import Foundation
 import HostProfiles
 import MailValues
 import Testing
@@ -38,10 +39,17 @@ struct ProfileValuesTests {
         #expect(recent.total == Activity())
     }
 
+    @Test("hashes count once, and travel as a JSON array in any order")
+    func hashes() throws {
+        let hashes = try JSONDecoder().decode(DistinctHashes.self, from: Data("[3,1,3,2]".utf8))
+        #expect(hashes == DistinctHashes(1...3) && hashes.count == 3 && DistinctHashes().count == 0)
+        #expect(try JSONEncoder().encode(hashes) == Data("[3,1,2]".utf8))
+    }
+
     @Test("another member's counts cannot overflow, subtract or grow without limit")
     func bounds() {
         var (sum, other) = (Activity(), activity(recipients: .max))
-        (other.spam, other.helloNames, other.countries) = (-5, Set(1...1000), ["not a code"])
+        (other.spam, other.helloNames, other.countries) = (-5, DistinctHashes(1...1000), ["not a code"])
         sum.add(other)
         sum.add(other)
         #expect(sum.recipients == 1 << 40 && sum.spam == 0 && sum.countries.isEmpty)

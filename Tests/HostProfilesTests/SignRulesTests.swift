@@ -44,10 +44,10 @@ struct SignRulesTests {
             ($0.bulkRecipients, $0.newRecipients, $0.unknownRecipients) = (18_000, 20_000, 2000)
         },
         Case("many new recipients", .unusual, messages: 251) { $0.newRecipients = 251 },
-        Case("6 HELO names", .unusual, messages: 30) { $0.helloNames = Set(1...6) },
-        Case("21 sender domains", .slow, messages: 30) { $0.senderDomains = Set(1...21) },
+        Case("6 HELO names", .unusual, messages: 30) { $0.helloNames = DistinctHashes(1...6) },
+        Case("21 sender domains", .slow, messages: 30) { $0.senderDomains = DistinctHashes(1...21) },
         Case("a new gateway", .unusual, messages: 30, usual: nil) {
-            ($0.helloNames, $0.senderDomains) = (Set(1...30), Set(1...30))
+            ($0.helloNames, $0.senderDomains) = (DistinctHashes(1...30), DistinctHashes(1...30))
         },
         Case("a journey", .unusual, messages: 3) { $0.countries = ["DE", "FR", "ES"] },
         Case("3 new countries", .hold, messages: 3) { $0.countries = ["BR", "VN", "US"] },

@@ -60,6 +60,7 @@ extension SharedKnowledge: CampaignRegister {
     }
 
     package func covers(_ fingerprints: [Fingerprint]) -> Bool {
+        if state.withLock({ $0.campaigns.isEmpty && $0.campaigns.revocations.isEmpty }) { return false }
         let now = clock().wall
         return state.withLock {
             $0.opinion(of: fingerprints, now: now).decision != .none

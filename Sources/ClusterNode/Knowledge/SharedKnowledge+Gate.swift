@@ -21,7 +21,7 @@ extension SharedKnowledge: IntakeGate {
     }
 
     package func opinion(of fingerprints: [Fingerprint]) -> CampaignOpinion {
-        guard !fingerprints.isEmpty else { return .nothing }
+        guard !fingerprints.isEmpty, !state.withLock({ $0.campaigns.isEmpty }) else { return .nothing }
         let now = clock()
         return state.withLock { $0.opinion(of: fingerprints, now: now.wall) }
     }

@@ -7,12 +7,14 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
-/// All that a complete message goes through outside the event loop: milters, the judge, signatures, and copies.
-struct Examination: Sendable {
+/// All that a complete message goes through in a task of its own: milters, the judge, signatures, and copies.
+///
+/// A class, because its values are large, and a task would copy them.
+final class Examination: Sendable {
     struct Outcome: Sendable {
         var judgement: Judgement
-        /// With the changes of the milters.
-        var transaction: Transaction
+        /// Nil if no milter has seen the message.
+        var changedTransaction: Transaction?
         var content: EditedContent?
         var copies: [MessageCopy] = []
         var failure: StoreError?
@@ -20,6 +22,9 @@ struct Examination: Sendable {
 
     /// A milter may double the largest usual message.
     private static let newBodyOctetsMost = 128 << 20
+
+    /// Filtering this much takes about as long as a TLS handshake, which also runs on the event loop.
+    static let onLoopOctetsMost = 16 << 10
 
     let flow: IntakeFlow
     let policy: IntakePolicy
@@ -31,13 +36,39 @@ struct Examination: Sendable {
     let judge: (any MessageJudge)?
     let signingKeys: [DKIMSigningKey]
 
-    func run(after judgement: Judgement) async -> Outcome {
-        var outcome = Outcome(judgement: judgement, transaction: transaction)
-        var received = received
+    init(
+        flow: IntakeFlow, policy: IntakePolicy, transaction: Transaction, received: consuming ReceivedMessage,
+        stored: OriginalOctets, milters: (session: any MilterSession, client: MilterClient)?,
+        judge: (any MessageJudge)?, signingKeys: [DKIMSigningKey]
+    ) {
+        self.received = received
+        (self.flow, self.policy, self.transaction, self.stored) = (flow, policy, transaction, stored)
+        (self.milters, self.judge, self.signingKeys) = (milters, judge, signingKeys)
+    }
+
+    /// Calls `finish` on the lane, after this has returned. A small message stays on the event loop; see decision 1.
+    func start(
+        after judgement: Judgement, on lane: any Lane, finish: @escaping @Sendable (Outcome) -> Void
+    ) -> Task<Void, Never> {
+        Task.detached(executorPreference: isQuick ? lane as? any TaskExecutor : nil) {
+            let outcome = await self.run(after: judgement)
+            lane.run { finish(outcome) }
+        }
+    }
+
+    /// Responders read the store, and an RSA signature takes a millisecond.
+    private var isQuick: Bool {
+        transaction.responder == nil && milters == nil && signingKeys.isEmpty && stored.chunkCount == 1
+            && stored.inMemory.reduce(0) { $0 + $1.count } <= Self.onLoopOctetsMost
+    }
+
+    private func run(after judgement: Judgement) async -> Outcome {
+        var outcome = Outcome(judgement: judgement)
+        var changedMessage: ReceivedMessage?
         var edited: EditableMessage?
         if let milters {
             let result = await milters.session.examine(editable, id: received.id, milters.client)
-            outcome.judgement = judgement.merging(result.judgement)
+            outcome.judgement.merge(result.judgement)
             outcome.judgement.holds += result.holds(since: received.receivedAt)
             guard result.refusal == nil else { return outcome }
             guard result.discardedBy == nil, let changed = result.applied(to: transaction) else {
@@ -49,13 +80,21 @@ struct Examination: Sendable {
                 outcome.copies = [MessageCopy(id: received.id, group: group)]
                 return outcome
             }
-            (outcome.transaction, edited) = (changed, result.message)
+            (outcome.changedTransaction, edited) = (changed, result.message)
+            var received = received
             (received.reversePath, received.recipients, received.aliases) = (
                 changed.mail.reversePath, changed.recipients, changed.aliases
             )
+            changedMessage = received
         }
         // The judge gets the original content, because the sender's signatures cover that.
-        if let judge { outcome.judgement = outcome.judgement.merging(await judge.judge(received)) }
+        if let judge {
+            let judgement =
+                if let changedMessage { await judge.judge(changedMessage) } else {
+                    await judge.judge(received)
+                }
+            outcome.judgement.merge(judgement)
+        }
         guard outcome.judgement.refusal == nil, !Task.isCancelled else { return outcome }
         do { try await prepareCopies(&outcome, edited) } catch { outcome.failure = error }
         return outcome
@@ -63,7 +102,9 @@ struct Examination: Sendable {
 
     private var editable: EditableMessage {
         let first = stored.inMemory.count
-        let rest = MessageOctets(pieceCount: stored.pieceCount - first) { try? stored.piece(first + $0) }
+        let rest = MessageOctets(pieceCount: stored.pieceCount - first) { [stored] in
+            try? stored.piece(first + $0)
+        }
         return EditableMessage(
             start: Array(stored.inMemory.joined()), rest: rest, hostname: policy.hostname,
             bodyOctetsMost: Self.newBodyOctetsMost)
@@ -82,7 +123,8 @@ struct Examination: Sendable {
             guard outcome.judgement.refusal == nil else { return }
         }
         let groups = RecipientGroup.partition(
-            outcome.judgement.groups, recipientCount: outcome.transaction.recipients.count)
+            outcome.judgement.groups,
+            recipientCount: outcome.changedTransaction?.recipients.count ?? transaction.recipients.count)
         outcome.copies = groups.enumerated().map {
             MessageCopy(id: $0 == 0 ? stored.id : flow.ids.next(at: received.receivedAt), group: $1)
         }

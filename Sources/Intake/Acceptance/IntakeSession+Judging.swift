@@ -37,9 +37,8 @@ extension IntakeSession {
             milters: transaction.responder == nil ? milters.map { ($0, milterClient) } : nil,
             judge: message.judge,
             signingKeys: message.signingKeys)
-        let task = Task.detached { [self, judgement, lane = end.asker.lane] in
-            let outcome = await examination.run(after: judgement)
-            lane.run { self.judged(message, outcome, end) }
+        let task = examination.start(after: judgement, on: end.asker.lane) { [self] in
+            judged(message, $0, end)
         }
         let name = message.judge?.name ?? "the DKIM signature"
         message.phase = .judging(task, judge: milters == nil ? name : "a milter or \(name)")
@@ -85,7 +84,7 @@ extension IntakeSession {
         if let content = outcome.content, adopt(content, for: message) { end.facts.hasEightBit = true }
         var refusal: Answer?
         if case .judging = message.phase {
-            transaction = outcome.transaction
+            if let changed = outcome.changedTransaction { transaction = changed }
             if message.judge?.recognisesSenders == true { judgeByCampaigns(message, &judgement) }
             if let reply = judgement.refusal {
                 // A client that is deferred must send the message again, so that is not held against it.

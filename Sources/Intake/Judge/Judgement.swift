@@ -53,25 +53,23 @@ package struct Judgement: Sendable, Equatable {
 
     package var score: Double { findings.reduce(0) { $0 + $1.weight } }
 
-    /// The results of both. If both refuse, the earlier reply is sent.
-    package func merging(_ later: Judgement) -> Judgement {
+    /// Adds later results. If both refuse, the earlier reply is sent.
+    package mutating func merge(_ later: Judgement) {
         // Usually one of the two lists is empty, and then nothing is copied.
         func add<Element>(_ more: [Element], to list: inout [Element]) {
             if list.isEmpty { list = more } else if !more.isEmpty { list += more }
         }
-        var merged = self
-        add(later.findings, to: &merged.findings)
-        add(later.tags, to: &merged.tags)
-        add(later.holds, to: &merged.holds)
-        add(later.groups, to: &merged.groups)
-        add(later.fields, to: &merged.fields)
-        add(later.fingerprints, to: &merged.fingerprints)
-        merged.isFromKnownSender = isFromKnownSender || later.isFromKnownSender
-        merged.delay = delay ?? later.delay
-        merged.offence = offence ?? later.offence
-        merged.refusal = refusal ?? later.refusal
-        merged.authentication = authentication ?? later.authentication
-        return merged
+        add(later.findings, to: &findings)
+        add(later.tags, to: &tags)
+        add(later.holds, to: &holds)
+        add(later.groups, to: &groups)
+        add(later.fields, to: &fields)
+        add(later.fingerprints, to: &fingerprints)
+        isFromKnownSender = isFromKnownSender || later.isFromKnownSender
+        delay = delay ?? later.delay
+        offence = offence ?? later.offence
+        refusal = refusal ?? later.refusal
+        authentication = authentication ?? later.authentication
     }
 
     /// Adds the fingerprints, the authentication results, the score and the findings, strongest first.

@@ -2,8 +2,8 @@ package import MailValues
 
 /// Examines a complete message before the node replies to the end of data.
 ///
-/// Intake calls it in a task of its own, outside the event loop, and it may take seconds. It does not throw: if a
-/// scanner fails, the judge decides whether to accept, hold or refuse.
+/// Intake calls it in a task of its own, and it may wait for seconds. It must not block, because for a small message the
+/// task runs on the event loop. It does not throw: if a scanner fails, the judge decides whether to accept, hold or refuse.
 ///
 /// If the session ends or `SessionLimits.answerTimeout` passes, intake cancels the task and ignores its result. The
 /// message counts against the `OctetBudget` until the judge returns.

@@ -17,9 +17,10 @@ package struct LessonFeatures: Sendable, Equatable {
 
     package init(_ features: MessageFeatures, _ view: MessageView) {
         var origins: [FeatureHash] = []
+        origins.reserveCapacity(Self.originsMost)
         func add(_ kind: UInt8, _ text: String?) {
             guard let text, origins.count < Self.originsMost else { return }
-            origins.append(FeatureHash().adding([kind]).adding(text.utf8))
+            origins.append(FeatureHash().adding(CollectionOfOne(kind)).adding(text.utf8))
         }
         add(1, view.from.first?.address)
         add(2, view.from.first?.host?.registrableDomain)
@@ -29,7 +30,9 @@ package struct LessonFeatures: Sendable, Equatable {
             last = link.host?.registrableDomain
             add(4, last)
         }
-        groups = features.keys.prefix(5) + [FeatureGroup.header.keys(origins.count) { origins[$0] }]
+        var groups = features.keys
+        groups[FeatureGroup.header.rawValue] = FeatureGroup.header.keys(origins.count) { origins[$0] }
+        self.groups = groups
     }
 
     /// Equal for messages with the same words, author, links and attachments. Digits do not count.

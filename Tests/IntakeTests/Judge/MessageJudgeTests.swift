@@ -5,6 +5,7 @@ import MessageFormat
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
+import Synchronization
 import TestSupport
 import Testing
 
@@ -48,6 +49,26 @@ struct MessageJudgeTests {
         if let answer = guest.send(content.pieces(of: 64 * 1024)) { return answer }
         await guest.workUntilAnswered()
         return guest.lastAnswer
+    }
+
+    @Test("the event loop runs the judge only for a small message", arguments: [-600, 600])
+    func onLoop(excess: Int) async throws {
+        let ranOnLoop = Mutex<Bool?>(nil)
+        let fixture = IntakeFixture {
+            $0.judge = ScriptedJudge { _, judgement in
+                await Task.yield()
+                let hasLoop = withUnsafeCurrentTask { $0?.unownedTaskExecutor != nil }
+                ranOnLoop.withLock { $0 = hasLoop }
+                judgement.tags = [AddedField("X-Judged", "yes")]
+            }
+        }
+        let guest = fixture.guest()
+        guest.runsTasks = true
+        guest.hello()
+        guest.send([Self.message(Examination.onLoopOctetsMost + excess)])
+        await guest.workUntilAnswered()
+        #expect(ranOnLoop.withLock { $0 } == (excess < 0))
+        #expect(fixture.onlyContent?.hasPrefix("X-Judged: yes") == true && fixture.isClean)
     }
 
     @Test(

@@ -29,7 +29,20 @@ final class Guest: AnswerTaker, Lane, @unchecked Sendable {
         session = flow.receiver(for: facts, listener: "door")
     }
 
-    var lane: any Lane { self }
+    /// Whether its lane also runs tasks, as an event loop does.
+    var runsTasks = false
+
+    private final class Loop: Lane, TaskExecutor {
+        let guest: Guest
+        init(_ guest: Guest) { self.guest = guest }
+        func run(_ job: @escaping @Sendable () -> Void) { guest.run(job) }
+        func enqueue(_ job: consuming ExecutorJob) {
+            let job = UnownedJob(job)
+            run { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+        }
+    }
+
+    var lane: any Lane { runsTasks ? Loop(self) : self }
     func run(_ job: @escaping @Sendable () -> Void) { jobs.withLock { $0.append(job) } }
     func answer(_ ticket: Ticket, _ answer: Answer) { answers[ticket] = answer }
     func resumeReading() { resumed += 1 }
