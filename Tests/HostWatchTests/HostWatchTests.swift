@@ -118,6 +118,7 @@ struct HostWatchTests {
         #expect(world.restriction() == .unusual)
         world.send()
         #expect(world.restriction() == .hold)
+        #expect(world.nodes[0].row(of: .account("anna")).lastHour.messages == 1002)
     }
 
     @Test("the slow rate counts recipients")

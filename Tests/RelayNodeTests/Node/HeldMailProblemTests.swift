@@ -11,6 +11,7 @@ struct HeldMailProblemTests {
         #expect(RelayNode.problems(held: [:]).isEmpty)
         let problems = RelayNode.problems(held: [.filter: 2, .milter: 1, .failedMilter: 1])
         #expect(problems.map(\.severity) == [.degraded, .ok, .ok])
+        #expect(RelayNode.problems(held: [.failedMilter: 0]).isEmpty)
         #expect(problems[1].what == "2 messages are held by the filter")
         #expect(problems[0].advice?.contains("release --held-by milter-failure`") == true)
         for (problem, owner) in zip(problems, ["milter-failure", "filter", "milter"]) {
