@@ -13,6 +13,12 @@ _from.free:
 _reply-to.free:
   in: reply-to
   domains: *free
+  when: not _reply-to.group
+
+# Some of these providers also run mailing lists, which set Reply-To to the list.
+_reply-to.group:
+  in: reply-to
+  words: '@groups.'
 
 reply-to.other-free-mailbox:
   summary: Replies go to a different mailbox at a free provider
