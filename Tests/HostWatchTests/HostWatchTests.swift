@@ -321,7 +321,7 @@ struct HostWatchTests {
         try await HostWatchFixture().nodes[0].catchUp(waiting: .seconds(3600))
     }
 
-    @Test("a lost request and a lost answer leave time to ask again before delivery starts")
+    @Test("after two lost requests, a member still has time to ask again before delivery starts")
     func lostRequests() async throws {
         let world = try HostWatchFixture(queues: [MemoryQueue(), MemoryQueue()])
         world.enqueue(on: 1)
