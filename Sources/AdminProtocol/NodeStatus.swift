@@ -13,10 +13,13 @@ package struct NodeStatus: Codable, Hashable, Sendable {
         package var severity: Health
         package var what: String
         package var advice: String?
-        package init(_ severity: Health, _ what: String, advice: String? = nil) {
+        /// True if the warning is about a setting, and all mail flows. `chappe await healthy` does not wait for it.
+        package var isAdvisory: Bool?
+        package init(_ severity: Health, _ what: String, advice: String? = nil, isAdvisory: Bool? = nil) {
             self.severity = severity
             self.what = what
             self.advice = advice
+            self.isAdvisory = isAdvisory
         }
     }
 

@@ -82,7 +82,8 @@ package final class QuarantineService: Sendable {
             .degraded,
             "the quarantine was full in the last hour, and keeps mail for \(reach.shortfall)"
                 + (missesDigest ? "; it deletes mail before a digest lists it" : ""),
-            advice: "in `filter.quarantine`, raise `size` and `messages` or lower `retention`")
+            advice: "in `filter.quarantine`, raise `size` and `messages` or lower `retention`",
+            isAdvisory: true)
         return digestProblems + [full]
     }
 

@@ -44,7 +44,8 @@ extension RelayNode {
                 "the message history is full at \(ledger.octetsMost >> 20) MiB, and reaches back "
                     + reach(of: ledger, now: now).shortfall,
                 advice: "raise `queue.ledger-size` or lower `queue.ledger-age`, and restart the node; "
-                    + "the history takes at most a sixteenth of the file system")
+                    + "the history takes at most a sixteenth of the file system",
+                isAdvisory: true)
         ]
     }
 }

@@ -9,8 +9,8 @@ struct AwaitCommand: NodeCommand {
         commandName: "await", abstract: "Wait until the cluster is healthy, or all nodes run a version.",
         discussion: """
             healthy: this node's status is ok, and every member is up and normal. version=V: every member \
-            runs version V. Members that have left are ignored. If the node does not answer, the command \
-            keeps trying.
+            runs version V. Members that have left are ignored, and so are the warnings about a full history \
+            or quarantine. If the node does not answer, the command keeps trying.
 
             Exits 0 when the condition is met. At the timeout it exits 1, or 3 if the node did not answer \
             the last check.
@@ -96,7 +96,7 @@ struct AwaitCommand: NodeCommand {
                 // After a start, stored members count as alive until the failure detector has tried them.
                 return member.silentSince == nil ? nil : "\(member.name) is not connected"
             }
-            return status.problems.filter { $0.severity > .ok }.map(\.what) + unwell
+            return status.problems.filter { $0.severity > .ok && $0.isAdvisory != true }.map(\.what) + unwell
         case .version(let version):
             guard !members.isEmpty else {
                 return status.version == version ? [] : ["the node runs \(status.version)"]

@@ -166,6 +166,14 @@ struct LeavingTests {
         }
     }
 
+    @Test("await healthy does not wait for a warning about a setting", arguments: [true, nil])
+    func awaitsAdvisory(isAdvisory: Bool?) async throws {
+        let backend = FakeBackend()
+        backend.with { $0.problems = [.init(.degraded, "the history is full", isAdvisory: isAdvisory)] }
+        let run = try await CommandRun.of(["await", "healthy", "--timeout", "0"], backend)
+        #expect(run.outcome == (isAdvisory == true ? .ok : .partial))
+    }
+
     @Test("await healthy does not count a member to which the node has no link")
     func awaitsLink() async throws {
         try await ClusterOfTwo.with { two in
