@@ -13,8 +13,10 @@ package struct RecordForm<Value: Codable>: Sendable {
     package func octets(of value: Value) -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        encoder.nonConformingFloatEncodingStrategy = .convertToString(
+            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
         do { return Array(try encoder.encode(Versioned(version: version, value: value))) } catch {
-            preconditionFailure("texts and finite numbers are JSON")
+            preconditionFailure("texts and numbers always encode")
         }
     }
 
@@ -35,7 +37,10 @@ package struct RecordForm<Value: Codable>: Sendable {
     private static func decoded<Part: Decodable>(
         _ type: Part.Type, from data: Data
     ) throws(RecordError) -> Part {
-        do { return try JSONDecoder().decode(type, from: data) } catch {
+        let decoder = JSONDecoder()
+        decoder.nonConformingFloatDecodingStrategy = .convertFromString(
+            positiveInfinity: "inf", negativeInfinity: "-inf", nan: "nan")
+        do { return try decoder.decode(type, from: data) } catch {
             let path: [any CodingKey] =
                 switch error as? DecodingError {
                 case .keyNotFound(let key, let context)?: context.codingPath + [key]

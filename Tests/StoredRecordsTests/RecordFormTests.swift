@@ -24,6 +24,12 @@ import Testing
         #expect(try JSONDecoder().decode(Counts.self, from: Data(octets)) == Counts(hits: 3))
     }
 
+    @Test("a number that JSON does not have is stored and read again")
+    func infinite() throws {
+        let form = RecordForm<[String: Double]>(version: 1)
+        #expect(try form.value(from: form.octets(of: ["rate": .infinity]))["rate"] == .infinity)
+    }
+
     @Test(
         "a record without a version or with a further field is read",
         arguments: [#"{"hits":3}"#, #"{"hits":3,"more":[],"recordVersion":1}"#])
