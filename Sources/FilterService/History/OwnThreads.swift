@@ -33,7 +33,9 @@ final class OwnThreads: Sendable {
 
     /// - Parameter hostname: is in the Message-ID that the node adds to a message without one.
     func add(_ message: ExaminedMessage, hostname: String, now: Timestamp) {
-        guard message.context.reversePath != .null else { return }
+        // Anybody can get a bounce or an out-of-office reply, and then answer it.
+        let isAutomaticReply = message.isAutomatic && message.view.field("in-reply-to") != nil
+        guard message.context.reversePath != .null, !isAutomaticReply else { return }
         guard additions.withLock({ $0.take(for: "", now: now) }) else {
             if !table.has(Self.gap, within: .seconds(3600), now: now) {
                 table.set([], for: TableRecord.key(for: Self.gap))

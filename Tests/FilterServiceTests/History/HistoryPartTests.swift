@@ -158,6 +158,15 @@ struct HistoryPartTests {
         #expect(await site.send(from: "x@b.example", reply).names == ["history.first-contact"])
     }
 
+    @Test("an answer to our out-of-office reply is not one of our threads")
+    func automaticReply() async throws {
+        let site = try await settledSite()
+        let fields = "Message-ID: <7@example.org>\r\nIn-Reply-To: <1@a>\r\nAuto-Submitted: auto-replied\r\n"
+        await site.send(from: "ann@example.org", to: "x@new.example", fields)
+        let verdict = await site.send(from: "x@new.example", "In-Reply-To: <7@example.org>\r\n")
+        #expect(verdict.names.contains("history.first-contact"))
+    }
+
     @Test("a request that does not count is not combined")
     func silencedRequest() async throws {
         var request = Self.request
