@@ -3,6 +3,7 @@ import Foundation
 import PackageDescription
 
 // Every target, lowest floor first. A target imports only targets of lower floors; `TidyTests` checks that.
+// The subject of a target is the folder that it lies in: `Sources/SUBJECT/NAME`.
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
@@ -17,22 +18,22 @@ let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "
 
 /// Values that every target shares, and the C libraries.
 let ground: [Target] = [
-    .systemLibrary(name: "COpenSSL"),
-    .systemLibrary(name: "CUnbound"),
-    .systemLibrary(name: "CRocksDB"),
-    .systemLibrary(name: "COctets"),
-    .systemLibrary(name: "CZeroMQ"),
-    .systemLibrary(name: "CLibevent"),
-    .systemLibrary(name: "CArchive"),
-    .systemLibrary(name: "CHyperscan"),
-    .systemLibrary(name: "CIconv"),
-    .systemLibrary(name: "CMagic"),
-    .systemLibrary(name: "CPSL"),
-    .systemLibrary(name: "CSeccomp"),
-    .systemLibrary(name: "CZlib"),
-    .systemLibrary(name: "CCurl"),
-    .systemLibrary(name: "CMaxMind"),
-    .systemLibrary(name: "CZstd"),
+    cLibrary("COpenSSL"),
+    cLibrary("CUnbound"),
+    cLibrary("CRocksDB"),
+    cLibrary("COctets"),
+    cLibrary("CZeroMQ"),
+    cLibrary("CLibevent"),
+    cLibrary("CArchive"),
+    cLibrary("CHyperscan"),
+    cLibrary("CIconv"),
+    cLibrary("CMagic"),
+    cLibrary("CPSL"),
+    cLibrary("CSeccomp"),
+    cLibrary("CZlib"),
+    cLibrary("CCurl"),
+    cLibrary("CMaxMind"),
+    cLibrary("CZstd"),
     // Addresses, ids, replies, times
     library(0, "MailValues"),
 ]
@@ -406,25 +407,28 @@ let programs: [Target] = [
 /// Fakes and programs that tests and trials share.
 let support: [Target] = [
     .target(
-        name: "TestSupport", dependencies: ["FilterValues", "Delivery"], path: "Tests/TestSupport",
+        name: "TestSupport", dependencies: ["FilterValues", "Delivery"], path: "Tests/Support/TestSupport",
         swiftSettings: strict),
     .target(
-        name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"], path: "Tests/AdminSupport",
+        name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"],
+        path: "Tests/Support/AdminSupport",
         swiftSettings: strict),
     .target(
-        name: "ConfigurationSupport", dependencies: ["NodeConfiguration"], path: "Tests/ConfigurationSupport",
+        name: "ConfigurationSupport", dependencies: ["NodeConfiguration"],
+        path: "Tests/Support/ConfigurationSupport",
         swiftSettings: strict),
     .executableTarget(
-        name: "StoreCrasher", dependencies: ["QueueStorage"], path: "Tests/StoreCrasher",
+        name: "StoreCrasher", dependencies: ["QueueStorage"], path: "Tests/Queue/StoreCrasher",
         swiftSettings: strict,
         // RocksDB must find this program's `fdatasync` before the system's.
         linkerSettings: [.unsafeFlags(["-Xlinker", "--export-dynamic"])]),
     .executableTarget(
-        name: "LinkTrial", dependencies: ["GossipTransport"], path: "Tests/LinkTrial", swiftSettings: strict),
+        name: "LinkTrial", dependencies: ["GossipTransport"], path: "Tests/Cluster/LinkTrial",
+        swiftSettings: strict),
     .executableTarget(
         name: "LeavingTrial",
         dependencies: ["GossipTransport", "HostSystem", "QueueHandover", "TestSupport"],
-        path: "Tests/LeavingTrial", swiftSettings: strict),
+        path: "Tests/Queue/LeavingTrial", swiftSettings: strict),
 ]
 
 /// A suite can also import what its dependencies depend on.
@@ -552,9 +556,14 @@ nonisolated var strict: [SwiftSetting] {
     ]
 }
 
+func cLibrary(_ name: String) -> Target {
+    .systemLibrary(name: name, path: "Sources/CLibraries/\(name)")
+}
+
 func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -> Target {
-    .target(
-        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name),
+    let path = folder(of: name, in: "Sources")
+    return .target(
+        name: name, dependencies: lower, path: path, exclude: notSwift(in: path, name),
         swiftSettings: strict + optimisation(of: name))
 }
 
@@ -574,18 +583,38 @@ func optimisation(of name: String) -> [SwiftSetting] {
 }
 
 func program(_ name: String, on lower: [Target.Dependency]) -> Target {
-    .executableTarget(
-        name: name, dependencies: lower, exclude: notSwift(in: "Sources", name),
+    let path = folder(of: name, in: "Sources")
+    return .executableTarget(
+        name: name, dependencies: lower, path: path, exclude: notSwift(in: path, name),
         swiftSettings: strict + optimisation(of: name))
 }
 
 func tests(_ name: String, on lower: [Target.Dependency] = []) -> Target {
-    .testTarget(name: name, dependencies: lower, exclude: notSwift(in: "Tests", name), swiftSettings: strict)
+    let path = folder(of: name, in: "Tests")
+    return .testTarget(
+        name: name, dependencies: lower, path: path, exclude: notSwift(in: path, name), swiftSettings: strict)
+}
+
+/// The folder of a target: in one of the subjects of `parent`, or in `parent` itself.
+///
+/// SwiftPM caches the result until this file changes. After a move alone, run `swift package purge-cache`.
+func folder(of name: String, in parent: String) -> String {
+    let root = Context.packageDirectory
+    let subjects = (try? FileManager.default.contentsOfDirectory(atPath: "\(root)/\(parent)/")) ?? []
+    let paths = subjects.map { "\(parent)/\($0)/\(name)" } + ["\(parent)/\(name)"]
+    // A move with git can leave the old folder behind, empty.
+    let found = paths.filter {
+        (try? FileManager.default.contentsOfDirectory(atPath: "\(root)/\($0)"))?.isEmpty == false
+    }
+    guard found.count == 1 else {
+        fatalError("\(name) needs exactly one folder in \(parent); found \(found)")
+    }
+    return found[0]
 }
 
 /// The folders of a target that hold documentation, schemas or test scripts.
-func notSwift(in parent: String, _ name: String) -> [String] {
+func notSwift(in path: String, _ name: String) -> [String] {
     ["\(name).docc", "Proto", "Transcripts"].filter {
-        FileManager.default.fileExists(atPath: "\(Context.packageDirectory)/\(parent)/\(name)/\($0)")
+        FileManager.default.fileExists(atPath: "\(Context.packageDirectory)/\(path)/\($0)")
     }
 }
