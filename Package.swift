@@ -49,7 +49,7 @@ let formats: [Target] = [
     // DNS names and records
     library(1, "DNSRecords", on: ["MailValues"]),
     // Replicated facts and how they merge
-    library(1, "Convergence", on: ["MailValues"]),
+    library(1, "ReplicatedFacts", on: ["MailValues"]),
     // Digests, signatures, SCRAM
     library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
     // Findings and other values of the filter
@@ -79,15 +79,15 @@ let engines: [Target] = [
     // DNS lists and local lists
     library(
         2, "BlockLists",
-        on: ["MailValues", "DNSRecords", "Convergence", "Cryptography", "FilterValues", "AdminProtocol"]),
+        on: ["MailValues", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol"]),
     // Allow and block entries, greylisting
     library(2, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues"]),
     // The clamd and ICAP protocols
     library(2, "VirusProtocols", on: ["MailValues", "FilterValues", "AdminProtocol"]),
     // Spam campaigns
-    library(2, "Filtering", on: ["MailValues", "OctetKernels", "Convergence"]),
+    library(2, "Campaigns", on: ["MailValues", "OctetKernels", "ReplicatedFacts"]),
     // Reputation and blocks of hosts and accounts
-    library(2, "Reputation", on: ["MailValues", "Convergence"]),
+    library(2, "Reputation", on: ["MailValues", "ReplicatedFacts"]),
     // Relay permissions, aliases, routes, SRS and VERP
     library(2, "RoutingPolicy", on: ["MailValues", "SMTPProtocol", "Cryptography"]),
     // DANE, MTA-STS and TLS reports
@@ -100,11 +100,11 @@ let engines: [Target] = [
     // What hosts and accounts of our own usually send, and signs of abuse
     library(2, "HostProfiles", on: ["MailValues", "FilterValues", "AdminProtocol"]),
     // The milter and spamd protocols
-    library(2, "NeighbourProtocols", on: ["MailValues", "MessageFormat", "FilterValues"]),
+    library(2, "MilterAndSpamdProtocols", on: ["MailValues", "MessageFormat", "FilterValues"]),
     // Options and input of `sendmail`
     library(2, "LocalSubmission", on: ["MailValues", "SMTPProtocol", "MessageFormat"]),
     // Admission, failure detection, gossip
-    library(2, "Membership", on: ["MailValues", "Convergence", "Cryptography", protobuf]),
+    library(2, "Membership", on: ["MailValues", "ReplicatedFacts", "Cryptography", protobuf]),
     // Pools of source addresses
     library(2, "SourceAddresses", on: ["MailValues", "SMTPProtocol"]),
     // Limits for providers and tenants, warm-up
@@ -122,14 +122,18 @@ let checks: [Target] = [
     // The shipped classifier, and the one that learns
     library(
         3, "SpamModel",
-        on: ["MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "MessageAnalysis"]),
+        on: [
+            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol",
+            "MessageAnalysis",
+        ]),
     // Messages that look alike
-    library(3, "CampaignDetection", on: ["MailValues", "Convergence", "Cryptography", "MessageAnalysis"]),
+    library(
+        3, "CampaignDetection", on: ["MailValues", "ReplicatedFacts", "Cryptography", "MessageAnalysis"]),
     // Evidence that a host relays for strangers
     library(
         3, "OpenRelays",
         on: [
-            "MailValues", "DNSRecords", "Convergence", "FilterValues", "AdminProtocol", "MessageAnalysis",
+            "MailValues", "DNSRecords", "ReplicatedFacts", "FilterValues", "AdminProtocol", "MessageAnalysis",
             "BlockLists", "Reputation",
         ]),
     // Scores, thresholds, actions
@@ -143,8 +147,8 @@ let flows: [Target] = [
         3, "Intake",
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
-            "Telemetry", "MailAuthentication", "Filtering", "Reputation", "RoutingPolicy", "QueueEngine",
-            "NeighbourProtocols", "Charsets", "PublicSuffixes",
+            "Telemetry", "MailAuthentication", "Campaigns", "Reputation", "RoutingPolicy", "QueueEngine",
+            "MilterAndSpamdProtocols", "Charsets", "PublicSuffixes",
         ]),
     // From the queue to the next hop
     library(
@@ -158,7 +162,7 @@ let flows: [Target] = [
     library(
         3, "SourceWatch",
         on: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "Convergence", "Cryptography", "FilterValues",
+            "MailValues", "SMTPProtocol", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues",
             "Telemetry",
             "AdminProtocol", "BlockLists", "SourceAddresses",
         ]),
@@ -212,7 +216,7 @@ let inputOutput: [Target] = [
             "SmallFiles", "ChildProcesses", "MessageAnalysis",
         ]),
     // HTTPS requests
-    library(5, "WebTransport", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
+    library(5, "HTTPClient", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
     // The cache of MTA-STS policies, and the daily TLS reports
     library(
         5, "TLSPolicies",
@@ -245,7 +249,7 @@ let services: [Target] = [
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
-            "Injection", "HostProfiles", "NeighbourProtocols",
+            "Injection", "HostProfiles", "MilterAndSpamdProtocols",
             yams,
         ]),
     // Moving a queue between running nodes
@@ -253,14 +257,15 @@ let services: [Target] = [
         6, "QueueHandover",
         on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
     // Whole clusters on a virtual clock
-    library(6, "ClusterSimulation", on: ["MailValues", "Convergence", "Cryptography", "Membership", heap]),
+    library(
+        6, "ClusterSimulation", on: ["MailValues", "ReplicatedFacts", "Cryptography", "Membership", heap]),
     // Shared limits on a virtual clock
     library(6, "LimitSimulation", on: ["MailValues", "Pacing"]),
     // Shared tables, and calls between members
     library(
         6, "ClusterSharing",
         on: [
-            "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
+            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
             "QueueEngine",
         ]),
     // The suppression list of all members, and the reader of reports
@@ -279,7 +284,7 @@ let services: [Target] = [
         on: [
             "COpenSSL", "MailValues", "FilterValues", "AdminProtocol", "TransportSecurity", "Pacing",
             "Threads",
-            "SmallFiles", "ChildProcesses", "WebTransport",
+            "SmallFiles", "ChildProcesses", "HTTPClient",
         ]),
     // The running filter
     library(
@@ -289,8 +294,8 @@ let services: [Target] = [
             "AdminProtocol", "MailAuthentication", "MessageAnalysis", "BlockLists", "SenderPolicy",
             "VirusProtocols", "Reputation", "RoutingPolicy", "QueueEngine", "ContentRules", "SpamModel",
             "OpenRelays", "FilterPolicy", "Intake", "SmallFiles", "FileInspection", "VirusScanning",
-            "HostSystem", "NodeConfiguration", "ClusterSharing", "CampaignDetection", "Filtering",
-            "Convergence",
+            "HostSystem", "NodeConfiguration", "ClusterSharing", "CampaignDetection", "Campaigns",
+            "ReplicatedFacts",
             "Cryptography", "TransportSecurity", "StoredRecords",
         ]),
     // Quarantined mail and its digests
@@ -318,18 +323,18 @@ let services: [Target] = [
         ]),
     // Limits that several nodes share: fixed shares, or etcd
     library(
-        7, "Coordination",
+        7, "SharedLimits",
         on: [
             "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
-            "Delivery", "Threads", "SmallFiles", "WebTransport", "ClusterSharing", "EtcdService",
+            "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
         ]),
     // The running cluster member
     library(
         7, "ClusterNode",
         on: [
-            "MailValues", "Convergence", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
-            "Filtering", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
+            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
+            "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
             "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing",
         ]),
@@ -350,11 +355,11 @@ let filterUsers: [Target] = [
         ]),
     // Milters and rspamd as clients, and the filter as their server
     library(
-        8, "Neighbours",
+        8, "MilterAndRspamd",
         on: [
             "CZlib", "CZstd", "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues",
             "HTTPMessages",
-            "Telemetry", "AdminProtocol", "MessageAnalysis", "NeighbourProtocols", "SpamModel",
+            "Telemetry", "AdminProtocol", "MessageAnalysis", "MilterAndSpamdProtocols", "SpamModel",
             "FilterPolicy", "Intake", "SMTPTransport",
             "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", nioCore, nioPosix,
         ]),
@@ -366,14 +371,14 @@ let node: [Target] = [
     library(
         9, "RelayNode",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Convergence", "Cryptography",
-            "FilterValues", "Telemetry", "AdminProtocol", "Filtering", "Reputation", "RoutingPolicy",
+            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts", "Cryptography",
+            "FilterValues", "Telemetry", "AdminProtocol", "Campaigns", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
-            "HandoverProtocol", "Coordination", "EtcdService",
+            "HandoverProtocol", "SharedLimits", "EtcdService",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
-            "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "WebTransport", "TLSPolicies",
-            "BounceService", "InjectService", "HostWatch", "Neighbours", "ClusterViews", "WebConsole",
+            "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "HTTPClient", "TLSPolicies",
+            "BounceService", "InjectService", "HostWatch", "MilterAndRspamd", "ClusterViews", "WebConsole",
             "LocalMail",
             nioCore,
         ])
@@ -384,8 +389,8 @@ let programs: [Target] = [
     program(
         "chappe",
         on: [
-            "MailValues", "Convergence", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
-            "SenderPolicy", "VirusProtocols", "Filtering", "Reputation", "RoutingPolicy", "Membership",
+            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
+            "SenderPolicy", "VirusProtocols", "Campaigns", "Reputation", "RoutingPolicy", "Membership",
             "MailAuthentication", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine",
             "SpamModel", "ConfigurationImport",
             "OpenRelays", "FilterPolicy",
@@ -399,7 +404,7 @@ let programs: [Target] = [
     program(
         "benchmarks",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "Telemetry", "Filtering",
+            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "Telemetry", "Campaigns",
             "Reputation", "RoutingPolicy", "QueueEngine", "Intake", "QueueStorage", arguments,
         ]),
 ]
@@ -438,7 +443,7 @@ let suites: [Target] = [
     tests("SMTPProtocolTests", on: ["SMTPProtocol"]),
     tests("MessageFormatTests", on: ["MessageFormat"]),
     tests("DNSRecordsTests", on: ["DNSRecords"]),
-    tests("ConvergenceTests", on: ["Convergence"]),
+    tests("ReplicatedFactsTests", on: ["ReplicatedFacts"]),
     tests("CryptographyTests", on: ["Cryptography"]),
     tests("FilterValuesTests", on: ["FilterValues"]),
     tests("PatternMatchingTests", on: ["PatternMatching"]),
@@ -452,14 +457,14 @@ let suites: [Target] = [
     tests("BlockListsTests", on: ["BlockLists", "TestSupport"]),
     tests("SenderPolicyTests", on: ["SenderPolicy", "TestSupport"]),
     tests("VirusProtocolsTests", on: ["VirusProtocols"]),
-    tests("FilteringTests", on: ["Filtering"]),
+    tests("CampaignsTests", on: ["Campaigns"]),
     tests("ReputationTests", on: ["Reputation"]),
     tests("RoutingPolicyTests", on: ["RoutingPolicy"]),
     tests("TransportSecurityTests", on: ["TransportSecurity", "TestSupport"]),
     tests("BouncesTests", on: ["Bounces", "ConfigurationSupport"]),
     tests("InjectionTests", on: ["Injection"]),
     tests("HostProfilesTests", on: ["HostProfiles"]),
-    tests("NeighbourProtocolsTests", on: ["NeighbourProtocols"]),
+    tests("MilterAndSpamdProtocolsTests", on: ["MilterAndSpamdProtocols"]),
     tests("LocalSubmissionTests", on: ["LocalSubmission"]),
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
@@ -486,7 +491,7 @@ let suites: [Target] = [
     tests("GossipTransportTests", on: ["GossipTransport"]),
     tests("FileInspectionTests", on: ["FileInspection"]),
     tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),
-    tests("WebTransportTests", on: ["WebTransport", "TestSupport"]),
+    tests("HTTPClientTests", on: ["HTTPClient", "TestSupport"]),
     tests("TLSPoliciesTests", on: ["TLSPolicies", "TestSupport"]),
     tests("LocalMailTests", on: ["LocalMail", "TestSupport"]),
     tests("EventRecordingTests", on: ["EventRecording"]),
@@ -505,10 +510,10 @@ let suites: [Target] = [
     tests("QuarantineTests", on: ["Quarantine", "TestSupport"]),
     tests("ClusterViewsTests", on: ["ClusterViews", "TestSupport"]),
     tests("WebConsoleTests", on: ["WebConsole", "TestSupport"]),
-    tests("CoordinationTests", on: ["Coordination"]),
+    tests("SharedLimitsTests", on: ["SharedLimits"]),
     tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
     tests("HostWatchTests", on: ["HostWatch", "TestSupport", "ConfigurationSupport"]),
-    tests("NeighboursTests", on: ["Neighbours", "TestSupport", "ConfigurationSupport"]),
+    tests("MilterAndRspamdTests", on: ["MilterAndRspamd", "TestSupport", "ConfigurationSupport"]),
     tests("RelayNodeTests", on: ["RelayNode", "TestSupport", "ConfigurationSupport"]),
     tests("ChappeTests", on: ["Membership", "NodeConfiguration", "chappe", "AdminSupport", arguments]),
     tests("EndToEndTests", on: ["chapped", "chappe", "sendmail"]),
@@ -571,13 +576,13 @@ func library(_ floor: Int, _ name: String, on lower: [Target.Dependency] = []) -
 /// Assertions stay on. Targets that handle no mail are optimised for size, which compiles faster.
 func optimisation(of name: String) -> [SwiftSetting] {
     let small = [
-        "NodeConfiguration", "ConfigurationImport", "Coordination", "RelayNode", "AdminProtocol",
-        "AdminServer", "chappe", "EtcdService", "Neighbours", "WebConsole",
+        "NodeConfiguration", "ConfigurationImport", "SharedLimits", "RelayNode", "AdminProtocol",
+        "AdminServer", "chappe", "EtcdService", "MilterAndRspamd", "WebConsole",
     ]
     if small.contains(name) {
         return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
     }
-    let busy = ["MailValues", "Convergence", "Membership", "ClusterSimulation", "StoreFiles"]
+    let busy = ["MailValues", "ReplicatedFacts", "Membership", "ClusterSimulation", "StoreFiles"]
     guard busy.contains(name) else { return [] }
     return [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 }

@@ -1,5 +1,5 @@
-package import Convergence
 import MailValues
+package import ReplicatedFacts
 
 /// Detects that the wall clock was set back, so that expired orders may be valid again.
 ///

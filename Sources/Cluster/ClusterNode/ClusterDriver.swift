@@ -1,9 +1,9 @@
-package import Convergence
 package import Cryptography
 package import GossipTransport
 import HostSystem
 package import MailValues
 package import Membership
+package import ReplicatedFacts
 
 /// Runs `ClusterMachine` with real links, a real clock and the store.
 ///

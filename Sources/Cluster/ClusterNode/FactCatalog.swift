@@ -1,8 +1,8 @@
+import Campaigns
 import ClusterSharing
-import Convergence
 import FilterValues
-import Filtering
 import Membership
+import ReplicatedFacts
 import Reputation
 
 /// The kinds of facts that a node sends and receives, one line for each.

@@ -1,6 +1,6 @@
-import Convergence
 package import FilterValues
 import MailValues
+import ReplicatedFacts
 import Synchronization
 
 /// Sends small records to all other living members, at most once. A slow member does not delay the others.

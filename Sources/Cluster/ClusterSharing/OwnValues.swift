@@ -1,5 +1,5 @@
-import Convergence
 import MailValues
+import ReplicatedFacts
 
 /// This node's values in one table, and which of them still have to be sent and stored.
 struct OwnValues {

@@ -1,5 +1,5 @@
-package import Convergence
 package import FilterValues
+package import ReplicatedFacts
 
 /// Each table is its own kind of fact, so a full table drops only its own values.
 extension SharedTable {

@@ -1,7 +1,7 @@
-package import Convergence
 import FilterValues
 package import MailValues
 package import QueueEngine
+package import ReplicatedFacts
 import Synchronization
 
 /// The values of all members. Each node stores only its own, and publishes them again after a restart.

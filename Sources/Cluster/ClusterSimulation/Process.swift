@@ -1,6 +1,6 @@
-import Convergence
 import MailValues
 import Membership
+import ReplicatedFacts
 
 /// One process of a node in the simulation, with what it has on disk.
 ///

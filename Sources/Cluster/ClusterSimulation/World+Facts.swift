@@ -1,6 +1,6 @@
-import Convergence
 import MailValues
 import Membership
+import ReplicatedFacts
 
 /// What the nodes of a simulation say to each other: a number, under a number.
 struct Rumour: Fact {

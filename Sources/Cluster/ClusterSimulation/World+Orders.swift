@@ -1,7 +1,7 @@
-import Convergence
 import Cryptography
 import MailValues
 import Membership
+import ReplicatedFacts
 
 extension World {
     /// The operator orders something new, at one node.

@@ -1,7 +1,7 @@
-import Convergence
 import Cryptography
 import MailValues
 package import Membership
+import ReplicatedFacts
 
 /// A cluster on virtual time: the machines of `chapped`, links, clocks and disks that fail, and promises that
 /// are watched all the time.

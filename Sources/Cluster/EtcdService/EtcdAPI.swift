@@ -1,7 +1,7 @@
 import FoundationEssentials
+import HTTPClient
 import MailValues
 import TransportSecurity
-import WebTransport
 
 /// The calls of etcd's JSON gateway that list and change its members. It blocks, and belongs to one thread.
 struct EtcdAPI {

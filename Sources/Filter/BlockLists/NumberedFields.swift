@@ -1,5 +1,5 @@
-import Convergence
 package import MailValues
+import ReplicatedFacts
 
 /// The fields of a value that a member wrote with `FieldWriter`. A missing field reads as zero or empty.
 package struct NumberedFields {

@@ -1,5 +1,5 @@
-import Convergence
 package import MailValues
+import ReplicatedFacts
 
 /// One message, as the members count it.
 package struct Sighting: Sendable, Equatable {

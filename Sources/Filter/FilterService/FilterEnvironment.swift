@@ -1,7 +1,7 @@
+package import Campaigns
 package import ClusterSharing
 package import DNSRecords
 package import FilterValues
-package import Filtering
 package import MailValues
 package import QueueEngine
 package import Reputation

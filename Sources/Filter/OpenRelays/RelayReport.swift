@@ -1,8 +1,8 @@
 package import AdminProtocol
 import BlockLists
-import Convergence
 import FilterValues
 package import MailValues
+import ReplicatedFacts
 
 /// The evidence for which one node blocked a host.
 package struct RelayReport: Sendable, Equatable, Codable {

@@ -1,4 +1,4 @@
-internal import Convergence
+internal import ReplicatedFacts
 
 /// The reputation score of a subject, with its confidence.
 package struct Rating: Sendable, Equatable {

@@ -1,5 +1,5 @@
-package import Convergence
 internal import MailValues
+package import ReplicatedFacts
 
 /// What one node counted about a subject, as it stood when it was said; it decays from then.
 package struct ReputationFact: Fact {

@@ -1,6 +1,6 @@
 import Bounces
 import MailValues
-import NeighbourProtocols
+import MilterAndSpamdProtocols
 import Pacing
 import RoutingPolicy
 

@@ -1,6 +1,6 @@
 import Bounces
 package import MailValues
-package import NeighbourProtocols
+package import MilterAndSpamdProtocols
 package import Pacing
 package import RoutingPolicy
 

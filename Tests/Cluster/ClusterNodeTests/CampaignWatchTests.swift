@@ -1,7 +1,7 @@
 import AdminProtocol
+import Campaigns
 import Delivery
 import FilterValues
-import Filtering
 import Intake
 import MailValues
 import QueueEngine

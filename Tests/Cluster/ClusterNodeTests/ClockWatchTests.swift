@@ -1,7 +1,7 @@
-import Convergence
 import Intake
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 import Testing
 

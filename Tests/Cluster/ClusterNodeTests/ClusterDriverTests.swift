@@ -1,8 +1,8 @@
-import Convergence
 import Cryptography
 import GossipTransport
 import MailValues
 import Membership
+import ReplicatedFacts
 import Synchronization
 import Testing
 

@@ -1,9 +1,9 @@
 import AdminProtocol
-import Convergence
-import Filtering
+import Campaigns
 import HandoverProtocol
 import MailValues
 import Membership
+import ReplicatedFacts
 import Testing
 
 @testable import ClusterNode

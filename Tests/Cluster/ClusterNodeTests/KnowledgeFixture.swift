@@ -1,8 +1,8 @@
-import Convergence
+import Campaigns
 import Cryptography
-import Filtering
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 import Synchronization
 

@@ -1,4 +1,4 @@
-import Filtering
+import Campaigns
 import Intake
 import MailValues
 import Membership

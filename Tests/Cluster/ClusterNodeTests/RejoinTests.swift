@@ -1,7 +1,7 @@
-import Convergence
-import Filtering
+import Campaigns
 import Intake
 import MailValues
+import ReplicatedFacts
 import Reputation
 import Testing
 

@@ -1,8 +1,8 @@
-import Convergence
-import Filtering
+import Campaigns
 import Intake
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 import Testing
 

@@ -1,8 +1,8 @@
-import Convergence
 import Cryptography
 import FilterValues
 import MailValues
 import Membership
+import ReplicatedFacts
 import TestSupport
 import Testing
 

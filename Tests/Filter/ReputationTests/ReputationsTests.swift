@@ -1,5 +1,5 @@
-import Convergence
 import MailValues
+import ReplicatedFacts
 import Reputation
 import Testing
 

@@ -1,6 +1,6 @@
 import FilterValues
 import MailValues
-import NeighbourProtocols
+import MilterAndSpamdProtocols
 
 /// The input is read as a spamd request, as a mail server's milter commands, and as a milter's replies.
 ///

@@ -1,7 +1,7 @@
-import Convergence
-import Filtering
+import Campaigns
 import MailValues
 import Membership
+import ReplicatedFacts
 
 /// Decides what the operator's orders require of this node. `OrderBook` has verified them before.
 struct OrderEffects: Sendable {

@@ -1,11 +1,11 @@
+import Campaigns
 import ClusterSharing
-import Convergence
 import Delivery
 import FilterValues
-import Filtering
 import HostSystem
 package import MailValues
 package import QueueEngine
+import ReplicatedFacts
 import Synchronization
 
 /// The last `chappe campaign drop` of each campaign. All members store it, so one that was down deletes its mail later.

@@ -1,10 +1,10 @@
 package import AdminProtocol
+import Campaigns
 import ClusterSharing
-import Convergence
 import Delivery
 import FilterValues
-import Filtering
 import MailValues
+import ReplicatedFacts
 
 extension CampaignWatch {
     private static let dropCall = "campaigns/drop"

@@ -1,12 +1,12 @@
-import Convergence
+import Campaigns
 package import Delivery
 package import FilterValues
-import Filtering
 import HostSystem
 package import Intake
 import MailValues
 import Membership
 package import QueueEngine
+import ReplicatedFacts
 import Synchronization
 package import Telemetry
 

@@ -1,6 +1,6 @@
-import Convergence
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 
 /// The nodes' statements and the operator's orders about blocked hosts and accounts.

@@ -1,7 +1,7 @@
-import Convergence
-import Filtering
+import Campaigns
 import MailValues
 import Membership
+import ReplicatedFacts
 
 /// The nodes' reports of campaigns, and the operator's orders and revocations.
 struct KnownCampaigns: Sendable {

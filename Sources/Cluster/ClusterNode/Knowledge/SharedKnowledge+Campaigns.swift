@@ -1,8 +1,8 @@
-import Convergence
-import Filtering
+import Campaigns
 import Intake
 package import MailValues
 import Membership
+import ReplicatedFacts
 import Synchronization
 
 extension SharedKnowledge {

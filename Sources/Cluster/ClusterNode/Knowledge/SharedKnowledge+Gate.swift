@@ -1,8 +1,8 @@
-import Convergence
-import Filtering
+import Campaigns
 package import Intake
 package import MailValues
 import Membership
+import ReplicatedFacts
 package import Reputation
 import Synchronization
 

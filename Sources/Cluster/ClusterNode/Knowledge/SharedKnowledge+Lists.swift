@@ -1,7 +1,7 @@
-import Convergence
-package import Filtering
+package import Campaigns
 package import MailValues
 package import Membership
+import ReplicatedFacts
 package import Reputation
 import Synchronization
 

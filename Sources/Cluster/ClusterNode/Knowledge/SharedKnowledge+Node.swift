@@ -1,6 +1,6 @@
-package import Convergence
 import HostSystem
 package import MailValues
+package import ReplicatedFacts
 
 extension SharedKnowledge {
     /// The id of a node in no cluster: all zeros.

@@ -1,6 +1,6 @@
-import Convergence
 package import MailValues
 import Membership
+import ReplicatedFacts
 package import Reputation
 import Synchronization
 

@@ -1,7 +1,7 @@
-package import Convergence
-import Filtering
+import Campaigns
 import MailValues
 package import Membership
+package import ReplicatedFacts
 import Reputation
 import Synchronization
 

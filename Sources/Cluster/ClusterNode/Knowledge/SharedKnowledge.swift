@@ -1,7 +1,7 @@
-package import Convergence
-package import Filtering
+package import Campaigns
 package import MailValues
 import Membership
+package import ReplicatedFacts
 package import Reputation
 import Synchronization
 

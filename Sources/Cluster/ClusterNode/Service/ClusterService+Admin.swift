@@ -1,12 +1,12 @@
 package import AdminProtocol
 import ClusterSharing
-import Convergence
 import Cryptography
 import GossipTransport
 import HostSystem
 import MailValues
 import Membership
 import NodeConfiguration
+import ReplicatedFacts
 
 /// The cluster commands of the admin API.
 extension ClusterService {

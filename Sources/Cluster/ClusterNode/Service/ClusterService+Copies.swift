@@ -1,8 +1,8 @@
 import AdminProtocol
-import Convergence
 import GossipTransport
 import MailValues
 import Membership
+import ReplicatedFacts
 
 extension ClusterService {
     func handle(copies event: CopyWatch.Event) {

@@ -1,10 +1,10 @@
 import ClusterSharing
-import Convergence
 import GossipTransport
 import HandoverProtocol
 import HostSystem
 package import MailValues
 package import Membership
+import ReplicatedFacts
 import Reputation
 
 extension ClusterService {

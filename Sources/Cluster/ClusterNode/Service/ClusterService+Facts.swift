@@ -1,6 +1,5 @@
 import AdminProtocol
 import ClusterSharing
-import Convergence
 import GossipTransport
 import HandoverProtocol
 import HostSystem
@@ -8,6 +7,7 @@ import MailValues
 import Membership
 import NodeConfiguration
 import QueueEngine
+import ReplicatedFacts
 
 extension ClusterService {
     /// Applies changed facts. The service handles admissions, addresses and orders, and `SharedKnowledge` the

@@ -1,7 +1,7 @@
 import AdminProtocol
-import Convergence
 import MailValues
 import Membership
+import ReplicatedFacts
 
 /// The time in which this node asks the members what they last saw of it.
 extension ClusterService {

@@ -1,5 +1,4 @@
 package import ClusterSharing
-import Convergence
 import Cryptography
 import GossipTransport
 import HandoverProtocol
@@ -7,6 +6,7 @@ package import HostSystem
 package import MailValues
 package import Membership
 import QueueEngine
+import ReplicatedFacts
 import Telemetry
 
 /// Manages this node's membership in at most one cluster.

@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// An admission as a fact. It carries its own signatures, so any member may publish it.
 ///

@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// What the cluster protocol asks of a node, or reports to it.
 ///

@@ -1,6 +1,6 @@
-package import Convergence
 package import Cryptography
 package import MailValues
+package import ReplicatedFacts
 
 /// One node's cluster protocol: the start, failure detection, gossip, and the check of each frame's sender.
 ///

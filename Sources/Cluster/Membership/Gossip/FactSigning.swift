@@ -1,6 +1,6 @@
-internal import Convergence
 internal import Cryptography
 internal import MailValues
+internal import ReplicatedFacts
 
 /// The octets that an origin signs, and the closing of batches with them.
 enum FactSigning {

@@ -1,6 +1,6 @@
-internal import Convergence
 internal import Cryptography
 internal import MailValues
+internal import ReplicatedFacts
 
 /// Why a statement was not believed. Nothing is learnt from it, but that its bearer is broken or lies.
 package enum FactRefusal: String, Sendable, Hashable, CaseIterable {

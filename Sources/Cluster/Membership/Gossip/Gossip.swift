@@ -1,6 +1,6 @@
-package import Convergence
 package import Cryptography
 package import MailValues
+package import ReplicatedFacts
 
 /// Spreads facts: signs and pushes this node's, verifies and applies those of others, and repairs gaps in
 /// rounds.

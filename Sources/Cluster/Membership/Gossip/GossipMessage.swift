@@ -1,4 +1,4 @@
-package import Convergence
+package import ReplicatedFacts
 
 /// What nodes say to each other about facts.
 package enum GossipMessage: Sendable, Hashable {

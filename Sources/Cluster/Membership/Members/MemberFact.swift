@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// A member's address and link key, and which keys of other members it has stored.
 package struct MemberFact: Fact {

@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// A member's own report of its queue, disk and configuration.
 package struct MemberLoad: Fact {

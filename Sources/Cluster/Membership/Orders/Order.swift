@@ -1,6 +1,6 @@
-internal import Convergence
 package import Cryptography
 package import MailValues
+internal import ReplicatedFacts
 
 /// What an operator orders about. The number travels, and belongs to the kind for ever; which payload it has
 /// and what it does is for the engine that it concerns.

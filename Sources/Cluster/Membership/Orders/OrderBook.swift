@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// The operator's orders as this node obeys them.
 ///

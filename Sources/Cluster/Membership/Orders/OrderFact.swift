@@ -1,5 +1,5 @@
-package import Convergence
 internal import MailValues
+package import ReplicatedFacts
 
 /// An order on its way: any node may say it, for it is signed by the operator.
 package struct OrderFact: Fact {

@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// Finds out which statements others hold and we do not, or the other way round, and evens it out.
 ///

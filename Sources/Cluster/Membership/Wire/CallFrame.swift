@@ -1,4 +1,4 @@
-import Convergence
+import ReplicatedFacts
 
 /// A request to another member, or its result, on the bulk channel.
 package struct CallFrame: Sendable, Equatable {

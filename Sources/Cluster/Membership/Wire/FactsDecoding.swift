@@ -1,5 +1,5 @@
-import Convergence
 import MailValues
+import ReplicatedFacts
 import SwiftProtobuf
 
 /// What one message about facts may hold; what one of our version writes is well below.

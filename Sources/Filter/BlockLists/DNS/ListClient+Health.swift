@@ -1,7 +1,7 @@
 import AdminProtocol
-import Convergence
 import FilterValues
 import MailValues
+import ReplicatedFacts
 import Synchronization
 
 extension ListClient {

@@ -1,6 +1,6 @@
-import Convergence
 import FilterValues
 import MailValues
+import ReplicatedFacts
 
 /// The queries that the cluster has sent to one list since 00:00 UTC.
 struct QueryCount {

@@ -1,6 +1,6 @@
-import Convergence
 import FilterValues
 import MailValues
+import ReplicatedFacts
 
 /// The result of one health test of a list.
 struct TestResult {

@@ -1,8 +1,8 @@
 import AdminProtocol
-import Convergence
 import Cryptography
 package import FilterValues
 package import MailValues
+import ReplicatedFacts
 import Synchronization
 
 /// This node's content of a local list: its own file, or the copy of a newer one on another member.

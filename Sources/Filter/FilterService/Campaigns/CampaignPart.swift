@@ -1,8 +1,8 @@
 import CampaignDetection
+import Campaigns
 import ClusterSharing
 import FilterPolicy
 import FilterValues
-import Filtering
 package import MailValues
 import MessageAnalysis
 import NodeConfiguration

@@ -1,8 +1,8 @@
-import Convergence
-import Filtering
+import Campaigns
 import HostSystem
 import MailValues
 import QueueEngine
+import ReplicatedFacts
 import Synchronization
 
 /// Keeps this node's reports of campaigns in its store, and repeats them after a start.

@@ -1,5 +1,5 @@
-internal import Convergence
 package import MailValues
+internal import ReplicatedFacts
 
 /// What the operator has ordered about a subject, if anything.
 package enum Ordered: Sendable, Hashable, CaseIterable {

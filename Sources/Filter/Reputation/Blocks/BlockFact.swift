@@ -1,5 +1,5 @@
-package import Convergence
 package import MailValues
+package import ReplicatedFacts
 
 /// Whom a block is about.
 package enum BlockSubject: Hashable, Sendable {

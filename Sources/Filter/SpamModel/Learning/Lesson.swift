@@ -1,5 +1,5 @@
-import Convergence
 import MailValues
+import ReplicatedFacts
 
 /// A message that somebody has called spam or good mail. It keeps the start of the subject, and hashes of the words.
 package struct Lesson: Sendable, Equatable {

@@ -2,7 +2,7 @@ import DNSRecords
 import FilterValues
 import MailAuthentication
 import MailValues
-import NeighbourProtocols
+import MilterAndSpamdProtocols
 import QueueEngine
 import RoutingPolicy
 import SMTPProtocol

@@ -1,5 +1,5 @@
+import Campaigns
 import Cryptography
-import Filtering
 import MailValues
 import MessageFormat
 

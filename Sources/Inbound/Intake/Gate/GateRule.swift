@@ -1,4 +1,4 @@
-import Filtering
+import Campaigns
 package import Reputation
 
 /// How far one listener follows what is known of clients and accounts.

@@ -1,4 +1,4 @@
-package import Filtering
+package import Campaigns
 package import MailValues
 package import Reputation
 

@@ -1,4 +1,4 @@
-import Filtering
+import Campaigns
 import MailValues
 import QueueEngine
 import SMTPProtocol

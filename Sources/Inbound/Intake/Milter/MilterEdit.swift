@@ -1,7 +1,7 @@
 import Cryptography
 import FilterValues
 import MailValues
-import NeighbourProtocols
+import MilterAndSpamdProtocols
 import QueueEngine
 import SMTPProtocol
 import Telemetry

@@ -1,6 +1,6 @@
 package import FilterValues
 package import MailValues
-package import NeighbourProtocols
+package import MilterAndSpamdProtocols
 package import SMTPProtocol
 
 /// The milters of a node, as intake uses them.

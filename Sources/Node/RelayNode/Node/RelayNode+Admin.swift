@@ -2,7 +2,6 @@ package import AdminProtocol
 import AdminServer
 import BounceService
 import ClusterNode
-import Coordination
 import Cryptography
 import DNSResolution
 import Delivery
@@ -13,7 +12,7 @@ import Glibc
 import HostSystem
 import Intake
 import MailValues
-import Neighbours
+import MilterAndRspamd
 import NodeConfiguration
 import Quarantine
 import QueueEngine
@@ -21,6 +20,7 @@ import QueueStorage
 import RoutingPolicy
 import SMTPProtocol
 import SMTPTransport
+import SharedLimits
 import SourceWatch
 import Synchronization
 import TLSPolicies

@@ -1,12 +1,10 @@
 package import AdminProtocol
+import Campaigns
 import ClusterNode
-import Convergence
-import Coordination
 import Cryptography
 import DNSResolution
 import Delivery
 import EtcdService
-import Filtering
 import HandoverProtocol
 import HostSystem
 import MailValues
@@ -14,8 +12,10 @@ import Membership
 import NodeConfiguration
 import QueueEngine
 import QueueHandover
+import ReplicatedFacts
 import Reputation
 import RoutingPolicy
+import SharedLimits
 import Synchronization
 
 extension RelayNode: ClusterBackend {

@@ -4,7 +4,7 @@ import FilterService
 import FilterValues
 import HostSystem
 import MailValues
-import Neighbours
+import MilterAndRspamd
 import NodeConfiguration
 import Quarantine
 import QueueEngine

@@ -1,7 +1,7 @@
 package import AdminProtocol
+import Campaigns
 import ClusterNode
 import Delivery
-import Filtering
 import MailValues
 import QueueEngine
 import Reputation

@@ -1,7 +1,6 @@
 package import AdminProtocol
 import ClusterNode
 import ClusterSharing
-import Coordination
 import Delivery
 import EtcdService
 import FilterValues
@@ -16,6 +15,7 @@ import QueueEngine
 import QueueHandover
 import QueueStorage
 import SMTPTransport
+import SharedLimits
 import Synchronization
 import Telemetry
 

@@ -1,10 +1,10 @@
 package import AdminProtocol
+import Campaigns
 import ClusterNode
 import ClusterSharing
 import Cryptography
 import Delivery
 import FilterValues
-import Filtering
 import HostSystem
 import MailValues
 package import Membership

@@ -7,7 +7,7 @@ import Glibc
 import HostSystem
 import Intake
 import MailValues
-import Neighbours
+import MilterAndRspamd
 import NodeConfiguration
 import Quarantine
 import RoutingPolicy

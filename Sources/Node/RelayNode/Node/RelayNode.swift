@@ -2,7 +2,6 @@ import BounceService
 import ClusterNode
 import ClusterSharing
 import ClusterViews
-import Coordination
 import Cryptography
 import DNSRecords
 import DNSResolution
@@ -12,14 +11,15 @@ import EventRecording
 import FilterService
 import FilterValues
 import Glibc
+import HTTPClient
 package import HostSystem
 import HostWatch
 import InjectService
 import Intake
 import LocalMail
 import MailValues
+import MilterAndRspamd
 import NIOCore
-import Neighbours
 import NodeConfiguration
 import Quarantine
 import QueueEngine
@@ -27,11 +27,11 @@ import QueueHandover
 import QueueStorage
 import SMTPProtocol
 import SMTPTransport
+import SharedLimits
 import SourceWatch
 import Synchronization
 import TLSPolicies
 import Telemetry
-import WebTransport
 
 /// The node: the one place where all parts meet.
 ///

@@ -1,7 +1,7 @@
 import BlockLists
-import Convergence
 import Cryptography
 import MailValues
+import ReplicatedFacts
 
 /// The newest listing of one subject in one list, as the members share it.
 ///

@@ -1,7 +1,7 @@
 import BlockLists
-import Convergence
 import Cryptography
 import MailValues
+import ReplicatedFacts
 import SourceAddresses
 
 /// What one member reports about one source address, in `SharedTable.sourceUse`.

@@ -1,11 +1,11 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
-import Convergence
+import Campaigns
 import FilterService
-import Filtering
 import MailValues
 import Membership
+import ReplicatedFacts
 import RoutingPolicy
 
 /// `chappe campaign add FINGERPRINT`, or `--file MESSAGE`

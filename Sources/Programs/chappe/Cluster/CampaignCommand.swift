@@ -1,7 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
-import Filtering
+import Campaigns
 import MailValues
 
 /// `chappe campaign …`

@@ -1,11 +1,11 @@
 import AdminClient
 import AdminProtocol
+import Campaigns
 import ClusterSharing
-import Convergence
 import FilterValues
-import Filtering
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 
 /// Sends orders about hosts, campaigns and entries: signed for a cluster, unsigned for a standalone node.

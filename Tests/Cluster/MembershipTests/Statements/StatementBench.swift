@@ -1,6 +1,6 @@
-import Convergence
 import Cryptography
 import MailValues
+import ReplicatedFacts
 
 @testable import Membership
 

@@ -1,6 +1,6 @@
+import Campaigns
 import ConfigurationSupport
 import FilterValues
-import Filtering
 import Intake
 import MailValues
 import NodeConfiguration

@@ -1,6 +1,6 @@
 import Cryptography
 import MailValues
-import NeighbourProtocols
+import MilterAndSpamdProtocols
 import QueueEngine
 import SMTPProtocol
 import TestSupport

@@ -1,10 +1,10 @@
 import AdminProtocol
 import AdminSupport
-import Convergence
-import Filtering
+import Campaigns
 import Glibc
 import MailValues
 import Membership
+import ReplicatedFacts
 import Reputation
 import Testing
 

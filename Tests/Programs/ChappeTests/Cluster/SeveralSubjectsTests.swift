@@ -1,7 +1,7 @@
 import AdminProtocol
 import AdminSupport
+import Campaigns
 import Cryptography
-import Filtering
 import Glibc
 import MailValues
 import Membership

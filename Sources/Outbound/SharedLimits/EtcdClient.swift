@@ -1,0 +1,46 @@
+import HTTPClient
+import MailValues
+import Pacing
+import TransportSecurity
+
+/// Sends requests to one of the etcd members, and turns to the next after a failure. It blocks, and belongs to one thread.
+struct EtcdClient {
+    /// Longer than an election of etcd usually takes.
+    static let timeout = Duration.seconds(2)
+    private static let failureLongest = 300
+
+    /// Why the last request to each endpoint failed, if it did.
+    private(set) var failures: [String: String] = [:]
+    let settings: EtcdSettings
+    /// Of the files that the settings name.
+    let version: Int
+    private let messages: EtcdMessages
+    private let session: JSONSession
+    private var current: Int
+
+    init(_ settings: EtcdSettings, version: Int = 0) {
+        (self.settings, self.version) = (settings, version)
+        messages = EtcdMessages(prefix: settings.prefix + "/")
+        current = settings.endpoints.indices.randomElement() ?? 0
+        session = JSONSession(
+            authoritiesFile: settings.authoritiesFile, certificateFile: settings.certificateFile,
+            keyFile: settings.keyFile,
+            timeout: Self.timeout)
+    }
+
+    mutating func send(_ request: GrantMachine.Request) -> GrantMachine.Answer {
+        let endpoints = settings.endpoints
+        guard !endpoints.isEmpty else { return .failed }
+        let (endpoint, post) = (endpoints[current], messages.post(for: request))
+        do {
+            let reply = try session.post(Array(post.body.utf8), to: endpoint + post.path)
+            let answer = try messages.answer(to: request, from: reply.body)
+            failures[endpoint] = nil
+            return answer
+        } catch {
+            failures[endpoint] = "\(error)".printable(limit: Self.failureLongest)
+            current = (current + 1) % endpoints.count
+            return .failed
+        }
+    }
+}
