@@ -43,7 +43,7 @@ enum Checkout {
         for match in text("Package.swift").matches(of: /library\(\s*(\d+), "(\w+)"/) {
             floors[String(match.output.2)] = Int(match.output.1)
         }
-        for match in text("Package.swift").matches(of: /systemLibrary\(name: "(\w+)"/) {
+        for match in text("Package.swift").matches(of: /cLibrary\("(\w+)"/) {
             floors[String(match.output.1)] = 0
         }
         for match in text("Package.swift").matches(of: /program\(\s*"(\w+)"/) {
@@ -61,5 +61,16 @@ enum Checkout {
         .map { String($0.output.1) }
     }
 
-    static func target(of path: String) -> String { String(path.split(separator: "/")[1]) }
+    /// The target of a path such as `Sources/SUBJECT/TARGET/File.swift`.
+    static func target(of path: String) -> String { String(path.split(separator: "/")[2]) }
+
+    /// Target name to the folder that groups it with others, such as `Queue` for `QueueEngine`.
+    static let subjects: [String: String] = files(in: "Sources", suffixes: [".swift", ".modulemap"])
+        .reduce(into: [:]) { subjects, path in
+            subjects[target(of: path)] = String(path.split(separator: "/")[1])
+        }
+
+    static func sources(of target: String) -> String { "Sources/\(subjects[target] ?? "")/\(target)" }
+
+    static func tests(of target: String) -> String { "Tests/\(subjects[target] ?? "")/\(target)Tests" }
 }

@@ -11,7 +11,8 @@ struct CitationTests {
 
     /// Each cited number with one file that cites it.
     private static func citations(in target: String) -> [String: String] {
-        Checkout.files(in: "Sources/\(target)", suffixes: [".swift"]).reduce(into: [:]) { found, path in
+        let files = Checkout.files(in: Checkout.sources(of: target), suffixes: [".swift"])
+        return files.reduce(into: [:]) { found, path in
             for match in Checkout.lines(of: path, containing: "RFC ").matches(of: /RFC (\d{3,5})/) {
                 found[String(match.output.1)] = path
             }
@@ -22,7 +23,7 @@ struct CitationTests {
         "each RFC cited in a module of floors 0 to 5 has its row in that module's Standards.md",
         arguments: Checkout.floors.filter { $0.value <= protocolFloorHighest }.keys.sorted())
     func citedStandardsAreListed(_ target: String) {
-        let page = "Sources/\(target)/\(target).docc/Standards.md"
+        let page = "\(Checkout.sources(of: target))/\(target).docc/Standards.md"
         let listed = Self.rows(of: page)
         for (number, path) in Self.citations(in: target) {
             #expect(listed.contains(number), "\(path) cites RFC \(number), \(page) has no row for it")
@@ -32,7 +33,7 @@ struct CitationTests {
     @Test("the node and the programs cite only what some module below them has a row for")
     func citationsAbove() {
         let all = Checkout.floors.keys.reduce(into: Set<String>()) {
-            $0.formUnion(Self.rows(of: "Sources/\($1)/\($1).docc/Standards.md"))
+            $0.formUnion(Self.rows(of: "\(Checkout.sources(of: $1))/\($1).docc/Standards.md"))
         }
         #expect(all.count > 20)
         for target in Checkout.floors.filter({ $0.value > Self.protocolFloorHighest }).keys {

@@ -49,7 +49,7 @@ struct TidinessTests {
         let programs: Set = ["chapped", "chappe", "benchmarks", "simulate", "sendmail"]
         guard !programs.contains(target) else { return }
         #expect(
-            !Checkout.files(in: "Tests/\(target)Tests", suffixes: [".swift"]).isEmpty,
+            !Checkout.files(in: Checkout.tests(of: target), suffixes: [".swift"]).isEmpty,
             "no tests for \(target)")
     }
 }

@@ -21,8 +21,8 @@ struct WordsTests {
         #expect(Self.errors.count > 20)
         for (path, name, conformances) in Self.errors where !conformances.contains("CustomStringConvertible")
         {
-            let target = Checkout.target(of: path)
-            let isExtended = Checkout.files(in: "Sources/\(target)", suffixes: [".swift"]).contains { file in
+            let folder = Checkout.sources(of: Checkout.target(of: path))
+            let isExtended = Checkout.files(in: folder, suffixes: [".swift"]).contains { file in
                 Checkout.lines(of: file, containing: "CustomStringConvertible").matches(
                     of: /(?m)^extension ([\w.]+): [^{]*CustomStringConvertible/
                 )

@@ -1,4 +1,4 @@
-/* A leaving node hands one message over: leaver, heir, second heir (`Sources/HandoverProtocol`).
+/* A leaving node hands one message over: leaver, heir, second heir (`Sources/Queue/HandoverProtocol`).
  *
  * The network is the set of frames ever sent: each may arrive at any time, any number of times, or never. Every
  * process may die at any instant and start again with what it had on its disk; an heir that starts draws a new nonce.

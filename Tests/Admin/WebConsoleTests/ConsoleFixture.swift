@@ -29,7 +29,7 @@ struct ConsoleFixture {
     let console: WebConsole
 
     init() {
-        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3)
+        let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4)
         console = WebConsole(
             folder: (root + ["ops/config/web"]).joined(separator: "/"), authenticator: authenticator,
             events: events, clock: { [clock] in clock.wallTime }, monotonicClock: { [clock] in clock.now },

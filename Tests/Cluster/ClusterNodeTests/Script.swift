@@ -11,7 +11,7 @@ enum Script {
         step: (inout Machine, _ event: String, _ seconds: Int64) -> [String]?
     ) throws {
         let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .appending(path: "Scripts/Cluster/\(topic)")
+            .deletingLastPathComponent().appending(path: "Scripts/Cluster/\(topic)")
         let names = try FileManager.default.contentsOfDirectory(atPath: folder.path)
         #expect(!names.isEmpty)
         for name in names {

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct ScenarioTests {
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "cluster/scenarios")
+        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "cluster/scenarios")
 
     static func scenario(_ name: String) throws -> Scenario {
         try JSONDecoder().decode(

@@ -6,7 +6,7 @@ import MessageAnalysis
 
 func sample(_ name: String) throws -> [UInt8] {
     let tests = URL(filePath: #filePath).deletingLastPathComponent()
-    return Array(try Data(contentsOf: tests.appending(path: "../Scripts/Files/\(name)")))
+    return Array(try Data(contentsOf: tests.appending(path: "../../Scripts/Files/\(name)")))
 }
 
 /// A message of one part.

@@ -15,7 +15,7 @@ struct WatchedMetricsTests {
     }
 
     static let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent()
+        .deletingLastPathComponent().deletingLastPathComponent()
 
     @Test(
         "alerts and dashboard ask for metrics that a node has, by labels that it writes",

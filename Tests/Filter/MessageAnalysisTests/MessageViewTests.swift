@@ -23,7 +23,7 @@ struct MessageViewTests {
         arguments: ["header", "html", "links", "parts"])
     func script(name: String) throws {
         let file = URL(filePath: #filePath).deletingLastPathComponent().appending(
-            path: "../Scripts/View/\(name).txt")
+            path: "../../Scripts/View/\(name).txt")
         for text in ("\n" + (try String(contentsOf: file, encoding: .utf8))).components(separatedBy: "\n## ")
             .dropFirst()
         {

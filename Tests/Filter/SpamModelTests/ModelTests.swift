@@ -9,7 +9,7 @@ import Testing
 @Suite("Spam model")
 struct ModelTests {
     private static let path =
-        #filePath.dropLast("Tests/SpamModelTests/ModelTests.swift".count) + "ops/config/model.bin"
+        #filePath.dropLast("Tests/Filter/SpamModelTests/ModelTests.swift".count) + "ops/config/model.bin"
     private static let file = (try? SmallFile(String(path)).read(limitOctets: Model.fileOctetsLongest)) ?? []
     private static let shipped = Result { try Model(file: file) }
     private static let fraud = """

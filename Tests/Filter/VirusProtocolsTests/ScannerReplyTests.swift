@@ -67,6 +67,7 @@ struct ScannerReplyTests {
 
     private func rows(_ name: String) throws -> [[String]] {
         let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
         return try String(contentsOf: tests.appending(path: "Scripts/Viruses/\(name)"), encoding: .utf8)
             .split(separator: "\n").dropFirst().map { $0.split(separator: " | ").map(String.init) }
     }

@@ -12,7 +12,7 @@ struct ConfigurationExampleTests {
     /// `ops/config/chappe.yaml`, found from here.
     private static let path: String = {
         let parts = #filePath.split(separator: "/", omittingEmptySubsequences: false)
-        return (parts.dropLast(3) + ["ops", "config", "chappe.yaml"]).joined(separator: "/")
+        return (parts.dropLast(4) + ["ops", "config", "chappe.yaml"]).joined(separator: "/")
     }()
 
     private static let files: ConfigurationFiles = {

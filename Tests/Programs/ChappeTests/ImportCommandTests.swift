@@ -128,7 +128,7 @@ final class ImportCommandTests {
     @Test("limits of KumoMTA and PowerMTA load as the section `pace`", arguments: ["kumomta", "powermta"])
     func pace(_ server: String) throws {
         let corpus =
-            URL(filePath: #filePath).deletingLastPathComponent().path + "/../Fuzz/Corpora/FuzzImports/"
+            URL(filePath: #filePath).deletingLastPathComponent().path + "/../../Fuzz/Corpora/FuzzImports/"
         let run = try CommandRun.here(["import", server, corpus + server])
         let base =
             "hostname: mx.example.org\npostmaster: a@example.org\nlisteners: [{kind: mx, address: 127.0.0.1:25}]\n"

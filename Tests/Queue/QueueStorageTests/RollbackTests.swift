@@ -35,7 +35,7 @@ import Testing
         let known = try Self.fields(
             in: "\(ScratchDirectory.tests)/Compatibility/\(Self.previous)/queue.proto")
         let written = try Self.fields(
-            in: "\(ScratchDirectory.tests)/../Sources/QueueStorage/Proto/queue.proto")
+            in: "\(ScratchDirectory.tests)/../Sources/Queue/QueueStorage/Proto/queue.proto")
         #expect(known["StoredEnvelope.verp = 30"] == "string")
         #expect(written.filter { Self.harmlessFields[$0.key] == nil } == known)
     }

@@ -58,7 +58,7 @@ final class ScratchDirectory {
         return scratch
     }
 
-    static let tests = "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/")
+    static let tests = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
 
     static func read(_ path: String) throws -> [UInt8] { try FileContent(path).withOctets { [UInt8]($0) } }
 

@@ -20,9 +20,9 @@ envelope = admission = facts = words = None
 
 
 def generate(folder):
-    """Makes Python of Sources/Membership/Proto, in a folder of the trial's own."""
+    """Makes Python of Sources/Cluster/Membership/Proto, in a folder of the trial's own."""
     global envelope, admission, facts, words
-    source = f"{TREE}/Sources/Membership/Proto"
+    source = f"{TREE}/Sources/Cluster/Membership/Proto"
     names = sorted(name for name in os.listdir(source) if name.endswith(".proto"))
     subprocess.run(["protoc", f"--proto_path={source}", f"--python_out={folder}"] + names, check=True)
     sys.path.insert(0, str(folder))

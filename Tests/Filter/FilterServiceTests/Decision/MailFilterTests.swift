@@ -18,7 +18,7 @@ struct MailFilterTests {
     }
 
     static func cases() throws -> [Case] {
-        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(
+        let tests = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4).joined(
             separator: "/")
         return try ["senders", "actions"].flatMap { name in
             let octets = try SmallFile("\(tests)/Scripts/Decision/\(name).txt").read(limitOctets: 1 << 20)

@@ -16,7 +16,7 @@ struct HiddenLinkRuleTests {
         part.adopt(
             try ConfigurationFixture.parse(
                 ConfigurationFixture.text("filter: {mode: on, model: {mode: off}}")))
-        let script = URL(filePath: #filePath).appending(path: "../../../Scripts/Rules/hidden-links.txt")
+        let script = URL(filePath: #filePath).appending(path: "../../../../Scripts/Rules/hidden-links.txt")
             .standardized
         for line in try String(contentsOf: script, encoding: .utf8).split(separator: "\n").dropFirst() {
             let cells = line.components(separatedBy: " | ")

@@ -10,7 +10,7 @@ import Testing
 
 @Suite("Good mail that other filters took for spam")
 struct ReportedMailTests {
-    private static let folder = URL(filePath: #filePath).appending(path: "../../../Scripts/Reports")
+    private static let folder = URL(filePath: #filePath).appending(path: "../../../../Scripts/Reports")
         .standardized
 
     @Test("the shipped rules and model tag no authenticated notice, report or encrypted letter")

@@ -11,7 +11,7 @@ import Testing
 
 @Suite("Content rules", .serialized)
 struct RulePartTests {
-    private static let scripts = URL(filePath: #filePath).appending(path: "../../../Scripts/Rules")
+    private static let scripts = URL(filePath: #filePath).appending(path: "../../../../Scripts/Rules")
         .standardized.path
     private static let usualFields = [
         "From: Ann Lee <ann@sender.test>", "To: robert@example.org", "Subject: Notes", "MIME-Version: 1.0",

@@ -22,7 +22,8 @@ import TransportSecurity
 /// What the releases wrote (`Tests/Compatibility`) is read by every later version.
 @Suite("What a released version wrote") struct ReleasedFormTests {
     private static let source = URL(filePath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "Compatibility/0.1.0")
+        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "Compatibility/0.1.0")
 
     private struct Case {
         var id: String

@@ -9,7 +9,7 @@ import Testing
 @Suite("Dispatch scripts")
 struct DispatchScriptTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../../Scripts/Dispatch").standardized
+        .appending(path: "../../../Scripts/Dispatch").standardized
     static let names = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? [])
         .filter { $0.hasSuffix(".dispatch") }.sorted()
 
