@@ -44,7 +44,7 @@ struct TidinessTests {
 
     @Test(
         "every target has its tests",
-        arguments: Checkout.floors.keys.filter { !$0.hasPrefix("C") || $0 == "Cryptography" })
+        arguments: Checkout.floors.keys.filter { Checkout.subjects[$0] != "CLibraries" })
     func everyTargetHasTests(_ target: String) {
         let programs: Set = ["chapped", "chappe", "benchmarks", "simulate", "sendmail"]
         guard !programs.contains(target) else { return }
