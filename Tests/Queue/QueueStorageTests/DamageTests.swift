@@ -167,6 +167,20 @@ import Testing
         #expect(refused > 10)
     }
 
+    @Test("a repair names a table whose properties are damaged, and keeps its messages")
+    func repairsTableProperties() throws {
+        let store = try DamagedStore()
+        try store.flush()
+        let table = try store.file(".sst")
+        try store.damage(table) { octets in
+            let property = octets.firstRange(of: Array("BytewiseComparator".utf8))
+            if let property { octets[property.lowerBound] ^= 1 }
+        }
+        let (left, report) = try store.repair()
+        #expect(left == store.accepted)
+        #expect(report.damages.contains { $0.hasPrefix(table) } && !report.isComplete)
+    }
+
     @Test("a blob file that is gone, cut short, or damaged at its ends is refused by name")
     func refusesBlobEnds() throws {
         let store = try DamagedStore(count: 1500, octets: 1200)

@@ -48,9 +48,11 @@ private struct TableBlocks {
             let file = try TableFile(window)
             self.file = file
             handles = try file.dataBlocks()[...]
+            // The entries do not need them, but the node refuses such a table, so the report must name it.
+            _ = try file.properties()
         } catch {
             complain(error.description)
-            offset = 0
+            if handles.isEmpty { offset = 0 }
         }
     }
 
