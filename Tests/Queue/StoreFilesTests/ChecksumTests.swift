@@ -40,7 +40,8 @@ struct ChecksumTests {
     @Test("the library asks us for its checksums")
     func inPlaceOfLibrary() throws {
         let name = "_ZN7rocksdb6crc32c6ExtendEjPKcm"
-        let library = try #require(dlopen("librocksdb.so.7.8", RTLD_LAZY | RTLD_NOLOAD))
+        // The linker's name leads to the loaded file, whatever its version.
+        let library = try #require(dlopen("librocksdb.so", RTLD_LAZY | RTLD_NOLOAD))
         defer { dlclose(library) }
         let ofLibrary = try #require(dlsym(library, name))
         let inForce = try #require(dlsym(nil, name))
