@@ -67,6 +67,11 @@ package struct LogInspection {
                 file: file, detail: "the record at octet \(record.offset) is whole, but its header is damaged"
             )
         }
+        let headers =
+            [record.offset] + stride(from: record.blockEnd, to: log.count, by: LogRecord.blockOctets)
+        if let offset = headers.first(where: { LogRecord(log, at: $0)?.looksRecycled == true }) {
+            return StoreFinding(file: file, detail: "the header at octet \(offset) is damaged")
+        }
         torn = (file, record.offset)
         return nil
     }

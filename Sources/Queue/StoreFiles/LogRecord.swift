@@ -29,6 +29,9 @@ package struct LogRecord {
 
     package var end: Int { offset + Self.headerOctets + length }
 
+    /// The kind is one of a recycled log, which we never write. At such a header, RocksDB 9.10 loops for ever.
+    var looksRecycled: Bool { [5, 6, 7, 8, 11, 131].contains(rawKind) }
+
     /// Where the block ends that holds the header.
     var blockEnd: Int { (offset / Self.blockOctets + 1) * Self.blockOctets }
 

@@ -74,6 +74,17 @@ import Testing
         }
     }
 
+    @Test("a torn tail that looks like a recycled record is refused, and repaired", arguments: [0, 40_000])
+    func refusesRecycledTails(zeros: Int) throws {
+        let store = try DamagedStore(count: 60, octets: 300)
+        let log = try store.file(".log")
+        try store.damage(log) {
+            $0 += [UInt8](repeating: 0, count: zeros) + [UInt8](repeating: 8, count: zeros + 32)
+        }
+        #expect(try store.open() == .refused(file: log))
+        #expect(try store.repair().0 == store.accepted)
+    }
+
     @Test("a log that is gone, or cut at the end of a record, is noticed")
     func noticesMissingLogs() throws {
         let store = try DamagedStore(count: 3000, octets: 1200)
