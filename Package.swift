@@ -158,14 +158,6 @@ let flows: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Telemetry", "MailAuthentication",
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", deque,
         ]),
-    // From a DNS list's answer to an address that is no longer used
-    library(
-        3, "SourceWatch",
-        on: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues",
-            "Telemetry",
-            "AdminProtocol", "BlockLists", "SourceAddresses",
-        ]),
     // From a leaving node to its receivers
     library(3, "HandoverProtocol", on: ["MailValues", "QueueEngine", protobuf]),
 ]
@@ -174,12 +166,16 @@ let flows: [Target] = [
 let system: [Target] = [
     // Named threads
     library(4, "Threads"),
+    // Periodic loops, wake-ups and timeouts
+    library(4, "Timers"),
     // Other programs as child processes
     library(4, "ChildProcesses"),
     // Bounded reading and durable writing of whole files
     library(4, "SmallFiles"),
     // Versions for the records that are stored as JSON
     library(4, "StoredRecords", on: ["QueueEngine"]),
+    // The protocol, the context and the list of a node's services
+    library(4, "Services", on: ["MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine"]),
     // RocksDB's file formats, read without the library
     library(4, "StoreFiles", on: ["CRocksDB", "MailValues"]),
 ]
@@ -191,7 +187,7 @@ let inputOutput: [Target] = [
         5, "SMTPTransport",
         on: ["COpenSSL", "CLibevent", "MailValues", "SMTPProtocol", "Cryptography", "Threads", "SmallFiles"]),
     // The validating resolver
-    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords", "SmallFiles"]),
+    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords", "SmallFiles", "Timers"]),
     // The queue in RocksDB
     library(
         5, "QueueStorage",
@@ -214,15 +210,26 @@ let inputOutput: [Target] = [
         on: [
             "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
             "SmallFiles", "ChildProcesses", "MessageAnalysis",
+            "Timers",
         ]),
     // HTTPS requests
     library(5, "HTTPClient", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
+    // From a DNS list's answer to an address that is no longer used
+    library(
+        5, "SourceWatch",
+        on: [
+            "MailValues", "SMTPProtocol", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues",
+            "Telemetry",
+            "AdminProtocol", "BlockLists", "SourceAddresses",
+            "Timers", "Services",
+        ]),
     // The cache of MTA-STS policies, and the daily TLS reports
     library(
         5, "TLSPolicies",
         on: [
             "CZlib", "MailValues", "SMTPProtocol", "DNSRecords", "Telemetry", "AdminProtocol",
             "TransportSecurity", "QueueEngine", "StoredRecords",
+            "Timers", "Services",
         ]),
     // Local mail on its way to the node: the SMTP client of `sendmail`, and the spool
     library(
@@ -267,6 +274,7 @@ let services: [Target] = [
         on: [
             "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
             "QueueEngine",
+            "Timers",
         ]),
     // The suppression list of all members, and the reader of reports
     library(
@@ -274,6 +282,7 @@ let services: [Target] = [
         on: [
             "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
             "QueueEngine", "Intake", "Delivery", "HostSystem",
+            "Timers", "Services",
         ]),
     // From an HTTP request to intake
     library(
@@ -285,6 +294,7 @@ let services: [Target] = [
             "COpenSSL", "MailValues", "FilterValues", "AdminProtocol", "TransportSecurity", "Pacing",
             "Threads",
             "SmallFiles", "ChildProcesses", "HTTPClient",
+            "Timers",
         ]),
     // The running filter
     library(
@@ -297,6 +307,7 @@ let services: [Target] = [
             "HostSystem", "NodeConfiguration", "ClusterSharing", "CampaignDetection", "Campaigns",
             "ReplicatedFacts",
             "Cryptography", "TransportSecurity", "StoredRecords",
+            "Timers", "Services",
         ]),
     // Quarantined mail and its digests
     library(
@@ -305,6 +316,7 @@ let services: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues", "Telemetry",
             "AdminProtocol", "MessageAnalysis", "QueueEngine", "Intake", "Delivery", "HostSystem",
             "NodeConfiguration", "ClusterSharing",
+            "Timers", "Services",
         ]),
     // Statistics, the queue and the search for messages, over all members
     library(
@@ -312,6 +324,7 @@ let services: [Target] = [
         on: [
             "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine", "HostSystem",
             "ClusterSharing", "StoredRecords",
+            "Timers", "Services",
         ]),
     // The web page: logins, roles and files
     library(
@@ -328,6 +341,7 @@ let services: [Target] = [
             "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
             "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
+            "Timers", "Services",
         ]),
     // The running cluster member
     library(
@@ -337,6 +351,7 @@ let services: [Target] = [
             "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
             "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing",
+            "Timers", "Services",
         ]),
 ]
 
@@ -352,6 +367,7 @@ let filterUsers: [Target] = [
             "RoutingPolicy", "SpamModel",
             "HostSystem", "NodeConfiguration",
             "ClusterSharing", "FilterService", "StoredRecords",
+            "Timers", "Services",
         ]),
     // Milters and rspamd as clients, and the filter as their server
     library(
@@ -362,6 +378,7 @@ let filterUsers: [Target] = [
             "Telemetry", "AdminProtocol", "MessageAnalysis", "MilterAndSpamdProtocols", "SpamModel",
             "FilterPolicy", "Intake", "SMTPTransport",
             "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", nioCore, nioPosix,
+            "Timers", "Services",
         ]),
 ]
 
@@ -381,6 +398,7 @@ let node: [Target] = [
             "BounceService", "InjectService", "HostWatch", "MilterAndRspamd", "ClusterViews", "WebConsole",
             "LocalMail",
             nioCore,
+            "Timers", "Services",
         ])
 ]
 
@@ -481,9 +499,11 @@ let suites: [Target] = [
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
     tests("ThreadsTests", on: ["Threads"]),
+    tests("TimersTests", on: ["Timers"]),
     tests("ChildProcessesTests", on: ["ChildProcesses"]),
     tests("SmallFilesTests", on: ["SmallFiles"]),
     tests("StoredRecordsTests", on: ["StoredRecords", "TestSupport"]),
+    tests("ServicesTests", on: ["Services", "Timers"]),
     tests("StoreFilesTests", on: ["StoreFiles"]),
     tests("SMTPTransportTests", on: ["SMTPTransport", "TestSupport"]),
     tests("DNSResolutionTests", on: ["DNSResolution"]),

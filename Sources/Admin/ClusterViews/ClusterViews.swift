@@ -1,41 +1,20 @@
 package import AdminProtocol
 import ClusterSharing
-package import FilterValues
+import FilterValues
 import HostSystem
 package import MailValues
 package import QueueEngine
+package import Services
 import StoredRecords
 import Synchronization
+import Timers
 
 /// The operations that ask every member and add the answers up: traffic, refusals, the queue, held mail, and the search.
-package final class ClusterViews: Sendable {
-    package struct Seams: Sendable {
-        package typealias Ledger =
-            @Sendable (_ before: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool) throws -> Void
-        /// How many messages wait for a review, and any `limit` of them.
-        package typealias Held = @Sendable (_ limit: Int) -> (count: Int, ids: [QueueID])
-
-        let cluster: any ClusterAccess
-        let store: any QueueStore
-        let ledger: Ledger
-        let census: @Sendable (_ ageBounds: [Duration]) -> [Domain: EntryCensus]
-        let held: Held
-        /// Messages accepted, commands refused, and recipients delivered and deferred, since the start.
-        let counts: @Sendable () -> [Int]
-        let clock: @Sendable () -> Timestamp
-        let monotonicClock: @Sendable () -> Timestamp
-
-        package init(
-            cluster: any ClusterAccess, store: any QueueStore, ledger: @escaping Ledger,
-            census: @escaping @Sendable ([Duration]) -> [Domain: EntryCensus], held: @escaping Held,
-            counts: @escaping @Sendable () -> [Int],
-            clock: @escaping @Sendable () -> Timestamp, monotonicClock: @escaping @Sendable () -> Timestamp
-        ) {
-            (self.cluster, self.store, self.ledger) = (cluster, store, ledger)
-            (self.census, self.held, self.counts) = (census, held, counts)
-            (self.clock, self.monotonicClock) = (clock, monotonicClock)
-        }
-    }
+package final class ClusterViews: Service {
+    package typealias Ledger =
+        @Sendable (_ before: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool) throws -> Void
+    /// How many messages wait for a review, and any `limit` of them.
+    package typealias Held = @Sendable (_ limit: Int) -> (count: Int, ids: [QueueID])
 
     /// `GET /v1/overview/traffic?span=`
     struct Traffic: Encodable, Sendable {
@@ -60,34 +39,44 @@ package final class ClusterViews: Sendable {
     private static let timeout = Duration.seconds(2)
     private static let reasonsMost = 50
 
-    private let seams: Seams
+    let context: ServiceContext
+    let ledger: Ledger
+    let monotonicClock: @Sendable () -> Timestamp
+    /// Messages accepted, commands refused, and recipients delivered and deferred, since the start.
+    private let counts: @Sendable () -> [Int]
     private let traffic = Mutex((history: TrafficHistory(), counted: [Int]()))
 
-    package init(_ seams: Seams, refusals: RecentRefusals) {
-        self.seams = seams
-        if let stored = Self.form.values(under: Self.key, in: seams.store).first {
+    package init(
+        _ context: ServiceContext, refusals: RecentRefusals, ledger: @escaping Ledger,
+        census: @escaping @Sendable (_ ageBounds: [Duration]) -> [Domain: EntryCensus], held: @escaping Held,
+        counts: @escaping @Sendable () -> [Int], monotonicClock: @escaping @Sendable () -> Timestamp
+    ) {
+        (self.context, self.ledger, self.counts, self.monotonicClock) = (
+            context, ledger, counts, monotonicClock
+        )
+        if let stored = Self.form.values(under: Self.key, in: context.store).first {
             traffic.withLock { $0.history = stored }
         }
-        seams.cluster.answer("views/traffic", to: TrafficHistory.Span.self) { [weak self] in
+        context.cluster.answer("views/traffic", to: TrafficHistory.Span.self) { [weak self] in
             self?.sample().points(in: $0)
         }
-        seams.cluster.answer("views/refusals", to: Bool.self) { _ in
+        context.cluster.answer("views/refusals", to: Bool.self) { _ in
             Dictionary(
                 uniqueKeysWithValues: refusals.reasons.sorted { $0.value > $1.value }.prefix(Self.reasonsMost)
                     .map { ($0.key, $0.value) })
         }
-        let census = CostlyValue(clock: seams.monotonicClock) {
-            QueueOverview(seams.census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
+        let overview = CostlyValue(clock: monotonicClock) {
+            QueueOverview(census(QueueSummary.ageBounds.map { .seconds(60 * $0) }))
         }
-        seams.cluster.answer("views/queue", to: Bool.self) { _ in
-            await withTaskExecutorPreference(DiskExecutor.shared) { census.value }
+        context.cluster.answer("views/queue", to: Bool.self) { _ in
+            await withTaskExecutorPreference(DiskExecutor.shared) { overview.value }
         }
-        seams.cluster.answer("views/held", to: Bool.self) { _ in
-            await withTaskExecutorPreference(DiskExecutor.shared) { HeldMail(seams) }
+        context.cluster.answer("views/held", to: Bool.self) { _ in
+            await withTaskExecutorPreference(DiskExecutor.shared) { HeldMail(held, store: context.store) }
         }
-        seams.cluster.answer("views/search", to: MessageQuery.self) { query in
+        context.cluster.answer("views/search", to: MessageQuery.self) { query in
             try await withTaskExecutorPreference(DiskExecutor.shared) {
-                var search = LedgerSearch(query, seams)
+                var search = LedgerSearch(query, self)
                 return try search.run(refusals: refusals.lines)
             }
         }
@@ -112,34 +101,31 @@ package final class ClusterViews: Sendable {
 
     /// Records the traffic until the task is cancelled. A crash loses the last five minutes.
     package func run() async {
-        var stored = traffic.withLock { $0.history }
-        for round in 1... {
-            try? await Task.sleep(for: .seconds(TrafficHistory.Span.hour.stepSeconds))
+        var (stored, round) = (traffic.withLock { $0.history }, 0)
+        let interval = Duration.seconds(TrafficHistory.Span.hour.stepSeconds)
+        await repeating(every: interval, waitsFirst: true, endsWithRound: true) {
+            round += 1
             let history = sample()
-            if Task.isCancelled || round % Self.samplesPerStore == 0, history != stored,
-                (try? await seams.store.commit([.note(key: Self.key, value: Self.form.octets(of: history))]))
-                    != nil
-            {
-                stored = history
-            }
-            if Task.isCancelled { return }
+            guard Task.isCancelled || round % Self.samplesPerStore == 0, history != stored else { return }
+            let note = QueueChange.note(key: Self.key, value: Self.form.octets(of: history))
+            if (try? await context.store.commit([note])) != nil { stored = history }
         }
     }
 
     private func sample() -> TrafficHistory {
         traffic.withLock { traffic in
-            let counts = seams.counts()
+            let counts = self.counts()
             traffic.history.add(
-                zip(counts, TrafficHistory.sum(traffic.counted, [])).map { $0 - $1 }, now: seams.clock())
+                zip(counts, TrafficHistory.sum(traffic.counted, [])).map { $0 - $1 }, now: context.clock())
             traffic.counted = counts
             return traffic.history
         }
     }
 
     func traffic(in span: TrafficHistory.Span) async -> Traffic {
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             "views/traffic", span, for: [Int: [Int]].self, timeout: Self.timeout)
-        let steps = span.steps(until: seams.clock())
+        let steps = span.steps(until: context.clock())
         let points = steps.map { step in
             all.answers.reduce(TrafficHistory.sum([], [])) {
                 TrafficHistory.sum($0, $1.answer[Int(step)] ?? [])
@@ -156,7 +142,7 @@ package final class ClusterViews: Sendable {
     }
 
     func refusals() async -> Refusals {
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             "views/refusals", true, for: [String: Int].self, timeout: Self.timeout)
         return Refusals(
             reasons: all.answers.reduce(into: [:]) { $0.merge($1.answer, uniquingKeysWith: &+) },
@@ -164,7 +150,7 @@ package final class ClusterViews: Sendable {
     }
 
     func queue() async -> QueueOverview {
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             "views/queue", true, for: QueueOverview.self, timeout: Self.timeout)
         var overview = QueueOverview(merging: all.answers.map(\.answer))
         overview.unanswered = all.unanswered
@@ -172,14 +158,14 @@ package final class ClusterViews: Sendable {
     }
 
     func held() async -> HeldMail {
-        let all = await seams.cluster.askAll("views/held", true, for: HeldMail.self, timeout: Self.timeout)
+        let all = await context.cluster.askAll("views/held", true, for: HeldMail.self, timeout: Self.timeout)
         var held = HeldMail(merging: all.answers)
         held.unanswered = all.unanswered
         return held
     }
 
     func search(_ query: MessageQuery) async -> FoundMessages {
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             "views/search", query, for: FoundMessages.self, timeout: Self.timeout * 2)
         var page = FoundMessages()
         page.unanswered = all.unanswered

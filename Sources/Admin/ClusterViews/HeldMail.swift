@@ -15,12 +15,12 @@ struct HeldMail: Codable, Sendable {
     var unanswered: [String: String] = [:]
 
     /// The history only adds the subject and the score, because a hold can last longer than the history is kept.
-    init(_ seams: ClusterViews.Seams) {
-        let held = seams.held(Self.rowsMost)
+    init(_ list: ClusterViews.Held, store: any QueueStore) {
+        let held = list(Self.rowsMost)
         total = held.count
         messages = held.ids.compactMap { id in
-            guard let envelope = try? seams.store.envelope(id), let hold = envelope.hold else { return nil }
-            let reception = (try? seams.store.ledger(id))?.first.flatMap { LedgerSearch.record($0.line) }
+            guard let envelope = try? store.envelope(id), let hold = envelope.hold else { return nil }
+            let reception = (try? store.ledger(id))?.first.flatMap { LedgerSearch.record($0.line) }
             var row = FoundMessages.Row(key: id.description, at: Moment(envelope.acceptedAt), state: "held")
             (row.id, row.sender) = (id.description, envelope.reversePath.description)
             row.recipients = envelope.recipients.prefix(5).map(\.mailbox.description)

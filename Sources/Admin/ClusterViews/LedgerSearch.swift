@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import MailValues
 import QueueEngine
+import Services
 
 /// One step of a search through this node's history, from the newest message back.
 ///
@@ -11,7 +12,7 @@ struct LedgerSearch {
     static let timeLimit = Duration.milliseconds(400)
 
     private let query: MessageQuery
-    private let seams: ClusterViews.Seams
+    private let views: ClusterViews
     /// The ids of the whole search, and those that earlier steps have left.
     private let wholeRange, range: Range<QueueID>
     /// A part of the search text that every matching line contains, in the form of `folded`.
@@ -20,14 +21,14 @@ struct LedgerSearch {
     private let sender: AddressPattern?
     private let recipient: AddressPattern?
 
-    init(_ query: MessageQuery, _ seams: ClusterViews.Seams) {
+    init(_ query: MessageQuery, _ views: ClusterViews) {
         var bare = query
         (bare.text, bare.subject) = (query.text.map(Self.bare), query.subject.map(Self.bare))
         (sender, recipient) = (
             query.sender.map { AddressPattern($0) }, query.recipient.map { AddressPattern($0) }
         )
         self.query = bare
-        self.seams = seams
+        self.views = views
         func id(_ time: Timestamp) -> QueueID {
             QueueID(
                 at: Timestamp(milliseconds: min(max(time.milliseconds, 0), (1 << 48) - 1)), entropyHigh: 0,
@@ -50,15 +51,15 @@ struct LedgerSearch {
     mutating func run(
         refusals: [(number: Int, line: [UInt8])], timeLimit: Duration = timeLimit
     ) throws -> FoundMessages {
-        let end = seams.monotonicClock() + timeLimit
+        let end = views.monotonicClock() + timeLimit
         var (found, last, stop, count): ([(QueueID, EventRecord)], QueueID?, QueueID?, Int) = (
             [], nil, nil, 0
         )
-        try seams.ledger(range.upperBound) { id, line in
+        try views.ledger(range.upperBound) { id, line in
             guard id >= range.lowerBound else { return false }
             count += 1
             if id != last, let last,
-                found.count >= FoundMessages.rowsMost || count >= 64 && seams.monotonicClock() >= end
+                found.count >= FoundMessages.rowsMost || count >= 64 && views.monotonicClock() >= end
             {
                 stop = last
                 return false
@@ -133,7 +134,7 @@ struct LedgerSearch {
             release.fields["remaining"] == .number(0),
             case .list(let copies) = release.fields["copies"],
             let copy = copies.first.flatMap({ QueueID($0) }), wholeRange.contains(copy),
-            let reception = (try? seams.store.ledger(copy))?.first
+            let reception = (try? views.context.store.ledger(copy))?.first
         else { return false }
         return reception.line.withUnsafeBytes { matching($0) } != nil
     }
@@ -141,7 +142,7 @@ struct LedgerSearch {
     /// Released mail is queued as a new message, whose event has nothing from the header, the session or the filter.
     private func fields(ofOriginal copy: EventRecord) -> [String: EventRecord.Value] {
         guard let id = copy.fields["copy_of"].flatMap({ QueueID($0.description) }),
-            let original = (try? seams.store.ledger(id))?.first.flatMap({ Self.record($0.line) })
+            let original = (try? views.context.store.ledger(id))?.first.flatMap({ Self.record($0.line) })
         else { return [:] }
         return original.fields.filter {
             ["subject", "header_from", "message_id", "client", "account", "score"].contains($0.key)
@@ -174,7 +175,7 @@ struct LedgerSearch {
 
     /// The last few events. A message to thousands has as many.
     private func history(of id: QueueID) -> [EventRecord] {
-        ((try? seams.store.ledger(id)) ?? []).suffix(4).compactMap { Self.record($0.line) }
+        ((try? views.context.store.ledger(id)) ?? []).suffix(4).compactMap { Self.record($0.line) }
     }
 
     private static func row(_ event: EventRecord, key: QueueID, history: [EventRecord]) -> FoundMessages.Row {

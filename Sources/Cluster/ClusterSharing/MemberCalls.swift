@@ -2,6 +2,7 @@ import FilterValues
 import MailValues
 import Membership
 import Synchronization
+import Timers
 
 /// The calls in progress, in both directions.
 ///
@@ -39,13 +40,12 @@ final class MemberCalls: Sendable {
         }
         defer { state.withLock { $0.waiting[member]?[request.number] = nil } }
         guard count <= Self.concurrentMost, send(request) else { throw .busy }
-        let timer = Task {
-            try? await Task.sleep(for: timeout)
-            inbox.yield(.failure(CallFailure("no answer within \(timeout.wholeMilliseconds) ms")))
+        if let outcome = await Timeout.run(within: timeout, { await outcomes.first { _ in true } }) {
+            return try outcome.get()
         }
-        defer { timer.cancel() }
-        for await outcome in outcomes { return try outcome.get() }
-        throw CallFailure("the request was cancelled")
+        throw CallFailure(
+            Task.isCancelled
+                ? "the request was cancelled" : "no answer within \(timeout.wholeMilliseconds) ms")
     }
 
     /// Ends the calls to all other members, which would only time out.

@@ -3,6 +3,7 @@ package import FilterValues
 import MailValues
 package import Membership
 import Synchronization
+import Timers
 
 /// The entries that result from the operator's orders. The caller verifies and stores the orders.
 package final class OrderedEntries: Sendable {
@@ -15,12 +16,14 @@ package final class OrderedEntries: Sendable {
         var orders: [Order.Subject: Order] = [:]
         var revision: UInt64 = 1
         var expiryNext: Timestamp?
+        var watchers: [Wakeup] = []
 
         mutating func apply(_ order: Order) {
             if let held = orders[order.subject], held.number > order.number || held == order { return }
             orders[order.subject] = order
             revision += 1
             if let expires = order.expires { expiryNext = min(expiryNext ?? expires, expires) }
+            for watcher in watchers { watcher.request() }
         }
 
         mutating func expire(now: Timestamp) {
@@ -68,6 +71,10 @@ package final class OrderedEntries: Sendable {
                 addedAt: Moment(min(now, Timestamp(milliseconds: Int64(clamping: order.number)))),
                 expires: order.expires.map { Moment($0) }, isLocal: order.signature.allSatisfy { $0 == 0 })
         }.sorted { $0.text < $1.text }
+    }
+
+    func wake(_ watcher: Wakeup, for table: OrderedTable) {
+        tables.withLock { $0[table, default: Table()].watchers.append(watcher) }
     }
 
     func revision(of table: OrderedTable) -> UInt64 { current(table).revision }

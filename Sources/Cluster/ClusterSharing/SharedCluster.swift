@@ -5,6 +5,7 @@ package import MailValues
 import Membership
 package import QueueEngine
 import Synchronization
+package import Timers
 
 /// A node's `ClusterAccess`. It lasts as long as the process, while memberships begin and end.
 package final class SharedCluster: ClusterAccess {
@@ -27,6 +28,7 @@ package final class SharedCluster: ClusterAccess {
 
     package let tables: SharedTables
     package let ordered: OrderedEntries
+    private let watchers = Mutex<[Wakeup]>([])
     private let calls = MemberCalls()
     private let alone: Roster
     private let roster: Mutex<Roster>
@@ -44,7 +46,9 @@ package final class SharedCluster: ClusterAccess {
     // MARK: Members
 
     package func update(_ new: Roster) {
-        roster.withLock { $0 = new }
+        if roster.withLock({ exchange(&$0, with: new) }).others != new.others {
+            for watcher in watchers.withLock({ $0 }) { watcher.request() }
+        }
         calls.keepCalls(to: Set(new.others.filter(\.isAlive).map(\.id) + [new.own.id]))
         tables.setHasOlderMembers(!new.older.isEmpty)
     }
@@ -73,6 +77,13 @@ package final class SharedCluster: ClusterAccess {
     }
 
     // MARK: Tables
+
+    /// Requests a round when the members change, or when another member or an order changes one of the tables.
+    package func wake(_ watcher: Wakeup, for shared: [SharedTable], _ entries: OrderedTable) {
+        watchers.withLock { $0.append(watcher) }
+        for table in shared { tables.wake(watcher, for: table) }
+        ordered.wake(watcher, for: entries)
+    }
 
     package func publish(_ octets: [UInt8], key: [UInt8], in table: SharedTable, lifetime: Duration) {
         tables.publish(octets, key: key, in: table, lifetime: lifetime)

@@ -3,6 +3,7 @@ package import MailValues
 package import QueueEngine
 package import ReplicatedFacts
 import Synchronization
+import Timers
 
 /// The values of all members. Each node stores only its own, and publishes them again after a restart.
 package final class SharedTables: Sendable {
@@ -18,6 +19,7 @@ package final class SharedTables: Sendable {
         var own: [SharedTable: OwnValues] = [:]
         /// A copy of the other members' facts, and bounded like them.
         var others: [NodeID: [SharedTable: [[UInt8]: OwnValues.Value]]] = [:]
+        var watchers: [SharedTable: [Wakeup]] = [:]
         var publisher: Publisher?
         var limited: [FactKind] = []
         var isSending = false
@@ -113,12 +115,19 @@ package final class SharedTables: Sendable {
                     state.others[origin, default: [:]][table, default: [:]][record.key.subject] =
                         OwnValues.Value(
                             octets: record.value ?? [], expires: now + .milliseconds(lifetime - age))
+                    for watcher in state.watchers[table] ?? [] { watcher.request() }
                 case .withdrawn(let origin, let key):
-                    if let table = SharedTable(key.kind) { state.others[origin]?[table]?[key.subject] = nil }
+                    guard let table = SharedTable(key.kind) else { continue }
+                    state.others[origin]?[table]?[key.subject] = nil
+                    for watcher in state.watchers[table] ?? [] { watcher.request() }
                 case .forgotten(let origin): state.others[origin] = nil
                 }
             }
         }
+    }
+
+    func wake(_ watcher: Wakeup, for table: SharedTable) {
+        state.withLock { $0.watchers[table, default: []].append(watcher) }
     }
 
     private func sendAll() {

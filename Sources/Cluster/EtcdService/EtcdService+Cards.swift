@@ -3,6 +3,7 @@ import FilterValues
 import MailValues
 import Pacing
 import Synchronization
+import Timers
 
 /// The exchange of cards over the members' encrypted links. A request is the caller's card, the answer the other's.
 extension EtcdService {
@@ -35,7 +36,7 @@ extension EtcdService {
 
     func exchangeCards() async {
         var last: Exchange?
-        while !Task.isCancelled {
+        await repeating(every: Self.pause) {
             if let membership = seams.membership(), seams.isConfirmed() {
                 var exchange =
                     last.flatMap { $0.membership == membership.name ? $0 : nil }
@@ -43,7 +44,6 @@ extension EtcdService {
                 do { try await round(&exchange, in: membership) } catch { note(problem: "\(error)") }
                 last = exchange
             }
-            try? await Task.sleep(for: Self.pause)
         }
     }
 

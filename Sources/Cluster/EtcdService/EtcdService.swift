@@ -5,6 +5,7 @@ package import MailValues
 package import Pacing
 import Synchronization
 import Threads
+import Timers
 
 /// The etcd that the cluster runs itself. Every member has this service; on a coordinator it also runs the program.
 ///
@@ -65,6 +66,7 @@ package final class EtcdService: Sendable {
     /// Tasks write files here, because a sync must not block their threads.
     private let diskQueue = DispatchQueue(label: "etcd-files")
     private let stopping = Atomic(false)
+    private let viewChanges = Wakeup()
 
     /// - Parameter isInUse: Whether the configuration takes the limits from this etcd.
     package init(
@@ -76,9 +78,10 @@ package final class EtcdService: Sendable {
         answerCalls()
     }
 
-    /// Cancel it after the last use of etcd.
+    /// Cancel it after the last use of etcd. The supervisor's thread starts when the cluster has a coordinator.
     package func run() async {
         async let exchanging: Void = exchangeCards()
+        guard await viewChanges.wait(until: { state.withLock { $0.view != nil } }) else { return }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 WorkerThread(name: "etcd-supervisor") {
@@ -174,6 +177,7 @@ package final class EtcdService: Sendable {
             }
             if repairsFiles || book.durable != old?.book.durable { try folder.write(book.durable) }
             state.withLock { $0.view = view }
+            viewChanges.request()
             if book.generation != generation { seams.log("etcd-generation", "\(book.generation)") }
             if book.role != role { seams.log("etcd-role", book.role.rawValue) }
         }

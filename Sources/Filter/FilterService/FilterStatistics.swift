@@ -5,6 +5,7 @@ import QueueEngine
 import StoredRecords
 import Synchronization
 import Telemetry
+import Timers
 
 /// What the filter of a node has done.
 final class FilterStatistics: Sendable {
@@ -80,10 +81,9 @@ final class FilterStatistics: Sendable {
 
     func run() async {
         var stored = outcomes
-        while !Task.isCancelled {
-            try? await Task.sleep(for: Self.storeInterval)
+        await repeating(every: Self.storeInterval, waitsFirst: true, endsWithRound: true) {
             let current = outcomes
-            guard current != stored else { continue }
+            guard current != stored else { return }
             let octets = Self.form.octets(of: current)
             if (try? await environment.store?.commit([.note(key: Self.key, value: octets)])) != nil {
                 stored = current

@@ -2,6 +2,7 @@ import FilterPolicy
 import FilterValues
 import MailValues
 import Synchronization
+import Timers
 
 /// Keeps the cluster's `GoodMailCount`, which switches rejecting by score on.
 final class GoodMail: Sendable {
@@ -22,10 +23,7 @@ final class GoodMail: Sendable {
 
     func count() { unpublished.wrappingAdd(1, ordering: .relaxed) }
 
-    func run() async {
-        repeat { share() } while (try? await Task.sleep(for: Self.interval)) != nil
-        share()
-    }
+    func run() async { await repeating(every: Self.interval, endsWithRound: true) { share() } }
 
     /// Publishes this member's count and reads those of the others.
     func share(hasFalsePositive: Bool = false) {

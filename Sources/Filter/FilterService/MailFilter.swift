@@ -4,9 +4,11 @@ package import FilterValues
 import MailValues
 import MessageAnalysis
 package import NodeConfiguration
+import Services
 import SpamModel
 import Synchronization
 import Telemetry
+import Timers
 
 /// What the filter found in one message, and what it decided.
 package struct Assessment: Sendable {
@@ -19,7 +21,7 @@ package struct Assessment: Sendable {
 }
 
 /// The filter: runs all checks on a message and decides. It lives as long as the node, or for one `chappe score`.
-package final class MailFilter: Sendable {
+package final class MailFilter: Service {
     /// `chappe status` reports DNS trouble after this many messages in a row without SPF and DMARC results.
     static let dnsFailuresReported = 20
 
@@ -96,8 +98,7 @@ package final class MailFilter: Sendable {
             for part in parts { group.addTask { await part.run() } }
             group.addTask { await self.statistics.run() }
             group.addTask {
-                repeat { self.followSiteRate() } while (try? await Task.sleep(for: SiteRate.interval)) != nil
-                self.siteRate.share()
+                await repeating(every: SiteRate.interval, endsWithRound: true) { self.followSiteRate() }
             }
             await goodMail.run()
         }

@@ -6,6 +6,7 @@ import HostSystem
 import MailValues
 import NodeConfiguration
 import QueueEngine
+import Services
 import Synchronization
 
 /// `/v1/hosts/…`
@@ -41,10 +42,10 @@ extension HostWatch {
     }
 
     func answerCalls() {
-        seams.cluster.answer(Self.reportCall, to: String.self) { [weak self] in
+        context.cluster.answer(Self.reportCall, to: String.self) { [weak self] in
             try await self?.ownReport(on: Self.sender($0))
         }
-        seams.cluster.answer(Self.settleCall, to: Ruling.self) { [weak self] ruling -> Settled in
+        context.cluster.answer(Self.settleCall, to: Ruling.self) { [weak self] ruling -> Settled in
             guard let self, let sender = InsideSender(ruling.sender) else { return Settled() }
             // The table's copy may still be on its way.
             if state.withLock({ $0.standings[sender]?.decision.map { $0.at < ruling.at } ?? true }) {
@@ -64,7 +65,7 @@ extension HostWatch {
     }
 
     func list(limit: Int) -> HostList {
-        let now = seams.clock()
+        let now = context.clock()
         let (mode, ranked) = state.withLock { state in
             let senders = Set(state.profiles.keys.filter { $0.part == nil }).union(
                 state.standings.filter {
@@ -88,7 +89,7 @@ extension HostWatch {
     }
 
     func row(of sender: InsideSender) -> HostRow {
-        let now = seams.clock()
+        let now = context.clock()
         var row = HostRow(sender)
         row.usual = habits(of: sender)?.usual(now: now)
         if sender.part == nil, known.isShared(sender, now: now) { row.isShared = true }
@@ -122,7 +123,7 @@ extension HostWatch {
                 .notFound, "no mail from \(sender) is known",
                 advice: "`chappe host top` lists the clients that may relay and are active")
         }
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             Self.reportCall, sender.description, for: HostReport.Node.self, timeout: Self.callTimeout)
         report.unanswered = all.unanswered
         report.nodes = all.answers.map { name, answer in
@@ -134,7 +135,7 @@ extension HostWatch {
     }
 
     private func ownReport(on sender: InsideSender) async throws -> HostReport.Node {
-        let now = seams.clock()
+        let now = context.clock()
         var (node, isHeld) = state.withLock {
             ($0.profiles[sender]?.report ?? HostReport.Node(), $0.restriction(of: sender, now: now) >= .hold)
         }
@@ -149,7 +150,7 @@ extension HostWatch {
     func decide(
         _ kind: Ruling.Kind, _ change: HostChange, by: String
     ) async throws(AdminProblem) -> HostChangeAnswer {
-        let (sender, now) = (try Self.sender(change.sender), seams.clock())
+        let (sender, now) = (try Self.sender(change.sender), context.clock())
         let senders: [InsideSender] = state.withLock { state in
             let all = [sender] + state.restrictedParts(of: sender, now: now)
             guard kind == .dropped else { return kind == .released ? all : [sender] }
@@ -182,7 +183,7 @@ extension HostWatch {
     private func decide(
         _ kind: Ruling.Kind, about sender: InsideSender, _ change: HostChange, by: String
     ) async throws(AdminProblem) -> HostChangeAnswer {
-        let now = seams.clock()
+        let now = context.clock()
         let (standing, isOwn) = state.withLock { state in
             guard case .host(let address) = sender.client else { return (state.standings[sender], true) }
             return (
@@ -201,7 +202,7 @@ extension HostWatch {
         let last = standing?.decision
         ruling.releasedAt = kind == .released ? ruling.at : last?.releasedAt
         ruling.droppedUntil = kind == .dropped ? ruling.at : last?.droppedUntil
-        ruling.droppedVia = kind == .dropped ? seams.cluster.ownMember.name : last?.droppedVia
+        ruling.droppedVia = kind == .dropped ? context.cluster.ownMember.name : last?.droppedVia
         ruling.releasedBeforeDrop = kind == .dropped ? last?.releasedAt : last?.releasedBeforeDrop
         if kind == .released {
             let templates = (last?.goodTemplates ?? []) + suspectedTemplates(of: sender, now: now)
@@ -227,7 +228,7 @@ extension HostWatch {
         }
         var answer = HostChangeAnswer()
         guard kind != .lifted else { return answer }
-        let all = await seams.cluster.askAll(
+        let all = await context.cluster.askAll(
             Self.settleCall, ruling, for: Settled.self, timeout: Self.callTimeout)
         answer.unanswered = all.unanswered
         for (name, settled) in all.answers {

@@ -1,9 +1,10 @@
 import ClusterSharing
 import Delivery
 import FilterValues
-import HostSystem
 import MailValues
+import Services
 import Synchronization
+import Timers
 
 /// A member that was down must not deliver the mail of a sender that was isolated meanwhile.
 extension HostWatch {
@@ -12,12 +13,12 @@ extension HostWatch {
 
     private static let retryPause = Duration.milliseconds(20)
 
-    package var hasOtherMembers: Bool { seams.cluster.members.count > 1 }
+    package var hasOtherMembers: Bool { context.cluster.members.count > 1 }
 
     /// Call it before the first delivery after a start, a join or a freeze.
     package func catchUp(waiting limit: Duration = catchUpTimes.rulings) async {
         guard hasOtherMembers else { return }
-        _ = await Patience.answer(within: limit) { await self.fetchRulings() }
+        _ = await Timeout.answer(within: limit) { await self.fetchRulings() }
         guard let dispatcher = state.withLock({ $0.hasNewsSinceLoad ? $0.dispatcher : nil }) else { return }
         let end = ContinuousClock.now + Self.catchUpTimes.queue
         while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: Self.retryPause)) != nil {}
@@ -27,7 +28,7 @@ extension HostWatch {
     /// Returns when one member has answered. Just after the start no member counts as alive, so the first calls fail.
     private func fetchRulings() async {
         await withTaskGroup(of: Void.self) { [rulings] group in
-            for member in seams.cluster.members where member.id != seams.cluster.ownMember.id {
+            for member in context.cluster.members where member.id != context.cluster.ownMember.id {
                 group.addTask {
                     while (try? await rulings.fetch(from: member.id)) == nil,
                         (try? await Task.sleep(for: Self.retryPause)) != nil

@@ -10,6 +10,7 @@ import MessageAnalysis
 package import NodeConfiguration
 package import QueueEngine
 import RoutingPolicy
+import Services
 import Synchronization
 
 /// From the filter's decisions and from bounces to the counts of each sender.
@@ -84,7 +85,7 @@ extension HostWatch: FilterPart {
     private func attribute(
         _ seen: inout Observation, _ message: ExaminedMessage, isBelowThreshold: Bool
     ) -> InsideSender? {
-        let (now, client, address) = (seams.clock(), seen.attribution.client, seen.attribution.address)
+        let (now, client, address) = (context.clock(), seen.attribution.client, seen.attribution.address)
         if !seen.evidence.isEmpty { removeReleasedTemplate(from: &seen) }
         let isSuspicious = seen.activity.spam + seen.activity.viruses + seen.activity.traps > 0
         let age = address.flatMap { known.age(of: $0, via: client, now: now) }
@@ -108,7 +109,7 @@ extension HostWatch: FilterPart {
         if held != client {
             known.recognise(
                 client, address: address, isGood: isGood && isBelowThreshold,
-                isRelayed: attribution.origin != nil || message.isRelayed, cluster: seams.cluster, now: now)
+                isRelayed: attribution.origin != nil || message.isRelayed, cluster: context.cluster, now: now)
         }
         return held
     }
@@ -138,7 +139,7 @@ extension HostWatch: FilterPart {
         guard envelope.reversePath != .null,
             let attribution = state.withLock({ $0.attributions.of(envelope) })
         else { return }
-        let now = seams.clock()
+        let now = context.clock()
         // Only our own clients have profiles.
         let senders = state.withLock { state in
             attribution.counted.filter { sender in
@@ -157,7 +158,7 @@ extension HostWatch: FilterPart {
 
     /// Whether the envelope names an author for which the client has sent no good mail.
     func isNew(_ attribution: Attribution) -> Bool {
-        attribution.address.map { known.age(of: $0, via: attribution.client, now: seams.clock()) == nil }
+        attribution.address.map { known.age(of: $0, via: attribution.client, now: context.clock()) == nil }
             ?? false
     }
 

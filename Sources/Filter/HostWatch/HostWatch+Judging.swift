@@ -4,8 +4,10 @@ import FilterValues
 import HostProfiles
 import MailValues
 import NodeConfiguration
+import Services
 import Synchronization
 import Telemetry
+import Timers
 
 /// From counts and evidence to rulings.
 extension HostWatch {
@@ -18,7 +20,7 @@ extension HostWatch {
         _ activity: Activity, _ evidence: [Evidence], of sender: InsideSender, isOwn: Bool,
         startedAt: Timestamp? = nil, note: (inout Profile, _ isRestricted: Bool) -> Void = { _, _ in }
     ) {
-        let now = seams.clock()
+        let now = context.clock()
         let found: (ruling: Ruling, isNew: Bool)? = state.withLock { state in
             guard state.plan.settings.mode != .off,
                 let index = profileIndex(
@@ -106,7 +108,8 @@ extension HostWatch {
             return nil
         }
         var ruling = Ruling(
-            sender, .found, at: isNew ? now : current?.at.timestamp ?? now, by: seams.cluster.ownMember.name,
+            sender, .found, at: isNew ? now : current?.at.timestamp ?? now,
+            by: context.cluster.ownMember.name,
             reasons: (signs.contains { $0.kind == .whileHeld } ? current?.reasons ?? [] : [])
                 + signs.map(\.description))
         (ruling.restriction, ruling.after) = (restriction, state.standings[sender]?.decision?.at)
@@ -123,14 +126,14 @@ extension HostWatch {
     }
 
     func record(_ ruling: Ruling) {
-        var event = Event(.host, at: seams.clock())
+        var event = Event(.host, at: context.clock())
         event.add("sender", ruling.sender)
         event.add("action", ruling.kind == .found ? ruling.restriction.rawValue : ruling.kind.rawValue)
         event.add("by", ruling.by)
         event.add("reasons", .list(ruling.reasons))
         event.add("until", ruling.until?.description)
         if ruling.isWatched == true { event.add("mode", "watch") }
-        seams.events.write(event.encoded())
+        context.events.write(event.encoded())
     }
 
     /// A restricted sender is no fault of a node, and must not stop a rolling restart.

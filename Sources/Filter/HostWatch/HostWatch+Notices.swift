@@ -5,6 +5,7 @@ import HostProfiles
 import Intake
 import MailValues
 import NodeConfiguration
+import Services
 import Synchronization
 import Telemetry
 
@@ -21,7 +22,7 @@ extension HostWatch {
     }
 
     func sendNotices() async {
-        let (now, own) = (seams.clock(), seams.cluster.ownMember.name)
+        let (now, own) = (context.clock(), context.cluster.ownMember.name)
         let (senders, plan, dispatcher) = state.withLock { state in
             (
                 exchange(&state.unannounced, with: []).filter {

@@ -7,7 +7,9 @@ package import Intake
 package import MailValues
 import NodeConfiguration
 package import QueueEngine
+import Services
 import Synchronization
+import Timers
 
 /// What the rulings mean for new mail.
 extension HostWatch: SenderWatch {
@@ -15,7 +17,7 @@ extension HostWatch: SenderWatch {
 
     package func delay(for sender: WatchedSender) -> Duration? {
         guard let senders = Attribution(sender)?.covering else { return nil }
-        let now = seams.clock()
+        let now = context.clock()
         return state.withLock { state in
             guard let slowed = senders.first(where: { state.restriction(of: $0, now: now) == .slow }) else {
                 return nil
@@ -28,7 +30,7 @@ extension HostWatch: SenderWatch {
     package func defers(_ sender: WatchedSender, to recipient: Mailbox) -> Bool {
         guard var attribution = Attribution(sender) else { return false }
         attribution.isUnproven = true
-        let now = seams.clock()
+        let now = context.clock()
         return state.withLock { state in
             let isolated = attribution.covering.first {
                 state.restriction(of: $0, now: now) == .isolate
@@ -42,7 +44,7 @@ extension HostWatch: SenderWatch {
     }
 
     package func hold(for sender: WatchedSender, message: QueueID, since: Timestamp) -> Envelope.Hold? {
-        let now = seams.clock()
+        let now = context.clock()
         return state.withLock { state in
             for sender in state.attributions.of(message, from: sender)?.covering ?? [] {
                 guard let ruling = state.ruling(about: sender, now: now), ruling.restriction >= .hold else {
@@ -76,7 +78,7 @@ extension HostWatch {
     }
 
     private func hold(forAdopted envelope: Envelope, of sender: InsideSender) -> Envelope.Hold? {
-        let now = seams.clock()
+        let now = context.clock()
         let ruling: Ruling? = state.withLock { state in
             guard envelope.recipients.contains(where: { $0.mailbox != state.plan.postmaster }) else {
                 return nil
@@ -104,16 +106,7 @@ extension HostWatch {
     }
 
     /// Returns when the queue follows all earlier rulings, as far as it can be read.
-    func settle() async {
-        await lastSettling.withLock { last in
-            let task = Task(executorPreference: DiskExecutor.shared) { [last] in
-                await last?.value
-                await self.settleOnce()
-            }
-            last = task
-            return task
-        }.value
-    }
+    func settle() async { await settlingRounds.run(on: DiskExecutor.shared) { await self.settleOnce() } }
 
     private func settleOnce() async {
         let (rounds, dispatcher) = state.withLock { (exchange(&$0.unsettled, with: [:]), $0.dispatcher) }
@@ -131,7 +124,7 @@ extension HostWatch {
     private func settle(
         _ senders: Set<InsideSender>, _ dispatcher: Dispatcher
     ) async throws -> Set<InsideSender> {
-        let now = seams.clock()
+        let now = context.clock()
         let senders = state.withLock { state in
             senders.filter {
                 state.restriction(of: $0, now: now) >= .hold
@@ -183,7 +176,7 @@ extension HostWatch {
         guard !senders.isEmpty else { return [:] }
         var found: [InsideSender: [QueueID]] = [:]
         let clients = Set(senders.map(\.client))
-        try seams.store.scan { envelope in
+        try context.store.scan { envelope in
             guard let client = InsideSender(client: envelope.origin.client, account: envelope.origin.account),
                 clients.contains(client), fits(envelope)
             else { return true }

@@ -2,35 +2,23 @@ import AdminProtocol
 import ClusterSharing
 package import Delivery
 import FilterService
-package import FilterValues
+import FilterValues
 import Foundation
 import HostProfiles
-package import MailValues
+import MailValues
 import NodeConfiguration
-package import QueueEngine
+import QueueEngine
 import RoutingPolicy
+package import Services
 import StoredRecords
 import Synchronization
-package import Telemetry
+import Telemetry
+import Timers
 
 /// Watches what our own hosts and accounts send through all members, and restricts those that are abused.
 ///
 /// Each member sends its counts to the others, so each can judge the whole. Rulings and habits are in replicated tables.
 package final class HostWatch: Sendable {
-    package struct Seams: Sendable {
-        var cluster: any ClusterAccess
-        var store: any QueueStore
-        var events: any EventSink
-        var clock: @Sendable () -> Timestamp
-
-        package init(
-            cluster: any ClusterAccess, store: any QueueStore, events: any EventSink,
-            clock: @escaping @Sendable () -> Timestamp
-        ) {
-            (self.cluster, self.store, self.events, self.clock) = (cluster, store, events, clock)
-        }
-    }
-
     /// What the counting of each message needs.
     struct Marks {
         var spamPoints = 5.0
@@ -70,7 +58,7 @@ package final class HostWatch: Sendable {
     static let rulingsMost = 30_000
     private static let learnInterval = Duration.seconds(300)
 
-    let seams: Seams
+    let context: ServiceContext
     let state = Mutex(State())
     let rulings: ReplicatedTable
     let habits: ReplicatedTable
@@ -80,26 +68,22 @@ package final class HostWatch: Sendable {
     let startedAt: Timestamp
     let hasRestrictions = Atomic(false)
     let (sending, settling, announcing) = (Wakeup(), Wakeup(), Wakeup())
-    let lastSettling = Mutex<Task<Void, Never>?>(nil)
+    let settlingRounds = SerialTasks<Void>()
 
-    package init(_ seams: Seams, metrics: MetricRegistry) {
-        self.seams = seams
-        rulings = ReplicatedTable(
-            "host-rulings", capacity: Self.rulingsMost, cluster: seams.cluster, store: seams.store,
-            clock: seams.clock, check: { _ = try Self.rulingForm.value(from: $0) })
-        habits = ReplicatedTable(
-            "host-habits", capacity: Self.profilesMost, cluster: seams.cluster, store: seams.store,
-            clock: seams.clock, check: { _ = try Self.habitsForm.value(from: $0) })
-        known = KnownSenders(
-            table: ReplicatedTable(
-                "host-senders", capacity: KnownSenders.capacity, cluster: seams.cluster, store: seams.store,
-                clock: seams.clock))
-        volumes = VolumeMarks(
-            table: ReplicatedTable(
-                "host-volumes", capacity: Self.profilesMost, cluster: seams.cluster, store: seams.store,
-                clock: seams.clock))
-        counts = Broadcast("hosts/activity", cluster: seams.cluster)
-        startedAt = seams.clock()
+    package init(_ context: ServiceContext) {
+        self.context = context
+        func table(_ name: String, _ capacity: Int, check: ReplicatedTable.Check? = nil) -> ReplicatedTable {
+            ReplicatedTable(
+                name, capacity: capacity, cluster: context.cluster, store: context.store,
+                clock: context.clock,
+                check: check)
+        }
+        rulings = table("host-rulings", Self.rulingsMost) { _ = try Self.rulingForm.value(from: $0) }
+        habits = table("host-habits", Self.profilesMost) { _ = try Self.habitsForm.value(from: $0) }
+        known = KnownSenders(table: table("host-senders", KnownSenders.capacity))
+        volumes = VolumeMarks(table: table("host-volumes", Self.profilesMost))
+        counts = Broadcast("hosts/activity", cluster: context.cluster)
+        startedAt = context.clock()
         rulings.watch { [weak self] records in
             for ruling in records.compactMap({ try? Self.rulingForm.value(from: $0.value) }) {
                 self?.apply(ruling)
@@ -107,9 +91,10 @@ package final class HostWatch: Sendable {
         }
         counts.receive { [weak self] in self?.receive(counts: $0) }
         // Members with version 0.2.0 send their counts here. They get none, because they would hold a server for volume.
-        Broadcast("hosts/counts", cluster: seams.cluster).receive { [weak self] in self?.receive(counts: $0) }
+        Broadcast("hosts/counts", cluster: context.cluster).receive { [weak self] in self?.receive(counts: $0)
+        }
         answerCalls()
-        metrics.gauge(
+        context.metrics.gauge(
             "chappe_hosts_held", "Own hosts and accounts that are held or isolated, in the whole cluster."
         ) { [weak self] in
             Double(self?.restricted.count { $0.restriction >= .hold && $0.isWatched != true } ?? 0)
@@ -136,17 +121,14 @@ package final class HostWatch: Sendable {
             group.addTask { await self.sending.run(pause: .milliseconds(100)) { self.sendCounts() } }
             group.addTask { await self.settling.run(pause: .seconds(1)) { await self.settle() } }
             group.addTask { await self.announcing.run(pause: .zero) { await self.announce() } }
-            while !Task.isCancelled {
-                try? await Task.sleep(for: Self.learnInterval)
-                learn()
-            }
+            await repeating(every: Self.learnInterval, waitsFirst: true, endsWithRound: true) { learn() }
         }
         await habits.flush()
     }
 
     /// The rulings in force, strictest first.
     var restricted: [Ruling] {
-        let now = seams.clock()
+        let now = context.clock()
         return state.withLock {
             $0.standings.values.compactMap { $0.current(now: now, includingWatched: true) }
         }
@@ -160,7 +142,7 @@ package final class HostWatch: Sendable {
 
     func apply(_ ruling: Ruling) {
         guard let sender = InsideSender(ruling.sender) else { return }
-        let now = seams.clock()
+        let now = context.clock()
         state.withLock { state in
             let isNewDecision =
                 ruling.slot == "decision" && state.standings[sender]?.decision?.at != ruling.at
@@ -186,7 +168,7 @@ package final class HostWatch: Sendable {
 
     /// Records the habits of the senders that behave, and forgets the idle ones.
     func learn() {
-        let now = seams.clock()
+        let now = context.clock()
         for sender in state.withLock({ Array($0.profiles.keys) }) {
             let before = sender.part == nil ? habits(of: sender) : nil
             var after = before ?? Habits(now: now)

@@ -4,6 +4,7 @@ import MailValues
 import MessageAnalysis
 import NodeConfiguration
 import QueueEngine
+import Services
 import Synchronization
 import Telemetry
 
@@ -143,7 +144,7 @@ extension LocalQuarantine {
 
     /// Writes the events of committed changes, and schedules their new messages.
     func announce(_ changes: [QueueChange]) {
-        for case .ledger(let line) in changes { events.write(line.line) }
+        for case .ledger(let line) in changes { context.events.write(line.line) }
         for case .accept(let new) in changes { dispatcher.arrived(new.envelope, content: []) }
         for case .amend(let dropped) in changes { dispatcher.arrived(dropped, content: []) }
     }

@@ -5,8 +5,9 @@ package import MailValues
 import MessageAnalysis
 import NodeConfiguration
 package import QueueEngine
+package import Services
 import Synchronization
-package import Telemetry
+import Telemetry
 
 /// The quarantined messages in this node's store. Its methods read the disk on the caller's thread.
 package final class LocalQuarantine: Sendable {
@@ -21,9 +22,9 @@ package final class LocalQuarantine: Sendable {
 
     package typealias Teacher = @Sendable (QuarantineRecord, _ content: [UInt8]?, _ by: String) -> Void
 
-    let store: any QueueStore
+    let context: ServiceContext
+    var store: any QueueStore { context.store }
     let dispatcher: Dispatcher
-    let events: any EventSink
     let clock: @Sendable () -> Timestamp
     let retentionClock: Mutex<RetentionClock>
     let nextID: @Sendable (Timestamp) -> QueueID
@@ -36,14 +37,12 @@ package final class LocalQuarantine: Sendable {
     private let current = Mutex(QuarantineConfiguration())
 
     package init(
-        store: any QueueStore, dispatcher: Dispatcher, events: any EventSink,
-        clock: any DeliveryClock, nextID: @escaping @Sendable (Timestamp) -> QueueID,
+        _ context: ServiceContext, dispatcher: Dispatcher, clock: any DeliveryClock,
+        nextID: @escaping @Sendable (Timestamp) -> QueueID,
         falsePositive: @escaping @Sendable (_ score: Double) -> Void = { _ in },
         teach: @escaping Teacher = { _, _, _ in }
     ) {
-        self.store = store
-        self.dispatcher = dispatcher
-        self.events = events
+        (self.context, self.dispatcher) = (context, dispatcher)
         self.clock = { clock.wallTime }
         retentionClock = Mutex(RetentionClock(clock))
         self.nextID = nextID
@@ -88,7 +87,7 @@ package final class LocalQuarantine: Sendable {
             var event = Event(.admin, at: clock(), message: id)
             event.add("action", "raw")
             event.add("by", reader.printable(limit: Order.textLongest))
-            events.write(event.encoded())
+            context.events.write(event.encoded())
         }
         return number < max(1, envelope.chunkCount) ? try store.requiredPiece(id, number: number) : []
     }

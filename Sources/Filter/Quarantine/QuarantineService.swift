@@ -1,15 +1,17 @@
 package import AdminProtocol
 import Delivery
-package import FilterValues
+import FilterValues
 import HostSystem
 package import Intake
 import MailValues
 package import NodeConfiguration
+import Services
 import Synchronization
-package import Telemetry
+import Telemetry
+import Timers
 
 /// The quarantine of the whole cluster, as one node offers it. It also runs while the filter is off.
-package final class QuarantineService: Sendable {
+package final class QuarantineService: Service {
     struct State {
         var digest = DigestState()
         /// When messages were last deleted before their time.
@@ -29,11 +31,9 @@ package final class QuarantineService: Sendable {
     /// Lets intake skip the lock for each recipient if there is no digest.
     let hasReplyAddress = Atomic(false)
 
-    package init(
-        _ local: LocalQuarantine, cluster: any ClusterAccess, metrics: MetricRegistry
-    ) {
-        self.local = local
-        self.cluster = cluster
+    package init(_ local: LocalQuarantine) {
+        (self.local, cluster) = (local, local.context.cluster)
+        let metrics = local.context.metrics
         answerCalls()
         metrics.gauge("chappe_quarantine_messages", "Messages in this node's quarantine.") {
             Double(local.dispatcher.quarantined.count)
@@ -53,15 +53,17 @@ package final class QuarantineService: Sendable {
         hasReplyAddress.store(settings.digest.from != nil, ordering: .releasing)
     }
 
+    /// Intake uses the quarantine, so it is made later.
+    package func attach(_ bar: IntakeBar) { state.withLock { $0.bar = bar } }
+
     /// Enforces the limits and sends digests, until the task is cancelled.
-    package func run(bar: IntakeBar) async {
-        state.withLock { $0.bar = bar }
+    package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask(executorPreference: DiskExecutor.shared) {
-                while await self.tick() { await self.sweep() }
+                await repeating(every: Self.tickInterval, waitsFirst: true) { await self.sweep() }
             }
             group.addTask(executorPreference: DiskExecutor.shared) {
-                while await self.tick() { await self.sendDigestsIfDue() }
+                await repeating(every: Self.tickInterval, waitsFirst: true) { await self.sendDigestsIfDue() }
             }
         }
     }
@@ -95,6 +97,4 @@ package final class QuarantineService: Sendable {
         guard local.dispatcher.isRebuilt, let count = try? await local.sweep(), count > 0 else { return }
         state.withLock { $0.lastFull = local.clock() }
     }
-
-    private func tick() async -> Bool { (try? await Task.sleep(for: Self.tickInterval)) != nil }
 }

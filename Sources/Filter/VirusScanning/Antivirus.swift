@@ -4,6 +4,7 @@ import MailValues
 package import MessageAnalysis
 import Synchronization
 package import Telemetry
+import Timers
 package import VirusProtocols
 
 /// All virus engines of a node, their health checks and their database updates.

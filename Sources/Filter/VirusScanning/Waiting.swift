@@ -1,6 +1,7 @@
 import Dispatch
 import Glibc
 import Synchronization
+import Timers
 import VirusProtocols
 
 /// Lets blocking code see that its task was cancelled. Timeouts also work by cancelling.
@@ -41,24 +42,11 @@ func blocking<Value: Sendable>(
 func withTimeout<Value: Sendable>(
     _ timeout: Duration, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
-    try await withThrowingTaskGroup(of: Value?.self) { group in
-        group.addTask { try await body() }
-        group.addTask {
-            try? await Task.sleep(for: timeout)
-            return nil
-        }
-        defer { group.cancelAll() }
-        guard let value = try await group.next() ?? nil else { throw ScannerFailure.timedOut }
-        return value
-    }
-}
-
-/// Runs `body` until the task is cancelled.
-func repeating(every interval: Duration, _ body: () async -> Void) async {
-    while !Task.isCancelled {
-        await body()
-        try? await Task.sleep(for: interval)
-    }
+    try await Timeout.run(within: timeout) { () -> Result<Value, any Error> in
+        let result: Result<Value, any Error>
+        do { result = .success(try await body()) } catch { result = .failure(error) }
+        return Task.isCancelled ? .failure(ScannerFailure.timedOut) : result
+    }.get()
 }
 
 extension Array where Element: Sendable {

@@ -1,5 +1,6 @@
 import DNSRecords
 import MailValues
+import Timers
 
 extension UnboundResolver {
     /// Shorter than the time after which `chappe` reports an idle node as frozen.
@@ -12,16 +13,8 @@ extension UnboundResolver {
     package func probe(timeout: Duration = probeTimeout) async -> (what: String, remedy: String)? {
         guard !forwarders.isEmpty else { return nil }
         let name = "probe-\(UInt32.random(in: 0 ... .max)).arpa"
-        let isAnswered = await withTaskGroup(of: Bool.self) { group in
-            group.addTask { await self.isAnswered(name) }
-            group.addTask {
-                try? await Task.sleep(for: timeout)
-                return false
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? false
-        }
-        guard !isAnswered else { return nil }
+        let works = await Timeout.run(within: timeout) { await self.isAnswered(name) && !Task.isCancelled }
+        guard !works else { return nil }
         let names = forwarders.map(\.address.description).joined(separator: ", ")
         return (
             "a test lookup at the resolver in `dns.forward` (\(names.printable(limit: 100))) failed or timed out",

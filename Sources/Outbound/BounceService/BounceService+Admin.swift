@@ -3,6 +3,7 @@ import Bounces
 import HostSystem
 import MailValues
 import QueueEngine
+import Services
 import Telemetry
 
 extension BounceService {
@@ -30,7 +31,7 @@ extension BounceService {
         _ body: @escaping @Sendable (any AdminRequest) async throws -> any Encodable & Sendable
     ) -> AdminOperation {
         AdminOperation(method, path) { request in
-            guard self.settings?.suppresses == true else {
+            guard self.suppresses else {
                 throw AdminProblem(
                     .refused, "the suppression list is off",
                     advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
@@ -54,7 +55,7 @@ extension BounceService {
         guard let limit = Int(limit ?? "\(AdminAPI.pageLimitDefault)"), limit > 0,
             let after = UInt64(cursor ?? "0")
         else { throw AdminProblem(.badRequest, "the limit or the cursor is not a number above 0") }
-        let (pattern, now) = (AddressPattern(matching ?? "*"), clock())
+        let (pattern, now) = (AddressPattern(matching ?? "*"), context.clock())
         var (page, scanned) = (SuppressionPage(), 0)
         let buckets = list.digests.enumerated().filter { $1 != 0 }.map(\.offset)
         let next = try list.scan(buckets: buckets, after: after) { record in
@@ -71,7 +72,7 @@ extension BounceService {
     }
 
     private func row(for text: String) throws -> SuppressionRow {
-        guard let entry = try list.entry(for: Self.address(text)), entry.applies(at: clock()) else {
+        guard let entry = try list.entry(for: Self.address(text)), entry.applies(at: context.clock()) else {
             throw AdminProblem(.notFound, "\(text) is not on the suppression list")
         }
         return SuppressionRow(entry)
@@ -104,7 +105,7 @@ extension BounceService {
             throw AdminProblem(
                 .badRequest, "an entry can last from 1 second to \(Self.lifetimeDaysMost) days")
         }
-        let now = clock()
+        let now = context.clock()
         let expires = order.seconds.map { now + .seconds($0) }
         let entries = try order.addresses.map {
             Suppression(
@@ -128,13 +129,13 @@ extension BounceService {
     private func record(
         _ records: [[UInt8]], _ reason: Suppression.Reason, _ order: SuppressionChange, by who: String
     ) {
-        var event = Event(.suppression, at: clock())
+        var event = Event(.suppression, at: context.clock())
         event.add("action", reason == .removed ? "remove" : "add")
         event.add(
             "rcpt_to", .list(records.prefix(20).compactMap { Suppression(record: $0)?.address.description }))
         event.add("recipients", .number(Int64(records.count)))
         event.add("reason", order.reason)
         event.add("by", who)
-        events.write(event.encoded())
+        context.events.write(event.encoded())
     }
 }

@@ -4,8 +4,10 @@ import Intake
 package import MailValues
 package import MessageFormat
 package import QueueEngine
+import Services
 import Synchronization
 import Telemetry
+import Timers
 
 /// What the service does about outgoing mail.
 extension BounceService: BounceHandler, BounceObserver {
@@ -13,7 +15,7 @@ extension BounceService: BounceHandler, BounceObserver {
         guard let settings, settings.suppresses, settings.covers(sender) else { return nil }
         let stamp: Suppression.Stamp?
         do { stamp = try list.stamp(of: ListAddress(recipient)) } catch { return error.reply }
-        guard let stamp, stamp.applies(at: clock()) else { return nil }
+        guard let stamp, stamp.applies(at: context.clock()) else { return nil }
         refusals.increment()
         let cause =
             switch stamp.reason {
@@ -48,5 +50,6 @@ extension BounceService: BounceHandler, BounceObserver {
             let entry = entry(for: recipient, .bounce, note: reply.description, message: envelope.id)
         else { return }
         state.withLock { if $0.waiting.count < Self.backlogMost { $0.waiting.append(entry) } }
+        storing.request()
     }
 }

@@ -3,6 +3,7 @@ import FilterValues
 import HostSystem
 import MailValues
 import QueueEngine
+import Services
 import Synchronization
 
 /// Every member stores the whole list. A node sends its changes at once, and fetches what it has missed.
@@ -41,7 +42,7 @@ extension BounceService {
     private func answer(
         _ name: String, with body: @escaping @Sendable (BounceService, [UInt8]) async throws -> [UInt8]
     ) {
-        cluster.answer(name) { [weak self] request, _ async throws(CallFailure) in
+        context.cluster.answer(name) { [weak self] request, _ async throws(CallFailure) in
             guard let self, settings?.suppresses == true, list.isLoaded else {
                 throw CallFailure("its suppression list is off or not loaded yet")
             }
@@ -54,12 +55,12 @@ extension BounceService {
     }
 
     private var others: [MemberIdentity] {
-        let own = cluster.ownMember.id
-        return cluster.members.filter { $0.id != own }
+        let own = context.cluster.ownMember.id
+        return context.cluster.members.filter { $0.id != own }
     }
 
     private func merge(_ records: [[UInt8]]) async throws(StoreError) {
-        let now = clock()
+        let now = context.clock()
         let entries = records.compactMap { record -> Suppression? in
             guard let stamp = Suppression.Stamp(record: record), !stamp.isObsolete(at: now),
                 stamp.changedAt - now < Self.clockLeadLongest
@@ -79,11 +80,11 @@ extension BounceService {
             RecordBatch.append(record, to: &batches[batches.count - 1])
         }
         guard !batches.isEmpty else { return [] }
-        return await withTaskGroup(of: String?.self) { [batches, cluster] group in
+        return await withTaskGroup(of: String?.self) { [batches, context] group in
             for member in others {
                 group.addTask {
                     for batch in batches {
-                        let answer = try? await cluster.call(
+                        let answer = try? await context.cluster.call(
                             "suppress.put", on: member.id, batch, timeout: Self.timeout)
                         if answer == nil { return member.name }
                     }
@@ -103,7 +104,8 @@ extension BounceService {
 
     private func fetch(from member: NodeID) async throws {
         let sum = list.digests.reduce(0, &+).bigEndianOctets
-        let theirs = try await cluster.call("suppress.digests", on: member, sum, timeout: Self.timeout)
+        let theirs = try await context.cluster.call(
+            "suppress.digests", on: member, sum, timeout: Self.timeout)
         guard theirs.count == 8 * SuppressionIndex.bucketCount else { return }
         let wanted = list.digests.enumerated().map { number, own -> UInt8 in
             let other = UInt64(bigEndian: theirs[(8 * number)...].prefix(8))
@@ -111,7 +113,7 @@ extension BounceService {
         }
         var cursor: UInt64 = 0
         while wanted.contains(1), !Task.isCancelled {
-            let answer = try await cluster.call(
+            let answer = try await context.cluster.call(
                 "suppress.read", on: member, cursor.bigEndianOctets + wanted, timeout: Self.timeout)
             try await merge(RecordBatch.records(in: answer.dropFirst(8)))
             let next = UInt64(bigEndian: answer.prefix(8))

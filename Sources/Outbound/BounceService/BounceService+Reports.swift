@@ -2,6 +2,7 @@ import Bounces
 package import Intake
 package import MailValues
 import QueueEngine
+import Services
 import Telemetry
 
 /// Mail for the report addresses. The node stores what a report means before it answers, and discards the message.
@@ -32,7 +33,7 @@ extension BounceService {
 
     /// Returns false if the message is not a report.
     func read(_ octets: [UInt8], hasSender: Bool, id: QueueID) async throws(StoreError) -> Bool {
-        let (now, settings) = (clock(), settings ?? BounceSettings())
+        let (now, settings) = (context.clock(), settings ?? BounceSettings())
         guard
             let report = IncomingReport(
                 octets, hasSender: hasSender, secrets: settings.secrets, replies: settings.replies, now: now)
@@ -53,9 +54,10 @@ extension BounceService {
             return event.encoded()
         }
         if let proof = report.proof, !lines.isEmpty {
-            try await store.commit(lines.map { .ledger(LedgerLine(id: proof.message, at: now, line: $0)) })
+            try await context.store.commit(
+                lines.map { .ledger(LedgerLine(id: proof.message, at: now, line: $0)) })
         }
-        for line in lines { events.write(line) }
+        for line in lines { context.events.write(line) }
         count(report)
         return true
     }

@@ -1,14 +1,16 @@
 package import AdminProtocol
 package import Bounces
-package import FilterValues
+import FilterValues
 import HostSystem
 package import MailValues
-package import QueueEngine
+import QueueEngine
+package import Services
 import Synchronization
-package import Telemetry
+import Telemetry
+import Timers
 
 /// Reads bounces and complaints, and keeps the suppression list equal on all members.
-package final class BounceService: Sendable {
+package final class BounceService: Service {
     enum ReportKind: String, CaseIterable { case bounce, feedback, unverified, notice }
 
     struct State {
@@ -24,17 +26,16 @@ package final class BounceService: Sendable {
 
     /// Bounds `waiting` and `unsent`. Members get a dropped record by comparison; a dropped recipient bounces again.
     static let backlogMost = 10_000
-    private static let roundInterval = Duration.milliseconds(250)
-    private static let roundsPerComparison = 20
+    private static let roundPause = Duration.milliseconds(250)
+    private static let cleaningInterval = Duration.seconds(60)
+    private static let comparisonInterval = Duration.seconds(5)
     private static let restPerComparison = 4
     private static let fullShownFor = Duration.seconds(3600)
 
     let list: SuppressionList
-    let store: any QueueStore
-    let cluster: any ClusterAccess
-    let events: any EventSink
-    let clock: @Sendable () -> Timestamp
+    let context: ServiceContext
     let state = Mutex(State())
+    let (storing, sending, comparing) = (Wakeup(), Wakeup(), Wakeup())
     let bounces: CounterTable<BounceClass>
     let lateBounces: CounterTable<BounceClass>
     let reports: CounterTable<ReportKind>
@@ -42,15 +43,9 @@ package final class BounceService: Sendable {
     /// Lets intake skip the lock if nothing is configured.
     private let isConfigured = Atomic(false)
 
-    package init(
-        store: any QueueStore, cluster: any ClusterAccess, events: any EventSink, metrics: MetricRegistry,
-        clock: @escaping @Sendable () -> Timestamp
-    ) {
-        list = SuppressionList(store: store)
-        self.store = store
-        self.cluster = cluster
-        self.events = events
-        self.clock = clock
+    package init(_ context: ServiceContext) {
+        (self.context, list) = (context, SuppressionList(store: context.store))
+        let metrics = context.metrics
         bounces = metrics.counters(
             "chappe_bounces_total", "Recipients for which delivery has failed permanently.", label: "class")
         lateBounces = metrics.counters(
@@ -70,6 +65,7 @@ package final class BounceService: Sendable {
     package func adopt(_ settings: BounceSettings, isOwnDomain: @escaping @Sendable (Domain) -> Bool) {
         state.withLock { ($0.settings, $0.isOwnDomain) = (settings, isOwnDomain) }
         isConfigured.store(settings.suppresses || settings.readsReports, ordering: .releasing)
+        for loop in [storing, comparing] { loop.request() }
     }
 
     package var isOn: Bool { isConfigured.load(ordering: .acquiring) }
@@ -77,8 +73,10 @@ package final class BounceService: Sendable {
     /// Nil if the service is off.
     var settings: BounceSettings? { isOn ? state.withLock { $0.settings } : nil }
 
+    var suppresses: Bool { settings?.suppresses == true }
+
     package var problems: [NodeStatus.Problem] {
-        guard settings?.suppresses == true else { return [] }
+        guard suppresses else { return [] }
         let (lastFull, loadFailure) = state.withLock { ($0.lastFull, $0.loadFailure) }
         if let loadFailure {
             return [
@@ -87,7 +85,7 @@ package final class BounceService: Sendable {
                     advice: "run `chappe store verify`")
             ]
         }
-        guard let lastFull, clock() - lastFull < Self.fullShownFor else { return [] }
+        guard let lastFull, context.clock() - lastFull < Self.fullShownFor else { return [] }
         return [
             .init(
                 .degraded, "the suppression list was full in the last hour, and new entries were dropped",
@@ -95,36 +93,34 @@ package final class BounceService: Sendable {
         ]
     }
 
-    /// Runs until the task is cancelled. A slow member delays only the loop that calls it.
+    /// A slow member delays only the loop that calls it. While the list is off, no timer runs.
     package func run() async {
         await withDiscardingTaskGroup { group in
-            group.addTask(executorPreference: DiskExecutor.shared) {
-                var hour: Int64?
-                while await self.nextRound() {
-                    await self.storeWaiting()
-                    let now = self.clock()
-                    if self.list.isLoaded, exchange(&hour, with: now.milliseconds / 3_600_000) != hour {
-                        await self.list.dropObsolete(now: now)
-                    }
-                }
-            }
-            group.addTask { while await self.nextRound() { await self.sendUnsent() } }
-            group.addTask(executorPreference: DiskExecutor.shared) {
-                while await self.nextRound(after: Self.roundsPerComparison) {
-                    let took = await ContinuousClock().measure { await self.compareWithMembers() }
-                    // A full list never becomes equal to the others, and must not keep the disks busy.
-                    try? await Task.sleep(for: took * Self.restPerComparison)
-                }
+            group.addTask(executorPreference: DiskExecutor.shared) { await self.keepStored() }
+            group.addTask(executorPreference: DiskExecutor.shared) { await self.keepEqual() }
+            await sending.run(pause: Self.roundPause) { await sendUnsent() }
+        }
+    }
+
+    private func keepStored() async {
+        var hour: Int64?
+        await storing.run(pause: Self.roundPause, timeout: { suppresses ? Self.cleaningInterval : nil }) {
+            guard suppresses else { return }
+            await storeWaiting()
+            let now = context.clock()
+            if list.isLoaded, exchange(&hour, with: now.milliseconds / 3_600_000) != hour {
+                await list.dropObsolete(now: now)
             }
         }
     }
 
-    /// Waits for as long as the list is off. Returns false if the task is cancelled.
-    private func nextRound(after rounds: Int = 1) async -> Bool {
-        repeat {
-            guard (try? await Task.sleep(for: Self.roundInterval * rounds)) != nil else { return false }
-        } while settings?.suppresses != true
-        return true
+    private func keepEqual() async {
+        await repeating(every: Self.comparisonInterval, waitsFirst: true) {
+            guard await comparing.wait(until: { suppresses }) else { return }
+            let took = await ContinuousClock().measure { await compareWithMembers() }
+            // A full list never becomes equal to the others, and must not keep the disks busy.
+            try? await Task.sleep(for: took * Self.restPerComparison)
+        }
     }
 
     func storeWaiting() async {
@@ -144,7 +140,7 @@ package final class BounceService: Sendable {
             let address = ListAddress(recipient.description)
         else { return nil }
         let (now, lifetime) = (
-            clock(), reason == .bounce ? settings.bounceLifetime : settings.complaintLifetime
+            context.clock(), reason == .bounce ? settings.bounceLifetime : settings.complaintLifetime
         )
         return Suppression(
             address, reason, at: now, expires: lifetime.map { now + $0 }, note: note,
@@ -166,13 +162,14 @@ package final class BounceService: Sendable {
             return !old.applies(at: entry.changedAt) || isLonger ? entry.after(old) : nil
         }
         state.withLock { $0.unsent += outcome.records.prefix(Self.backlogMost - $0.unsent.count) }
+        sending.request()
         for entry in outcome.records.compactMap(Suppression.init(record:)) {
             var event = Event(.suppression, at: entry.changedAt, message: QueueID(entry.origin))
             event.add("action", "add")
             event.add("rcpt_to", .list([entry.address.description]))
             event.add("reason", entry.reason.rawValue)
             event.add("expires", entry.expires.map { Moment($0).description })
-            events.write(event.encoded())
+            context.events.write(event.encoded())
         }
         return outcome.records.count
     }
@@ -182,7 +179,7 @@ package final class BounceService: Sendable {
     ) async throws(StoreError) -> SuppressionList.Outcome {
         let countMost = state.withLock { $0.settings.entriesMost }
         let outcome = try await list.change(entries, countMost: countMost, decide: decide)
-        if outcome.droppedCount > 0 { state.withLock { $0.lastFull = clock() } }
+        if outcome.droppedCount > 0 { state.withLock { $0.lastFull = context.clock() } }
         return outcome
     }
 }

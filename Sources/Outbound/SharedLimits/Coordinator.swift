@@ -6,38 +6,40 @@ import FilterValues
 package import MailValues
 package import Pacing
 import QueueEngine
+package import Services
+import Synchronization
 import Telemetry
 
 /// Gives delivery its part of the limits that several nodes share: fixed shares, or grants from etcd.
-package final class Coordinator: Sendable {
+package final class Coordinator: Service {
     package struct Seams: Sendable {
         /// This node's host name.
         let name: String
         let dispatcher: Dispatcher
         let cluster: SharedCluster
-        let store: any QueueStore
-        let lane: any Lane
-        let events: any EventSink
+        let context: ServiceContext
         let clock: any DeliveryClock
+        let lane: any Lane
 
         package init(
-            name: String, dispatcher: Dispatcher, delivery: DeliverySeams, cluster: SharedCluster,
-            lane: any Lane
+            _ context: ServiceContext, name: String, dispatcher: Dispatcher, cluster: SharedCluster,
+            clock: any DeliveryClock, lane: any Lane
         ) {
-            (self.name, self.dispatcher, self.cluster, self.lane) = (name, dispatcher, cluster, lane)
-            (store, events, clock) = (delivery.store, delivery.events, delivery.clock)
+            (self.context, self.name, self.dispatcher) = (context, name, dispatcher)
+            (self.cluster, self.clock, self.lane) = (cluster, clock, lane)
         }
 
         func log(_ state: String, detail: String? = nil) {
             var event = Event(.pace, at: clock.wallTime)
             event.add("state", state)
             if let detail { event.add("detail", detail) }
-            events.write(event.encoded())
+            context.events.write(event.encoded())
         }
     }
 
     /// It also runs beside etcd, so that its book is current if the operator changes the coordinator.
     private let shares: ShareKeeper
+    private let startBook = Mutex<ShareBook?>(nil)
     private let grants: GrantKeeper?
     /// It also runs with fixed shares, so that the operator can set etcd up before the nodes use it.
     package let ownEtcd: EtcdService
@@ -53,19 +55,21 @@ package final class Coordinator: Sendable {
         grants = usesEtcd ? GrantKeeper(etcd, own: usesOwn ? ownEtcd : nil, seams) : nil
     }
 
-    /// Call it after the cluster has started, and before delivery does. Cancel the task after delivery has ended.
-    package func start() -> Task<Void, Never> {
-        let book = shares.start()
-        return Task {
-            // etcd stops last, because the grants are given back to it.
-            let serving = Task { await ownEtcd.run() }
-            async let granting: Void? = grants?.run()
-            await shares.run(book)
-            await granting
-            serving.cancel()
-            await serving.value
-        }
+    package func prepare() { startBook.withLock { $0 = shares.start() } }
+
+    /// Cancel it after delivery has ended.
+    package func run() async {
+        guard let book = startBook.withLock({ $0 }) else { return }
+        // etcd stops last, because the grants are given back to it.
+        let serving = Task { await ownEtcd.run() }
+        async let granting: Void? = grants?.run()
+        await shares.run(book)
+        await granting
+        serving.cancel()
+        await serving.value
     }
+
+    package var operations: [AdminOperation] { ownEtcd.operations }
 
     package var problems: [NodeStatus.Problem] {
         shares.problems + [grants?.problem].compactMap { $0 } + ownEtcd.problems

@@ -5,6 +5,7 @@ import Glibc
 import MailValues
 import Pacing
 import QueueEngine
+import Services
 import SmallFiles
 import Synchronization
 import Telemetry
@@ -99,7 +100,9 @@ final class GrantKeeper: Sendable {
 
     /// The next process revokes this lease.
     private func store(lease: String) {
-        seams.store.commit([.note(key: Self.leaseKey, value: Array(lease.utf8))], lane: seams.lane) { _ in }
+        seams.context.store.commit([.note(key: Self.leaseKey, value: Array(lease.utf8))], lane: seams.lane) {
+            _ in
+        }
     }
 
     private var time: GrantTime { GrantTime(now: seams.clock.now, wallTime: seams.clock.wallTime) }
@@ -131,7 +134,7 @@ final class GrantKeeper: Sendable {
 
     /// † The kernel closes the connections of a process that dies. After a power loss the provider still has them.
     private var formerLease: Int64? {
-        let words = (try? seams.store.note(Self.leaseKey)).map {
+        let words = (try? seams.context.store.note(Self.leaseKey)).map {
             String(decoding: $0, as: UTF8.self).split(separator: " ")
         }
         guard let words, words.count == 2, String(words[0]) == bootID else { return nil }

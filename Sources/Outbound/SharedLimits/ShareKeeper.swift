@@ -5,7 +5,9 @@ import FilterValues
 import MailValues
 import Pacing
 import QueueEngine
+import Services
 import Synchronization
+import Timers
 
 /// Keeps the `ShareBook` in step with the members, stores it, and exchanges the confirmations.
 final class ShareKeeper: Sendable {
@@ -37,7 +39,7 @@ final class ShareKeeper: Sendable {
     func start() -> ShareBook {
         let (own, members) = seams.cluster.admitted
         var book = ShareBook(own: own, members: members)
-        let failure = seams.store.readRecords(under: ShareBook.noteKey) { key, note in
+        let failure = seams.context.store.readRecords(under: ShareBook.noteKey) { key, note in
             guard key == ShareBook.noteKey else { return }
             let stored = ShareBook(note: note)
             book = stored ?? ShareBook(own: own, members: [])
@@ -51,7 +53,7 @@ final class ShareKeeper: Sendable {
 
     func run(_ start: ShareBook) async {
         var book = start
-        while !Task.isCancelled {
+        await repeating(every: Self.interval) {
             follow(&book)
             await store(book)
             // Without limits nothing depends on the answers, and a call would open a link.
@@ -60,7 +62,6 @@ final class ShareKeeper: Sendable {
             state.withLock {
                 ($0.blockedSince, $0.blocking) = (blocking.isEmpty ? nil : $0.blockedSince ?? now, blocking)
             }
-            try? await Task.sleep(for: Self.interval)
         }
     }
 
@@ -113,11 +114,8 @@ final class ShareKeeper: Sendable {
 
     private func store(_ book: ShareBook) async {
         guard state.withLock({ $0.stored?.note != book.note }) else { return }
-        let isStored = await withCheckedContinuation { continuation in
-            seams.store.commit([.note(key: ShareBook.noteKey, value: book.note)], lane: seams.lane) {
-                continuation.resume(returning: (try? $0.get()) != nil)
-            }
-        }
+        let note = QueueChange.note(key: ShareBook.noteKey, value: book.note)
+        let isStored = (try? await seams.context.store.commit([note])) != nil
         state.withLock { $0.stored = isStored ? book : nil }
     }
 

@@ -39,6 +39,11 @@ struct ListWatch: Sendable {
     private var doubts: [ListSubject: Timestamp] = [:]
     private var failingSince: Timestamp?
 
+    /// When `begin` may next return subjects.
+    var dueTimes: [Timestamp?] {
+        [nextRound, urgent.isEmpty ? nil : lastStart.map { $0 + Self.urgentPause }]
+    }
+
     /// Forgets all earlier answers, because another member watches now.
     mutating func standBy() { if !isRunning { self = ListWatch() } }
 

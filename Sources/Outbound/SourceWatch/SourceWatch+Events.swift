@@ -1,5 +1,6 @@
 import BlockLists
 import MailValues
+import Services
 import SourceAddresses
 import Telemetry
 
@@ -17,7 +18,7 @@ extension SourceWatch {
             event.add(name, value)
             event.add("state", text)
             more(&event)
-            seams.events.write(event.encoded())
+            context.events.write(event.encoded())
         }
         func addLists(of subject: ListSubject, to event: inout Event) {
             let names = knowledge.listings[subject, default: []].filter(\.record.isListed).map(\.list.name)
@@ -52,7 +53,7 @@ extension SourceWatch {
         var event = Event(.source, at: now)
         event.add("list", list.name)
         event.add("state", problem ?? "healthy")
-        seams.events.write(event.encoded())
+        context.events.write(event.encoded())
     }
 }
 

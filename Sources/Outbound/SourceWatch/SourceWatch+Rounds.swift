@@ -1,7 +1,10 @@
 import BlockLists
+import DNSRecords
 import FilterValues
 import MailValues
+import Services
 import Synchronization
+import Timers
 
 /// The lookups. One member watches each list for all.
 extension SourceWatch {
@@ -14,9 +17,8 @@ extension SourceWatch {
         var watch = ListWatch()
         var waitingSince: Timestamp?
 
-        init(_ list: DNSList, _ seams: Seams) {
-            client = ListClient(
-                list, settings: .init(), resolver: seams.resolver, cluster: nil, clock: seams.clock)
+        init(_ list: DNSList, _ resolver: any DNSResolver, clock: @escaping @Sendable () -> Timestamp) {
+            client = ListClient(list, settings: .init(), resolver: resolver, cluster: nil, clock: clock)
         }
     }
 
@@ -61,7 +63,7 @@ extension SourceWatch {
             let subjects = settings.subjects(of: list)
             let listed = Set(subjects.filter { record($0)?.isListed == true })
             let hostCount = subjects.count(where: \.isHost)
-            let own = seams.cluster.ownMember.id
+            let own = context.cluster.ownMember.id
             let worksElsewhere = rounds(in: list).contains { $0.by != own && $0.record.problem == nil }
             for change in watcher.watch.finish(
                 result, listed: listed, hostCount: hostCount, settings, now: now)
@@ -79,7 +81,7 @@ extension SourceWatch {
                 }
             }
             state.watchers[list.name] = watcher
-            seams.cluster.publish(
+            context.cluster.publish(
                 RoundRecord(at: now, problem: watcher.watch.problem).octets, key: RoundRecord.key(list),
                 in: .sourceListings, lifetime: settings.interval * 2 + ListWatch.retryInterval)
             if watcher.watch.problem != problemBefore {
@@ -87,6 +89,7 @@ extension SourceWatch {
             }
         }
         refresh()
+        changes.request()
     }
 
     /// The last round of the responsible member, or else the newest of any member. One without a problem comes first.
@@ -98,18 +101,18 @@ extension SourceWatch {
     }
 
     private func rounds(in list: DNSList) -> [(by: NodeID, record: RoundRecord)] {
-        seams.cluster.values(key: RoundRecord.key(list), in: .sourceListings).compactMap { value in
+        context.cluster.values(key: RoundRecord.key(list), in: .sourceListings).compactMap { value in
             RoundRecord(value.octets).map { (by: value.origin, record: $0) }
         }
     }
 
     private func responsible(for list: DNSList) -> NodeID {
-        seams.cluster.member(responsibleFor: "watch \(list.name)").id
+        context.cluster.member(responsibleFor: "watch \(list.name)").id
     }
 
     private func isWatching(_ list: DNSList, _ waitingSince: inout Timestamp?, now: Timestamp) -> Bool {
         let responsible = responsible(for: list)
-        guard responsible != seams.cluster.ownMember.id else { return true }
+        guard responsible != context.cluster.ownMember.id else { return true }
         let works = rounds(in: list).contains { $0.by == responsible && $0.record.problem == nil }
         waitingSince = works ? nil : min(waitingSince ?? now, now)
         return waitingSince.map { now - $0 >= Self.takeoverDelay } ?? false
@@ -117,7 +120,7 @@ extension SourceWatch {
 
     private func publish(_ record: ListingRecord?, _ subject: ListSubject, _ list: DNSList) {
         guard let record else { return }
-        seams.cluster.publish(
+        context.cluster.publish(
             record.octets, key: ListingRecord.key(subject, in: list), in: .sourceListings,
             lifetime: ListingRecord.lifetime)
     }

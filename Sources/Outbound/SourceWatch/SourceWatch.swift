@@ -1,40 +1,18 @@
 import BlockLists
 package import DNSRecords
-package import FilterValues
+import FilterValues
 package import MailValues
+package import Services
 package import SourceAddresses
 import Synchronization
-package import Telemetry
+import Telemetry
+package import Timers
 
 /// Keeps listed and suspended source addresses out of use. It lives as long as the node.
 ///
-/// Twice a second it shares what delivery has seen, reads what the members have shared, tells delivery the condition
-/// of each address, and starts the lookups that are due.
-package final class SourceWatch: Sendable {
-    /// What the watch uses of its node.
-    package struct Seams: Sendable {
-        package let cluster: any ClusterAccess
-        package let delivery: any SourceUser
-        /// Its answers must not come from a cache.
-        package let resolver: any DNSResolver
-        package let events: any EventSink
-        package let clock: @Sendable () -> Timestamp
-        /// Whether this host can send from the address.
-        package var hasAddress: @Sendable (IPAddress) -> Bool = { _ in true }
-
-        package init(
-            cluster: any ClusterAccess, delivery: any SourceUser, resolver: any DNSResolver,
-            events: any EventSink,
-            clock: @escaping @Sendable () -> Timestamp
-        ) {
-            self.cluster = cluster
-            self.delivery = delivery
-            self.resolver = resolver
-            self.events = events
-            self.clock = clock
-        }
-    }
-
+/// In each round it shares what delivery has seen, reads what the members have shared, tells delivery the condition
+/// of each address, and starts the lookups that are due. An order, a shared record or a refusal starts a round.
+package final class SourceWatch: Service {
     struct State {
         var settings = SourceSettings()
         var own = SourcePools()
@@ -51,21 +29,33 @@ package final class SourceWatch: Sendable {
         var sharedAt: Timestamp?
         /// When each listing's record was last published, so that it is renewed before it expires.
         var copiedAt: [[UInt8]: Timestamp] = [:]
+        var isPrepared = false
     }
 
-    static let pollInterval = Duration.milliseconds(500)
+    private static let roundPause = Duration.milliseconds(100)
     static let shareInterval = Duration.seconds(5)
     /// How long `chappe ip show` lists a refusal after its end.
     static let refusalKept = Duration.seconds(86_400)
     private static let renewal = Duration.seconds(86_400)
 
-    let seams: Seams
+    let context: ServiceContext
+    /// Its answers must not come from a cache.
+    let resolver: any DNSResolver
+    let changes: Wakeup
     let state = Mutex(State())
-    /// Ends when an address is first configured. Until then, no background work runs.
-    private let idle = AsyncStream<Void>.makeStream()
+    private let delivery: any SourceUser
+    /// Whether this host can send from the address.
+    private let hasAddress: @Sendable (IPAddress) -> Bool
 
-    package init(_ seams: Seams, metrics: MetricRegistry) {
-        self.seams = seams
+    /// - Parameter changes: The caller requests it when a source table changes, or a host blocks an address.
+    package init(
+        _ context: ServiceContext, delivery: any SourceUser, resolver: any DNSResolver,
+        changes: Wakeup = Wakeup(),
+        hasAddress: @escaping @Sendable (IPAddress) -> Bool = { _ in true }
+    ) {
+        (self.context, self.delivery, self.resolver) = (context, delivery, resolver)
+        (self.changes, self.hasAddress) = (changes, hasAddress)
+        let metrics = context.metrics
         metrics.gauge(
             "chappe_source_addresses_listed", "Source addresses of the cluster that are on a DNS list."
         ) {
@@ -86,7 +76,7 @@ package final class SourceWatch: Sendable {
                 state.watchers = [:]
                 state.index = [:]
                 for list in settings.lists {
-                    state.watchers[list.name] = Watcher(list, seams)
+                    state.watchers[list.name] = Watcher(list, resolver, clock: context.clock)
                     for subject in settings.subjects(of: list) {
                         state.index[ListingRecord.key(subject, in: list)] = (list, subject)
                     }
@@ -94,19 +84,40 @@ package final class SourceWatch: Sendable {
             }
             (state.settings, state.own, state.sharedAt) = (settings, settings.pools(on: hostname), nil)
         }
-        refresh()
-        if !settings.isEmpty { idle.continuation.finish() }
+        if state.withLock({ $0.isPrepared }) { refresh() }
+        changes.request()
     }
 
-    /// The background work, until the task is cancelled.
+    /// The stored orders are known now, so delivery gets its first conditions.
+    package func prepare() {
+        state.withLock { $0.isPrepared = true }
+        refresh()
+    }
+
     package func run() async {
-        for await _ in idle.stream {}
         await withDiscardingTaskGroup { group in
-            repeat {
-                for round in dueRounds(refresh()) { group.addTask { await self.perform(round) } }
-            } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+            var wait: Duration?
+            await changes.run(pause: Self.roundPause, timeout: { wait }) {
+                let knowledge = refresh()
+                for round in dueRounds(knowledge) { group.addTask { await self.perform(round) } }
+                wait = timeUntilDue(knowledge)
+            }
         }
         refresh(sharingCounts: true)
+    }
+
+    /// The time until something expires, or a lookup or the counts are due. Nil without source addresses.
+    func timeUntilDue(_ knowledge: SourceKnowledge) -> Duration? {
+        let state = state.withLock { $0 }
+        guard !state.settings.isEmpty else { return nil }
+        var times = state.watchers.values.flatMap {
+            $0.watch.dueTimes + [$0.waitingSince.map { $0 + Self.takeoverDelay }]
+        }
+        times += knowledge.orders.values.joined().map(\.entry.expires)
+        times += knowledge.uses.keys.flatMap(knowledge.refusals).map(\.refusal.until)
+        times.append(state.sharedAt.map { $0 + Self.shareInterval })
+        return times.compactMap { $0.map { $0 - knowledge.now } }.filter { $0 > .zero }.reduce(
+            Self.shareInterval, min)
     }
 
     /// Exchanges news with delivery and the members.
@@ -115,18 +126,18 @@ package final class SourceWatch: Sendable {
     @discardableResult
     func refresh(sharingCounts: Bool = false) -> SourceKnowledge {
         state.withLock { state in
-            let now = seams.clock()
-            share(seams.delivery.takeSourceReport(), &state, now: now)
+            let now = context.clock()
+            share(delivery.takeSourceReport(), &state, now: now)
             let isRecent = state.sharedAt.map { ($0..<$0 + Self.shareInterval).contains(now) } ?? false
             if sharingCounts || !isRecent { shareCounts(&state, now: now) }
-            let knowledge = SourceKnowledge(seams.cluster, index: state.index, now: now)
+            let knowledge = SourceKnowledge(context.cluster, index: state.index, now: now)
             copyRecords(knowledge, &state)
             var conditions: [IPAddress: SourceCondition] = [:]
             for address in state.settings.addresses.keys {
                 conditions[address] = knowledge.condition(of: address, state.settings)
                 if state.missing.contains(address) { conditions[address]?.isSuspended = true }
             }
-            seams.delivery.apply(conditions.merging(state.formerConditions) { current, _ in current })
+            delivery.apply(conditions.merging(state.formerConditions) { current, _ in current })
             announce(conditions, knowledge, &state)
             return knowledge
         }
@@ -148,16 +159,16 @@ package final class SourceWatch: Sendable {
             event.add("state", "refused")
             event.add("provider", refusal.provider)
             event.add("reply", reply)
-            seams.events.write(event.encoded())
+            context.events.write(event.encoded())
         }
     }
 
     /// Also looks which addresses the host has.
     private func shareCounts(_ state: inout State, now: Timestamp) {
-        let own = seams.cluster.ownMember.id
-        state.missing = Set(state.own.sources.filter { $1.proxy == nil && !seams.hasAddress($0) }.keys)
+        let own = context.cluster.ownMember.id
+        state.missing = Set(state.own.sources.filter { $1.proxy == nil && !hasAddress($0) }.keys)
         for address in state.own.sources.keys {
-            let value = seams.cluster.values(key: UseRecord.sent(.init()).key(for: address), in: .sourceUse)
+            let value = context.cluster.values(key: UseRecord.sent(.init()).key(for: address), in: .sourceUse)
                 .first { $0.origin == own }
             var sent = UseRecord.SentMail()
             if case .sent(let stored)? = value.flatMap({ UseRecord.read(key: $0.key, $0.octets) })?.record {
@@ -179,14 +190,14 @@ package final class SourceWatch: Sendable {
         }
         for key in Set(knowledge.uncopied).union(stale.keys) {
             guard let record = knowledge.records[key] else { continue }
-            seams.cluster.publish(
+            context.cluster.publish(
                 record.octets, key: key, in: .sourceListings, lifetime: ListingRecord.lifetime)
             state.copiedAt[key] = now
         }
     }
 
     func publish(_ record: UseRecord, about address: IPAddress, lifetime: Duration) {
-        seams.cluster.publish(
+        context.cluster.publish(
             record.octets, key: record.key(for: address), in: .sourceUse, lifetime: lifetime)
     }
 }

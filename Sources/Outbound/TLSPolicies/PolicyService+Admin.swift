@@ -1,6 +1,7 @@
 package import AdminProtocol
 import DNSRecords
 package import MailValues
+import Services
 import Synchronization
 package import TransportSecurity
 
@@ -42,7 +43,7 @@ extension PolicyService {
 
     /// The cause lies with the other domain, or with an attacker (RFC 8461 §10.2).
     private var refreshProblems: [NodeStatus.Problem] {
-        let since = seams.clock() - Self.staleAfter
+        let since = context.clock() - Self.staleAfter
         let stale = state.withLock { state in
             state.policies.failures.keys.filter { domain in
                 state.policies.entries[domain].map {

@@ -1,6 +1,7 @@
 import DNSRecords
 import MailValues
 import QueueEngine
+import Services
 import StoredRecords
 import Synchronization
 import Telemetry
@@ -22,10 +23,10 @@ extension PolicyService {
     package func policy(of domain: String) async -> STSLookup {
         var lookup = STSLookup(timeToLive: Self.absenceLife)
         let id = await announcedID(of: domain, &lookup)
-        var cached = state.withLock { $0.policies.use(domain, now: seams.clock()) }
+        var cached = state.withLock { $0.policies.use(domain, now: context.clock()) }
         // Without a TXT record, a cached policy still applies: an attacker can block DNS (RFC 8461 §3.1).
         if let id, id != cached?.id {
-            switch await download(domain, id: id, usedAt: seams.clock().milliseconds / 1000) {
+            switch await download(domain, id: id, usedAt: context.clock().milliseconds / 1000) {
             case .policy(let fresh): cached = fresh
             case .failed(let failure):
                 (lookup.failure, lookup.timeToLive) = (
@@ -35,13 +36,13 @@ extension PolicyService {
             }
         }
         lookup.policy = cached?.policy
-        if let cached { lookup.timeToLive = min(lookup.timeToLive, cached.expires - seams.clock()) }
+        if let cached { lookup.timeToLive = min(lookup.timeToLive, cached.expires - context.clock()) }
         return lookup
     }
 
     /// Downloads policies again long before they expire, whatever DNS says (RFC 8461 §10.2).
     func refreshPolicies() async {
-        let now = seams.clock()
+        let now = context.clock()
         let (expired, due) = state.withLock { state in
             (
                 state.policies.removeExpired(now: now),
@@ -51,7 +52,7 @@ extension PolicyService {
             )
         }
         if !expired.isEmpty {
-            try? await seams.store.commit(expired.map { .note(key: $0.noteKey, value: nil) })
+            try? await context.store.commit(expired.map { .note(key: $0.noteKey, value: nil) })
         }
         let soonest = due.sorted { $0.expires < $1.expires }.prefix(Self.refreshesPerRound)
         _ = await each(of: Array(soonest)) {
@@ -61,7 +62,7 @@ extension PolicyService {
 
     private func announcedID(of domain: String, _ lookup: inout STSLookup) async -> String? {
         do throws(DNSError) {
-            let answer = try await seams.resolver.txt("_mta-sts.\(domain)")
+            let answer = try await resolver.txt("_mta-sts.\(domain)")
             if !answer.values.isEmpty { lookup.timeToLive = answer.timeToLive }
             return PolicyRecord.policyID(in: answer.values)
         } catch {
@@ -74,7 +75,7 @@ extension PolicyService {
     }
 
     private func download(_ domain: String, id: String, usedAt: Int64) async -> Download {
-        let now = seams.clock()
+        let now = context.clock()
         if let failure = state.withLock({ $0.policies.recentFailure(of: domain, id: id, now: now) }) {
             return .failed(failure)
         }
@@ -98,7 +99,7 @@ extension PolicyService {
         }
         // If the store refuses, the policy still applies until the next start.
         if isKept {
-            try? await seams.store.commit([
+            try? await context.store.commit([
                 .note(key: entry.noteKey, value: Self.policyForm.octets(of: entry))
             ])
         }

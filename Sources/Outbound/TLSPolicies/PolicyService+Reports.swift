@@ -2,6 +2,7 @@ import DNSRecords
 import MailValues
 import QueueEngine
 import SMTPProtocol
+import Services
 import StoredRecords
 import Synchronization
 import Telemetry
@@ -12,7 +13,7 @@ extension PolicyService {
     private static let retryDelay: Int64 = 3600
 
     package func count(_ session: TLSSessionResult, for domain: String) {
-        let now = seams.clock()
+        let now = context.clock()
         state.withLock {
             $0.tallies.count(session, for: domain, sts: $0.policies.entries[domain]?.policy, now: now)
         }
@@ -25,14 +26,14 @@ extension PolicyService {
         state.withLock { state in for tally in unwanted { state.tallies.drop(tally) } }
         guard !unwanted.isEmpty else { return }
         // One that began during the last round's lookups is already stored.
-        try? await seams.store.commit(unwanted.map { .note(key: $0.noteKey, value: nil) })
+        try? await context.store.commit(unwanted.map { .note(key: $0.noteKey, value: nil) })
     }
 
     /// A crash loses the counts since the last call.
     func storeTallies() async {
         let changed = state.withLock { $0.tallies.takeUnstored() }
         guard !changed.isEmpty else { return }
-        try? await seams.store.commit(
+        try? await context.store.commit(
             changed.map { .note(key: $0.noteKey, value: Self.tallyForm.octets(of: $0)) })
     }
 
@@ -60,7 +61,7 @@ extension PolicyService {
 
     private func targets(of domain: String) async throws(DNSError) -> [ReportTarget] {
         do {
-            return PolicyRecord.reportTargets(in: try await seams.resolver.txt("_smtp._tls.\(domain)").values)
+            return PolicyRecord.reportTargets(in: try await resolver.txt("_smtp._tls.\(domain)").values)
         } catch {
             switch error {
             case .noSuchName, .badName: return []
@@ -79,13 +80,13 @@ extension PolicyService {
         } catch {
             row.problem = "the lookup of _smtp._tls.\(tally.domain) failed: \(error)"
         }
-        let now = seams.clock()
+        let now = context.clock()
         if row.sentTo.isEmpty, row.problem != nil, now < tally.givenUpAt {
             var later = tally
             later.dueAt = max(tally.dueAt, now.milliseconds / 1000 + Self.retryDelay)
             state.withLock { $0.tallies.putBack(later) }
         } else {
-            try? await seams.store.commit([.note(key: tally.noteKey, value: nil)])
+            try? await context.store.commit([.note(key: tally.noteKey, value: nil)])
         }
         if !row.sentTo.isEmpty || row.problem != nil {
             log(row.sentTo.isEmpty ? "report-failed" : "report", about: tally.domain) { event in
@@ -117,7 +118,7 @@ extension PolicyService {
         guard !recipients.isEmpty else { return }
         let octets = row.report.mail(
             about: tally.domain, day: tally.day, compressed: compressed, from: sender, to: recipients,
-            now: seams.clock())
+            now: context.clock())
         do {
             try await enqueue(octets, from: sender, to: recipients, replacing: tally, outbox)
             row.sentTo += recipients.map { ReportTarget.mail($0).description }
@@ -138,7 +139,7 @@ extension PolicyService {
         _ octets: [UInt8], from sender: Mailbox, to recipients: [Mailbox], replacing tally: Tally,
         _ outbox: Outbox
     ) async throws(StoreError) {
-        let now = seams.clock()
+        let now = context.clock()
         var envelope = Envelope(
             id: outbox.nextID(now), acceptedAt: now, reversePath: .mailbox(sender),
             recipients: recipients.map { Recipient(mailbox: $0, notify: .never) }, sizeOctets: octets.count,
@@ -153,8 +154,10 @@ extension PolicyService {
         event.add("rcpt_to", .list(recipients.map(\.description)))
         event.add("size", .number(Int64(message.envelope.sizeOctets)))
         let line = LedgerLine(id: envelope.id, at: now, line: event.encoded())
-        try await seams.store.commit([.accept(message), .ledger(line), .note(key: tally.noteKey, value: nil)])
-        seams.events.write(line.line)
+        try await context.store.commit([
+            .accept(message), .ledger(line), .note(key: tally.noteKey, value: nil),
+        ])
+        context.events.write(line.line)
         outbox.feed.arrived(message.envelope, content: message.content, on: nil)
     }
 }

@@ -2,51 +2,22 @@ package import DNSRecords
 import FoundationEssentials
 package import MailValues
 package import QueueEngine
+package import Services
 import StoredRecords
 import Synchronization
-package import Telemetry
+import Telemetry
+import Timers
 package import TransportSecurity
 
 /// Downloads and caches MTA-STS policies, counts TLS sessions, and sends the daily reports. It lives as long as the node.
 ///
 /// Policies and counts are notes in the queue's store, so they survive a restart. Each node has its own.
 package final class PolicyService: DomainPolicies {
-    /// What the service uses of its node.
-    package struct Seams: Sendable {
-        package let store: any QueueStore
-        package let resolver: any DNSResolver
-        package let web: any WebClient
-        package let events: any EventSink
-        package let clock: @Sendable () -> Timestamp
-
-        package init(
-            store: any QueueStore, resolver: any DNSResolver, web: any WebClient, events: any EventSink,
-            clock: @escaping @Sendable () -> Timestamp
-        ) {
-            self.store = store
-            self.resolver = resolver
-            self.web = web
-            self.events = events
-            self.clock = clock
-        }
-    }
-
     /// How reports get into the queue.
-    package struct Outbox: Sendable {
-        let nextID: @Sendable (Timestamp) -> QueueID
-        let signed: @Sendable (NewMessage) -> NewMessage
-        let feed: any MessageFeed
-
-        package init(
-            nextID: @escaping @Sendable (Timestamp) -> QueueID,
-            signed: @escaping @Sendable (NewMessage) -> NewMessage,
-            feed: any MessageFeed
-        ) {
-            self.nextID = nextID
-            self.signed = signed
-            self.feed = feed
-        }
-    }
+    package typealias Outbox = (
+        nextID: @Sendable (Timestamp) -> QueueID, signed: @Sendable (NewMessage) -> NewMessage,
+        feed: any MessageFeed
+    )
 
     struct State {
         var settings = TransportSecuritySettings()
@@ -62,16 +33,18 @@ package final class PolicyService: DomainPolicies {
     static let policyForm = RecordForm<CachedPolicy>(version: 1)
     static let tallyForm = RecordForm<Tally>(version: 1)
 
-    let seams: Seams
+    let context: ServiceContext
+    let resolver: any DNSResolver
+    let web: any WebClient
     let state = Mutex(State())
 
     /// Reads the stored policies and counts, and waits for the disk.
-    package init(_ seams: Seams, metrics: MetricRegistry) {
-        self.seams = seams
-        let policies = Self.policyForm.values(under: Array(CachedPolicy.notePrefix.utf8), in: seams.store)
-        let tallies = Self.tallyForm.values(under: Array(Tally.notePrefix.utf8), in: seams.store)
+    package init(_ context: ServiceContext, resolver: any DNSResolver, web: any WebClient) {
+        (self.context, self.resolver, self.web) = (context, resolver, web)
+        let policies = Self.policyForm.values(under: Array(CachedPolicy.notePrefix.utf8), in: context.store)
+        let tallies = Self.tallyForm.values(under: Array(Tally.notePrefix.utf8), in: context.store)
         state.withLock { ($0.policies, $0.tallies) = (PolicyCache(policies), Tallies(tallies)) }
-        metrics.gauge("chappe_mta_sts_policies", "Cached MTA-STS policies.") { [weak self] in
+        context.metrics.gauge("chappe_mta_sts_policies", "Cached MTA-STS policies.") { [weak self] in
             Double(self?.state.withLock { $0.policies.entries.count } ?? 0)
         }
     }
@@ -85,13 +58,13 @@ package final class PolicyService: DomainPolicies {
 
     /// The background work, until the task is cancelled.
     package func run(_ outbox: Outbox) async {
-        while (try? await Task.sleep(for: Self.roundInterval)) != nil { await round(outbox) }
+        await repeating(every: Self.roundInterval, waitsFirst: true) { await round(outbox) }
         await storeTallies()
     }
 
     func round(_ outbox: Outbox) async {
         await dropUnwantedTallies()
-        _ = await sendReports(outbox) { [now = seams.clock()] in $0.due <= now }
+        _ = await sendReports(outbox) { [now = context.clock()] in $0.due <= now }
         await refreshPolicies()
     }
 
@@ -115,23 +88,23 @@ package final class PolicyService: DomainPolicies {
     func answer(
         from url: WebAddress, upload: (type: String, octets: [UInt8])? = nil
     ) async throws(WebError) -> WebAnswer {
-        async let v4 = try? seams.resolver.addressesV4(url.host).values
-        async let v6 = try? seams.resolver.addressesV6(url.host).values
+        async let v4 = try? resolver.addressesV4(url.host).values
+        async let v6 = try? resolver.addressesV6(url.host).values
         let isDialable = state.withLock { $0.isDialable }
         let addresses = await [v4, v6].flatMap { ($0 ?? []).filter(isDialable).prefix(4) }
         guard !Task.isCancelled else { throw .notTried }
         guard !addresses.isEmpty else { throw .failed(detail: "\(url.host) has no public address") }
         var request = WebRequest(url, addresses: addresses)
         (request.upload, request.answerOctetsLongest) = (upload, STSPolicy.octetsLongest)
-        return try await seams.web.answer(to: request)
+        return try await web.answer(to: request)
     }
 
     func log(_ what: String, about domain: String, _ add: (inout Event) -> Void) {
-        var event = Event(.tls, at: seams.clock())
+        var event = Event(.tls, at: context.clock())
         event.add("event", what)
         event.add("domain", domain)
         add(&event)
-        seams.events.write(event.encoded())
+        context.events.write(event.encoded())
     }
 
     static func json(_ value: some Encodable) -> [UInt8] {

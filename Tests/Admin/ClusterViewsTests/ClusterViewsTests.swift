@@ -1,6 +1,7 @@
 import AdminProtocol
 import Foundation
 import MailValues
+import Services
 import Synchronization
 import Telemetry
 import TestSupport
@@ -13,7 +14,6 @@ import Testing
 private final class Member: Sendable {
     let store: MemoryQueue
     let refusals = RecentRefusals(passingTo: EventCollector())
-    let seams: ClusterViews.Seams
     let views: ClusterViews
 
     init(
@@ -21,16 +21,17 @@ private final class Member: Sendable {
         census: [Domain: EntryCensus] = [:], clock: (@Sendable () -> Timestamp)? = nil
     ) {
         self.store = store
-        seams = ClusterViews.Seams(
-            cluster: cluster[index], store: store,
+        let context = ServiceContext(
+            store: store, cluster: cluster[index], events: refusals, clock: clock ?? { cluster.clock.now })
+        views = ClusterViews(
+            context, refusals: refusals,
             ledger: { end, body in
                 let lines = store.contents.ledger.filter { $0.key < end }.sorted { $0.key > $1.key }
                 for each in lines.flatMap({ $0.value.reversed() })
                 where !each.line.withUnsafeBytes({ body(each.id, $0) }) { return }
             }, census: { _ in census },
             held: { (store.contents.envelopes.count, Array(store.contents.envelopes.keys.prefix($0))) },
-            counts: { counts }, clock: clock ?? { cluster.clock.now }, monotonicClock: { cluster.clock.now })
-        views = ClusterViews(seams, refusals: refusals)
+            counts: { counts }, monotonicClock: { cluster.clock.now })
     }
 
     static func id(_ second: Int) -> QueueID {
@@ -248,7 +249,7 @@ struct ClusterViewsTests {
         var (query, found, steps) = (MessageQuery(), 0, 0)
         query.sender = "anna0@"
         repeat {
-            var search = LedgerSearch(query, member.seams)
+            var search = LedgerSearch(query, member.views)
             let page = try search.run(refusals: [], timeLimit: .zero)
             (query.cursor, found, steps) = (page.next, found + page.messages.count, steps + 1)
         } while query.cursor != nil

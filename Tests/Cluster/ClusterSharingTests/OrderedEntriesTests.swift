@@ -5,6 +5,7 @@ import MailValues
 import Membership
 import TestSupport
 import Testing
+import Timers
 
 @Suite("The operator's entries")
 struct OrderedEntriesTests {
@@ -31,6 +32,17 @@ struct OrderedEntriesTests {
         fixture.clock.advance(by: .seconds(5))
         #expect(node.revision(of: .senderEntries) != revision)
         #expect(node.entries(in: .senderEntries).map(\.text) == ["c"])
+    }
+
+    @Test("a new order wakes the loop that watches its table", .timeLimit(.minutes(10)))
+    func wakes() async {
+        let (node, wakeup) = (fixture.start(), Wakeup())
+        node.wake(wakeup, for: [], .senderEntries)
+        let isWoken = await wakeup.wait {
+            defer { node.ordered.apply([order("a")]) }
+            return !node.entries(in: .senderEntries).isEmpty
+        }
+        #expect(isWoken)
     }
 
     @Test("at the limit an entry can be removed, but none can be added")

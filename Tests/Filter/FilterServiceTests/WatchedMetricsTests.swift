@@ -1,6 +1,7 @@
 import FilterService
 import Foundation
 import MailValues
+import Services
 import SourceAddresses
 import SourceWatch
 import Telemetry
@@ -25,10 +26,13 @@ struct WatchedMetricsTests {
             .replacing("\\\"", with: "\"")
         var environment = FilterEnvironment { Timestamp(seconds: 0) }
         environment.metrics = NodeMetrics().registry
-        let seams = SourceWatch.Seams(
-            cluster: FakeCluster(members: 1)[0], delivery: IdleDelivery(), resolver: ZoneResolver { _ in },
-            events: EventCollector(), clock: { Timestamp(seconds: 0) })
-        let owners = (MailFilter(environment), SourceWatch(seams, metrics: environment.metrics))
+        let context = ServiceContext(
+            store: MemoryQueue(), cluster: FakeCluster()[0], events: EventCollector(),
+            metrics: environment.metrics,
+            clock: environment.clock)
+        let owners = (
+            MailFilter(environment), SourceWatch(context, delivery: IdleDelivery(), resolver: ZoneResolver())
+        )
         let page = withExtendedLifetime(owners) { environment.metrics.page() }
         let names = text.matches(of: #/chappe_[a-z_]+/#).map { String($0.output) }
         #expect(names.count > 20)

@@ -9,6 +9,7 @@ import MailValues
 import MessageAnalysis
 import NodeConfiguration
 import QueueEngine
+import Services
 import Synchronization
 import Telemetry
 import TestSupport
@@ -76,8 +77,7 @@ final class HostWatchFixture: Sendable {
             seed: 1)
         _ = try dispatcher.rebuild()
         let node = HostWatch(
-            .init(cluster: cluster[index], store: queues[index], events: events) { clock.now },
-            metrics: MetricRegistry())
+            ServiceContext(store: queues[index], cluster: cluster[index], events: events) { clock.now })
         node.attach(dispatcher)
         node.adopt(configuration)
         for (table, isVolume) in [(node.known.table, false), (node.volumes.table, true)] {
@@ -266,6 +266,6 @@ extension HostWatch {
     }
 
     func holds(_ account: String) -> Bool {
-        hold(for: Self.sender(account), message: QueueID(high: 0, low: 0), since: seams.clock()) != nil
+        hold(for: Self.sender(account), message: QueueID(high: 0, low: 0), since: context.clock()) != nil
     }
 }

@@ -6,6 +6,7 @@ import HostProfiles
 import MailValues
 import MessageAnalysis
 import QueueEngine
+import Services
 import Synchronization
 import TestSupport
 import Testing
@@ -276,7 +277,7 @@ struct HostWatchTests {
         #expect(node.defers("anna") && report.history.map(\.kind) == [.dropped, .found])
         #expect(report.history[0].droppedUntil == report.history[0].at)
         #expect(report.host.recipientLimit == 2700 && report.host.usual?.countries == ["DE", "FR"])
-        #expect(node.habits(of: .account("anna"))?.isSettled(now: node.seams.clock()) == true)
+        #expect(node.habits(of: .account("anna"))?.isSettled(now: node.context.clock()) == true)
     }
 
     @Test("senders beyond the limit get no profile")

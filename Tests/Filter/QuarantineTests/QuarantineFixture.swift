@@ -3,6 +3,7 @@ import Intake
 import MailValues
 import NodeConfiguration
 import QueueEngine
+import Services
 import Synchronization
 import Telemetry
 import TestSupport
@@ -38,10 +39,11 @@ struct QuarantineFixture {
                 seed: 1)
             _ = try dispatcher.rebuild()
             let local = LocalQuarantine(
-                store: queue, dispatcher: dispatcher, events: events, clock: clock,
+                ServiceContext(store: queue, cluster: cluster[index], events: events) { clock.wallTime },
+                dispatcher: dispatcher, clock: clock,
                 nextID: { ids.next(at: $0) },
                 teach: { [teachers] _, _, by in teachers.names.withLock { $0.append(by) } })
-            nodes.append(QuarantineService(local, cluster: cluster[index], metrics: MetricRegistry()))
+            nodes.append(QuarantineService(local))
             nodes[index].adopt(settings)
         }
     }

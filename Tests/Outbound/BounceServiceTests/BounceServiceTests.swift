@@ -5,6 +5,7 @@ import FilterValues
 import MailValues
 import MessageFormat
 import QueueEngine
+import Services
 import Telemetry
 import TestSupport
 import Testing
@@ -27,8 +28,9 @@ struct BounceServiceTests {
         settings.replies = .shipped
         adjust(&settings)
         let service = BounceService(
-            store: store, cluster: cluster[index], events: events, metrics: MetricRegistry(),
-            clock: { [cluster] in cluster.clock.now })
+            ServiceContext(store: store, cluster: cluster[index], events: events) { [cluster] in
+                cluster.clock.now
+            })
         service.adopt(settings) { $0.name == "own.example" }
         if loads { await service.storeWaiting() }
         return service
@@ -43,6 +45,24 @@ struct BounceServiceTests {
         return try await service.perform(
             SuppressionChange(addresses: addresses, reason: "asked", seconds: seconds), reason,
             by: "operator:0")
+    }
+
+    @Test(
+        "a running service loads the list, stores a refused recipient and sends it to the members",
+        .timeLimit(.minutes(10)))
+    func running() async {
+        let (first, second) = (await node(loads: false), await node(1))
+        let running = Task { await first.run() }
+        while !first.list.isLoaded, !Task.isCancelled { await Task.yield() }
+        let envelope = Envelope(
+            id: QueueID(at: cluster.clock.now, entropyHigh: 1, entropyLow: 1), acceptedAt: cluster.clock.now,
+            reversePath: sender, recipients: [Recipient(mailbox: bob)], sizeOctets: 1,
+            origin: Envelope.Origin(listener: "inside"))
+        first.refused(bob, of: envelope, with: Reply(550, EnhancedStatus(5, 1, 1), "user unknown"))
+        while !refuses(second), !Task.isCancelled { await Task.yield() }
+        running.cancel()
+        await running.value
+        #expect(refuses(first))
     }
 
     private func refuses(_ service: BounceService) -> Bool {

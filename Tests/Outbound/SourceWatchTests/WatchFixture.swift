@@ -2,6 +2,7 @@ import AdminProtocol
 import BlockLists
 import DNSRecords
 import MailValues
+import Services
 import SourceAddresses
 import Synchronization
 import Telemetry
@@ -45,13 +46,15 @@ final class WatchFixture {
         settings.pools["default"] = .init(settings.addresses.mapValues { _ in 1 })
         adjust(&settings)
         for index in 0..<3 {
-            var seams = SourceWatch.Seams(
-                cluster: cluster[index], delivery: deliveries[index], resolver: resolvers[index],
-                events: events,
+            let context = ServiceContext(
+                store: MemoryQueue(), cluster: cluster[index], events: events,
                 clock: { [clock = cluster.clock] in clock.now })
-            seams.hasAddress = { $0 != missing }
-            watches.append(SourceWatch(seams, metrics: MetricRegistry()))
+            watches.append(
+                SourceWatch(
+                    context, delivery: deliveries[index], resolver: resolvers[index],
+                    hasAddress: { $0 != missing }))
             watches[index].adopt(settings, hostname: Domain("node\(index + 1)"))
+            watches[index].prepare()
         }
     }
 

@@ -2,6 +2,7 @@ import AdminProtocol
 import DNSRecords
 import MailValues
 import QueueEngine
+import Services
 import Synchronization
 import Telemetry
 import TestSupport
@@ -30,14 +31,14 @@ private final class World: WebClient, MessageFeed {
 
     var requestCount: Int { requests.withLock { $0.count } }
     var outbox: PolicyService.Outbox {
-        .init(nextID: { QueueID(at: $0, entropyHigh: 0, entropyLow: 1) }, signed: { $0 }, feed: self)
+        (nextID: { QueueID(at: $0, entropyHigh: 0, entropyLow: 1) }, signed: { $0 }, feed: self)
     }
 
     func start() -> PolicyService {
-        let service = PolicyService(
-            .init(
-                store: store, resolver: resolver, web: self, events: events, clock: { [clock] in clock.now }),
-            metrics: MetricRegistry())
+        let context = ServiceContext(store: store, cluster: FakeCluster()[0], events: events) { [clock] in
+            clock.now
+        }
+        let service = PolicyService(context, resolver: resolver, web: self)
         var settings = TransportSecuritySettings()
         settings.reportSender = Mailbox(localPart: "tls", domain: Domain("ours.example"))
         service.adopt(settings) { $0.isPubliclyDialable }

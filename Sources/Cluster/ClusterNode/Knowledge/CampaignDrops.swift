@@ -7,6 +7,7 @@ package import MailValues
 package import QueueEngine
 import ReplicatedFacts
 import Synchronization
+import Timers
 
 /// The last `chappe campaign drop` of each campaign. All members store it, so one that was down deletes its mail later.
 final class CampaignDrops: Sendable {
@@ -91,7 +92,7 @@ final class CampaignDrops: Sendable {
                 _ = asked.withLock { $0.remove(member) }
             }
         }
-        _ = await Patience.answer(within: limit) { for request in requests { await request.value } }
+        _ = await Timeout.answer(within: limit) { for request in requests { await request.value } }
         return contact.withLock { $0.isAnswered }
     }
 

@@ -7,14 +7,16 @@ import MailValues
 import Membership
 package import QueueEngine
 import ReplicatedFacts
+import Services
 import Synchronization
 package import Telemetry
+import Timers
 
 /// Holds queued messages of a newly reported campaign, and releases them when no report or order remains.
 ///
 /// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other
 /// owners.
-package final class CampaignWatch: Sendable {
+package final class CampaignWatch: Service {
     private enum Call: Sendable {
         case changed([Fingerprint])
         case missed
@@ -94,15 +96,17 @@ package final class CampaignWatch: Sendable {
         return (fingerprint, opinion.reason)
     }
 
-    /// Works until `stop`.
+    /// After a cancellation, it still handles the changes that it was told of.
     package func run() async {
+        await withTaskCancellationHandler(
+            operation: { await Task { await work() }.value }, onCancel: { stop() })
+    }
+
+    private func work() async {
         await drops.load()
         let sharing = Task { await drops.run() }
         let ticking = Task {
-            while !Task.isCancelled {
-                try? await Task.sleep(for: .seconds(1))
-                calls.continuation.yield(.tick)
-            }
+            await repeating(every: .seconds(1), waitsFirst: true) { calls.continuation.yield(.tick) }
         }
         /// Fingerprints to check again, with the ticks that remain.
         var again: [Fingerprint: Int] = [:]
@@ -136,7 +140,7 @@ package final class CampaignWatch: Sendable {
         await sharing.value
     }
 
-    package func stop() { calls.continuation.finish() }
+    func stop() { calls.continuation.finish() }
 
     /// After a start, checks the known campaigns and the messages that are held for one.
     private func lookAround(_ again: inout [Fingerprint: Int]) async {

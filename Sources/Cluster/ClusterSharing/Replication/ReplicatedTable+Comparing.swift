@@ -1,6 +1,7 @@
 package import FilterValues
 package import MailValues
 import Synchronization
+import Timers
 
 /// A member fetches what it lacks in three steps: checksums of the buckets, versions in a bucket, records.
 extension ReplicatedTable {
@@ -32,7 +33,7 @@ extension ReplicatedTable {
     /// A member that has become reachable is asked at once.
     func compareRegularly(every interval: Duration) async {
         var due: [NodeID: ContinuousClock.Instant] = [:]
-        repeat {
+        await repeating(every: .seconds(1)) {
             let own = cluster.ownMember.id
             let others = cluster.members.filter { $0.isAlive && $0.id != own }.map(\.id)
             due = due.filter { others.contains($0.key) }
@@ -40,7 +41,7 @@ extension ReplicatedTable {
                 let isDone = (try? await fetch(from: member)) != nil
                 due[member] = .now + (isDone ? interval : min(interval, Self.timeout))
             }
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        }
     }
 
     package func fetch(from member: NodeID) async throws(CallFailure) {

@@ -3,6 +3,7 @@ package import FilterValues
 package import MailValues
 package import QueueEngine
 import Synchronization
+import Timers
 
 /// A bounded table that every member stores in full. Any member may write any key, and the last write wins.
 ///
@@ -33,7 +34,7 @@ package final class ReplicatedTable: Sendable {
     private let changes = Mutex(Changes())
     private let broadcast: Broadcast
     private let wakeup = Wakeup()
-    private let flushing = Mutex<Task<StoreError?, Never>?>(nil)
+    private let flushing = SerialTasks<StoreError?>()
 
     /// - Parameters:
     ///   - name: is on the wire and on disk.
@@ -86,14 +87,7 @@ package final class ReplicatedTable: Sendable {
     @discardableResult
     package func flush() async -> StoreError? {
         // One after the other, so that an older value cannot be stored after a newer one.
-        await flushing.withLock { last in
-            let task = Task { [last] in
-                _ = await last?.value
-                return await write()
-            }
-            last = task
-            return task
-        }.value
+        await flushing.run { await self.write() }
     }
 
     /// A damaged table is no reason to stop: the store reports it, and the other members have the records.

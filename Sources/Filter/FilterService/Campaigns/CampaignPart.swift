@@ -10,6 +10,7 @@ package import RoutingPolicy
 import SpamModel
 import Synchronization
 import Telemetry
+import Timers
 
 /// Counts messages that look alike across the cluster, and reports campaigns. Intake and the queue hold their mail.
 final class CampaignPart: FilterPart {

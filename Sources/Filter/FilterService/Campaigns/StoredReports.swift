@@ -4,6 +4,7 @@ import MailValues
 import QueueEngine
 import ReplicatedFacts
 import Synchronization
+import Timers
 
 /// Keeps this node's reports of campaigns in its store, and repeats them after a start.
 ///
@@ -49,11 +50,10 @@ final class StoredReports: Sendable {
 
     /// Stores new reports and deletes ended ones, until the task is cancelled.
     func run() async {
-        for number in 1... {
-            try? await Task.sleep(for: Self.round)
-            let isLast = Task.isCancelled
-            await write(cleaning: isLast || number.isMultiple(of: Self.roundsPerCleaning))
-            if isLast { return }
+        var number = 0
+        await repeating(every: Self.round, waitsFirst: true, endsWithRound: true) {
+            number += 1
+            await write(cleaning: Task.isCancelled || number.isMultiple(of: Self.roundsPerCleaning))
         }
     }
 

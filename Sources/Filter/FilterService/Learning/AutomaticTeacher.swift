@@ -7,6 +7,7 @@ import NodeConfiguration
 import RoutingPolicy
 import SpamModel
 import Synchronization
+import Timers
 
 /// Makes lessons that nobody has taught: good mail from what our people write, and spam from mail that something other
 /// than its score proves bad.
@@ -49,9 +50,7 @@ final class AutomaticTeacher: FilterPart {
         }
     }
 
-    func run() async {
-        while (try? await Task.sleep(for: .seconds(60))) != nil { addDueLessons() }
-    }
+    func run() async { await repeating(every: .seconds(60), waitsFirst: true) { addDueLessons() } }
 
     func decided(_ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]) {
         let (settings, spamPoints) = state.withLock { ($0.settings, $0.spamPoints) }

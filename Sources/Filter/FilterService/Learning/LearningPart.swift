@@ -10,6 +10,7 @@ package import NodeConfiguration
 import QueueEngine
 package import SpamModel
 import Synchronization
+import Timers
 
 /// Keeps the lessons of the cluster and the classifier that follows from them, and learns from answers.
 package final class LearningPart: FilterPart {
@@ -38,7 +39,7 @@ package final class LearningPart: FilterPart {
     private let answers: Broadcast?
     private let isRestricted: @Sendable (MailContext) -> Bool
     private let isOutdated = Atomic(false)
-    private let training = Mutex<Task<Void, Never>?>(nil)
+    private let training = SerialTasks<Void>()
     private let wakeup = Wakeup()
 
     init(_ environment: FilterEnvironment) {
@@ -99,20 +100,13 @@ package final class LearningPart: FilterPart {
 
     /// Returns when the classifier includes all earlier changes.
     func train() async {
-        await training.withLock { last in
-            let task = Task { [last] in
-                await last?.value
-                guard isOutdated.exchange(false, ordering: .acquiringAndReleasing) else { return }
-                let model = await withCheckedContinuation { continuation in
-                    DispatchQueue.global().async { [self] in
-                        continuation.resume(returning: trained())
-                    }
-                }
-                use(model)
+        await training.run { [self] in
+            guard isOutdated.exchange(false, ordering: .acquiringAndReleasing) else { return }
+            let model = await withCheckedContinuation { continuation in
+                DispatchQueue.global().async { continuation.resume(returning: self.trained()) }
             }
-            last = task
-            return task
-        }.value
+            use(model)
+        }
     }
 
     private func trained() -> LearnedModel {

@@ -6,6 +6,7 @@ import MailValues
 import NodeConfiguration
 import SmallFiles
 import Telemetry
+import Timers
 
 extension ListPart {
     static let pollInterval = Duration.milliseconds(500)
@@ -14,7 +15,7 @@ extension ListPart {
     static let testTimeoutFactor = 4
 
     package func run() async {
-        for await _ in idle.stream {}
+        guard await reloads.wait(until: { !plan.clients.isEmpty || !plan.replicas.isEmpty }) else { return }
         environment.cluster?.answer(ListReplica.callName) { [weak self] request, _ throws(CallFailure) in
             guard let piece = self?.plan.replicas.compactMap({ $0.piece(for: request) }).first else {
                 throw CallFailure("the member no longer has this version")
@@ -43,7 +44,7 @@ extension ListPart {
     private func watchHealth() async {
         await withDiscardingTaskGroup { group in
             var faults: [String: ListFault] = [:]
-            repeat {
+            await repeating(every: Self.pollInterval) {
                 for client in plan.clients {
                     if client.synchronize() { group.addTask { await self.test([client]) } }
                     let fault = client.fault
@@ -54,14 +55,14 @@ extension ListPart {
                     event.add("state", fault?.description ?? "healthy")
                     environment.events?.write(event.encoded())
                 }
-            } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+            }
         }
     }
 
     /// It waits before the first download, so that a node that starts can copy the file from a member instead.
     private func watchDownloads() async {
         var downloads: [String: ListDownload] = [:]
-        while (try? await Task.sleep(for: Self.downloadPollInterval)) != nil {
+        await repeating(every: Self.downloadPollInterval, waitsFirst: true) {
             for replica in plan.replicas where replica.list.url != nil {
                 let name = replica.list.name
                 var download =
@@ -74,14 +75,14 @@ extension ListPart {
 
     private func watchFiles() async {
         var watches: [String: ListFileWatch] = [:]
-        repeat {
+        await repeating(every: Self.pollInterval) {
             for replica in plan.replicas {
                 let name = replica.list.name
                 if watches[name]?.replica !== replica { watches[name] = ListFileWatch(replica) }
                 watches[name]?.poll(now: environment.clock())
                 await replica.synchronize(now: environment.clock())
             }
-        } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+        }
     }
 }
 

@@ -7,6 +7,7 @@ import MessageAnalysis
 package import NodeConfiguration
 import Reputation
 import Synchronization
+import Timers
 
 /// Looks up a message's client, domains, addresses and attachments in DNS lists and local lists.
 package final class ListPart: FilterPart {
@@ -33,8 +34,8 @@ package final class ListPart: FilterPart {
 
     let environment: FilterEnvironment
     let connections = LookupQueue<IPAddress>()
-    /// Ends when a list is first used. Until then, no background work runs.
-    let idle = AsyncStream<Void>.makeStream()
+    /// No background work runs until a list is first used.
+    let reloads = Wakeup()
     private let current = Mutex(Plan())
     /// Hosts whose last message was authenticated and accepted. Their mail is not doubtful.
     private let knownHosts = Mutex<Set<IPAddress>>([])
@@ -56,7 +57,7 @@ package final class ListPart: FilterPart {
             }
         }
         current.withLock { $0 = new }
-        if !new.clients.isEmpty || !new.replicas.isEmpty { idle.continuation.finish() }
+        reloads.request()
         for replica in old.replicas where !new.replicas.contains(where: { $0 === replica }) {
             replica.withdraw()
         }

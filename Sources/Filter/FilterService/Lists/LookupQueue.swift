@@ -18,12 +18,3 @@ struct LookupQueue<Item: Sendable>: Sendable {
         }
     }
 }
-
-extension Deadline {
-    /// Runs one job per item.
-    static func map<Item: Sendable, Value: Sendable>(
-        _ items: [Item], within limit: Duration, _ job: @escaping @Sendable (Item) async -> Value
-    ) async -> [Value] {
-        await run(items.map { item in { @Sendable in await job(item) } }, within: limit)
-    }
-}

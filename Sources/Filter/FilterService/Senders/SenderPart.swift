@@ -4,6 +4,7 @@ import MessageAnalysis
 package import NodeConfiguration
 import SenderPolicy
 import Synchronization
+import Timers
 
 /// Applies allow and block entries, and greylisting, to incoming mail.
 package final class SenderPart: FilterPart {
@@ -15,7 +16,7 @@ package final class SenderPart: FilterPart {
 
     private let cluster: (any ClusterAccess)?
     private let state = Mutex(State())
-    private let indexing = Mutex<Task<Void, Never>?>(nil)
+    private let indexing = SerialTasks<Void>()
 
     package init(_ environment: FilterEnvironment) { cluster = environment.cluster }
 
@@ -29,14 +30,7 @@ package final class SenderPart: FilterPart {
             cluster.revision(of: .senderEntries) != state.withLock({ $0.revision })
         else { return nil }
         return { [self] in
-            await indexing.withLock { last in
-                let task = Task { [last] in
-                    await last?.value
-                    indexEntries(of: cluster)
-                }
-                last = task
-                return task
-            }.value
+            await indexing.run { self.indexEntries(of: cluster) }
             return CheckResult()
         }
     }

@@ -1,9 +1,9 @@
 import FilterValues
-import HostSystem
 import Intake
 import MailValues
 import MilterAndSpamdProtocols
 import SMTPProtocol
+import Timers
 
 /// One milter during one SMTP session.
 ///
@@ -173,7 +173,7 @@ final class MilterLink {
     static func withName(_ client: MilterClient, wait: Duration = nameWait) async -> MilterClient {
         guard client.name == nil, let lookup = client.nameLookup else { return client }
         var named = client
-        named.name = await Patience.answer(within: wait) { await lookup.value } ?? nil
+        named.name = await Timeout.answer(within: wait) { await lookup.value } ?? nil
         return named
     }
 

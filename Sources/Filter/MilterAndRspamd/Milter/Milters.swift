@@ -3,11 +3,12 @@ package import Intake
 import MailValues
 package import MilterAndSpamdProtocols
 package import SMTPProtocol
+import Services
 import Synchronization
 package import Telemetry
 
 /// The milters that this node calls, and their health.
-package final class Milters: MilterSource {
+package final class Milters: MilterSource, Service {
     private let settings = Mutex<[MilterSettings]>([])
     /// By name. An entry is removed when the milter has handled a whole message again.
     private let failures = Mutex<[String: NeighbourFailure]>([:])

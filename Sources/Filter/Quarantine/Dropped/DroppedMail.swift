@@ -5,12 +5,14 @@ import FilterValues
 import HostSystem
 package import MailValues
 import QueueEngine
+import Services
 import Synchronization
+import Timers
 
 /// Lists and recovers the dropped mail of all members, and removes this node's when its time has ended.
 ///
 /// No call removes a message: only this node's clock and its own operator do.
-package final class DroppedMail: Sendable {
+package final class DroppedMail: Service {
     package static let keptDays = Dispatcher.dropKeptDays
 
     private static let (listCall, recoverCall) = ("dropped/list", "dropped/recover")
@@ -74,7 +76,7 @@ package final class DroppedMail: Sendable {
 
     /// Removes expired messages until the task is cancelled.
     package func run() async {
-        while (try? await Task.sleep(for: Self.sweepInterval)) != nil {
+        await repeating(every: Self.sweepInterval, waitsFirst: true) {
             // If the store cannot write, it reports that itself, and the next round tries again.
             try? await withTaskExecutorPreference(DiskExecutor.shared) { try await sweep() }
         }

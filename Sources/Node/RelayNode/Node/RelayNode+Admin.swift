@@ -1,18 +1,13 @@
 package import AdminProtocol
 import AdminServer
-import BounceService
-import ClusterNode
 import Cryptography
 import DNSResolution
 import Delivery
-import EtcdService
 import EventRecording
-import FilterService
 import Glibc
 import HostSystem
 import Intake
 import MailValues
-import MilterAndRspamd
 import NodeConfiguration
 import Quarantine
 import QueueEngine
@@ -20,10 +15,8 @@ import QueueStorage
 import RoutingPolicy
 import SMTPProtocol
 import SMTPTransport
-import SharedLimits
-import SourceWatch
+import Services
 import Synchronization
-import TLSPolicies
 import Telemetry
 
 extension RelayNode: AdminBackend, HealthSource {
@@ -35,41 +28,31 @@ extension RelayNode: AdminBackend, HealthSource {
         settings.group = getgrnam(admin.group) == nil ? nil : admin.group
         return AdminServer(
             settings, backend: self, cluster: self,
-            operations: bounces.operations + filterOperations + quarantine.operations
-                + sourceWatch.operations + tlsOperations
-                + paceOperations + coordinator.ownEtcd.operations + viewOperations + waitingMailOperations,
+            operations: services.operations + filterOperations + paceOperations + viewOperations,
             onRunning: onRunning)
     }
 
-    /// The admin socket and the metrics page, until cancelled or one of them fails; `opened` is called for each once
-    /// somebody can come in.
-    func serveAdmin(_ opened: @escaping @Sendable () -> Void) async throws {
-        let (admin, server) = (
-            inForce.withLock { $0.plan.configuration.admin }, adminServer(onRunning: opened)
-        )
-        try await withThrowingTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { try await server.run() }
-            if let endpoint = admin.metrics {
-                let page = MetricsServer(
-                    MetricsServer.Settings(host: endpoint.address.description, port: Int(endpoint.port)),
-                    source: self, onRunning: { _ in opened() })
-                tasks.addTask { try await page.run() }
-            }
-            // Not `waitForAll`: it would keep the failure of one until the other has ended too.
-            while try await tasks.next() != nil {}
-        }
-    }
-
-    /// Starts the admin and metrics servers. The task runs them until it is cancelled.
+    /// Starts the admin and metrics servers. The task runs them until it is cancelled, or one of them fails.
     ///
     /// A node cannot be monitored without them, so it does not start if they fail.
     func startAdminServers() async throws(NodeError) -> Task<Void, any Error> {
         let (openings, opened) = AsyncStream.makeStream(of: Void.self)
+        let endpoint = inForce.withLock { $0.plan.configuration.admin.metrics }
         let adminServers = Task {
             defer { opened.finish() }
-            try await serveAdmin { opened.yield() }
+            try await withThrowingTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { try await self.adminServer { opened.yield() }.run() }
+                if let endpoint {
+                    let page = MetricsServer(
+                        MetricsServer.Settings(host: endpoint.address.description, port: Int(endpoint.port)),
+                        source: self, onRunning: { _ in opened.yield() })
+                    tasks.addTask { try await page.run() }
+                }
+                // Not `waitForAll`: it would keep the failure of one until the other has ended too.
+                while try await tasks.next() != nil {}
+            }
         }
-        var missing = inForce.withLock { $0.plan.configuration.admin.metrics == nil ? 1 : 2 }
+        var missing = endpoint == nil ? 1 : 2
         for await _ in openings {
             missing -= 1
             if missing == 0 { return adminServers }
@@ -205,7 +188,7 @@ extension RelayNode: AdminBackend, HealthSource {
                         "events of kind `store` give the queue ids; stop the node, then `chappe store repair`"
                 ))
         }
-        problems += dispatcher.status.refusedLogins.map(\.problem) + coordinator.problems
+        problems += dispatcher.status.refusedLogins.map(\.problem)
         if !status.queue.isLoaded { problems.append(.init(.degraded, "the queue is still being read")) }
         if let hold = store.heldSince, status.queue.held > 0 {
             problems.append(
@@ -238,9 +221,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     advice: problem.remedy))
         }
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
-        problems += campaignWatch.problems + bounces.problems + milters.problems
-        problems += Self.problems(held: dispatcher.status.heldForReview) + waitingMailProblems
-        return problems + filter.problems + quarantine.problems + sourceWatch.problems + tlsPolicies.problems
+        return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
     }
 
     /// A check that holds a message works as configured, so that is only a note. A failed milter has not checked it.

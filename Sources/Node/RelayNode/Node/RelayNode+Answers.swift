@@ -2,8 +2,8 @@ package import AdminProtocol
 import ClusterNode
 import Glibc
 import HostSystem
-import MailValues
 import Synchronization
+import Timers
 
 /// Timeouts for `status` and `members`, which must answer even if a part of the node hangs.
 extension RelayNode {
@@ -12,8 +12,8 @@ extension RelayNode {
 
     package func status() async throws(AdminProblem) -> NodeStatus {
         let limit = Self.answerLongest
-        async let own = Patience.answer(within: limit, on: DiskExecutor.shared) { [self] in ownStatus() }
-        async let shared = Patience.answer(within: limit) { [self] in
+        async let own = Timeout.answer(within: limit, on: DiskExecutor.shared) { [self] in ownStatus() }
+        async let shared = Timeout.answer(within: limit) { [self] in
             (
                 cluster: await cluster.status(), problems: await cluster.problems(),
                 leaving: await leavingProblem()
@@ -41,7 +41,7 @@ extension RelayNode {
     }
 
     package func members() async throws(AdminProblem) -> MemberList {
-        let list = await Patience.answer(within: Self.answerLongest) { [cluster] in await cluster.list() }
+        let list = await Timeout.answer(within: Self.answerLongest) { [cluster] in await cluster.list() }
         guard let list else {
             throw AdminProblem(
                 .unavailable,

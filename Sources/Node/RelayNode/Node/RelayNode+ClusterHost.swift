@@ -1,5 +1,6 @@
 import AdminProtocol
 package import ClusterNode
+import ClusterViews
 import Delivery
 import FilterService
 package import GossipTransport

@@ -1,12 +1,8 @@
 package import AdminProtocol
 import ClusterNode
-import HostSystem
-import MailValues
-import QueueEngine
 import QueueHandover
 import QueueStorage
 import Synchronization
-import Telemetry
 
 extension RelayNode {
     package func operators() async throws(AdminProblem) -> OperatorList { try await cluster.operators() }
@@ -42,11 +38,7 @@ extension RelayNode {
         }
         offeredAtStart.store(0, ordering: .relaxed)
         let left = try await cluster.depart(doubt: doubt, by: caller)
-        var event = Event(.admin, at: WallClock.now())
-        event.add("action", "leave-keep-queue")
-        event.add("by", caller.recordName)
-        event.add("reason", reason)
-        events.write(event.encoded())
+        record("leave-keep-queue", reason: reason, by: caller.recordName)
         var answer = DepartureAnswer(cluster: left, queuedMessages: count, heldBecause: doubt)
         answer.quarantinedMessages = quarantinedMessages
         return answer

@@ -1,13 +1,12 @@
 package import AdminProtocol
 import ClusterNode
+import ClusterViews
 import Delivery
 import HandoverProtocol
 import HostSystem
 import Intake
-import MailValues
 import Membership
 import NodeConfiguration
-import QueueEngine
 import QueueHandover
 import SMTPTransport
 import Synchronization
@@ -27,7 +26,7 @@ extension RelayNode {
         let who = "order \(order.number) of \(order.by)"
         // Other obstacles do not refuse the order, because it is not repeated when they end.
         if !isOn, await leavingObstacle() != nil {
-            return record(drain: isOn, reason: order.reason, by: who, isRefused: true)
+            return record("undrain", reason: order.reason, by: who, isRefused: true)
         }
         _ = try? await drain(isOn, reason: order.reason, by: who, number: order.number)
     }
@@ -81,7 +80,7 @@ extension RelayNode {
         }
         if wasOn != isOn {
             await cluster.declare(draining: isOn)
-            record(drain: isOn, reason: reason, by: who)
+            record(isOn ? "drain" : "undrain", reason: reason, by: who)
             if isOn { await beginDrain() } else { try await endDrain() }
         }
         // A node that leaves closes its listeners by itself, and opens them if it stays.
@@ -117,9 +116,9 @@ extension RelayNode {
         }
     }
 
-    private func record(drain isOn: Bool, reason: String, by who: String, isRefused: Bool = false) {
+    func record(_ action: String, reason: String, by who: String, isRefused: Bool = false) {
         var event = Event(.admin, at: WallClock.now())
-        event.add("action", isOn ? "drain" : "undrain")
+        event.add("action", action)
         event.add("by", who)
         event.add("reason", reason)
         if isRefused { event.add("refused", "yes") }

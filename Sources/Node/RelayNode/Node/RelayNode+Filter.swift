@@ -1,13 +1,8 @@
 import AdminProtocol
 import ClusterNode
 import FilterService
-import FilterValues
-import HostSystem
-import MailValues
 import MilterAndRspamd
-import NodeConfiguration
 import Quarantine
-import QueueEngine
 import SMTPTransport
 
 /// The filter's operations that need other parts of the node.
@@ -22,13 +17,15 @@ extension RelayNode {
             drop.by = request.caller.recordName
             return .json(try await campaignWatch.drop(drop))
         }
-        return filter.operations + [reports, drop]
+        return [reports, drop]
             + filter.learningOperations { [quarantine] in try? await quarantine.content(of: $0, by: $1) }
     }
 
-    func serveFilter(_ sockets: NodeSockets) async {
-        do { try await filterServer.run(sockets.serving.map { ($0.dialect, $0.socket.release()) }) } catch {
-            stop(because: "filter.serve: \(error)")
+    func serving(_ server: FilterServer, at sockets: NodeSockets) -> NodeJob {
+        NodeJob {
+            do { try await server.run(sockets.serving.map { ($0.dialect, $0.socket.release()) }) } catch {
+                self.stop(because: "filter.serve: \(error)")
+            }
         }
     }
 }

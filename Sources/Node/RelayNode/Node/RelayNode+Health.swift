@@ -6,6 +6,7 @@ import QueueEngine
 import QueueStorage
 import SMTPTransport
 import Synchronization
+import Timers
 
 extension RelayNode {
     /// How long the parts may take to answer. A disk may stall for many seconds and come back, and a restart would
@@ -16,19 +17,11 @@ extension RelayNode {
     ///
     /// A store that answers "I cannot write" is alive: a restart would not mend its disk.
     package func isLive() async -> Bool {
-        let (answers, answer) = AsyncStream.makeStream(of: Bool.self)
-        let lanes = lanes.all
-        for lane in lanes { lane.runLater { answer.yield(true) } }
-        store.commit([], lane: DispatchLane.shared) { _ in answer.yield(true) }
-        let limit = Self.patience.components.seconds
-        DispatchQueue.global().asyncAfter(deadline: .now() + .seconds(Int(limit))) { answer.yield(false) }
-        var missing = lanes.count + 1
-        for await isAnswer in answers {
-            guard isAnswer else { return false }
-            missing -= 1
-            if missing == 0 { return true }
-        }
-        return false  // we were cancelled: nobody asks any more
+        let (answers, answer) = AsyncStream.makeStream(of: Void.self)
+        for lane in lanes.all { lane.runLater { answer.yield() } }
+        store.commit([], lane: DispatchLane.shared) { _ in answer.yield() }
+        let others = lanes.all.count
+        return await Timeout.run(within: Self.patience) { await answers.dropFirst(others).contains { true } }
     }
 
     package func unreadiness() async -> String? {

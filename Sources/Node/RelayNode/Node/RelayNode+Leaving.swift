@@ -1,6 +1,7 @@
 package import AdminProtocol
 import ClusterNode
 import ClusterSharing
+import ClusterViews
 import Delivery
 import EtcdService
 import FilterValues
@@ -17,7 +18,6 @@ import QueueStorage
 import SMTPTransport
 import SharedLimits
 import Synchronization
-import Telemetry
 
 extension RelayNode {
     /// Starts the handover shell, so that this node can leave and can receive mail from members that do.
@@ -116,11 +116,7 @@ extension RelayNode {
         if isOn, let problem = await cluster.leaveObstacle() ?? coordinator.ownEtcd.leaveObstacle {
             throw problem
         }
-        var event = Event(.admin, at: WallClock.now())
-        event.add("action", isOn ? "leave" : "stay")
-        event.add("by", who)
-        event.add("reason", reason)
-        events.write(event.encoded())
+        record(isOn ? "leave" : "stay", reason: reason, by: who)
         if isOn { shell.leave() } else { shell.stay() }
         await isTaken(isOn, by: shell)
         await noteLeave(isStarted: shell.progress.isUnderWay)

@@ -2,6 +2,7 @@ package import AdminProtocol
 import Campaigns
 import ClusterNode
 import ClusterSharing
+import ClusterViews
 import Cryptography
 import Delivery
 import FilterValues
@@ -11,6 +12,7 @@ package import Membership
 import QueueEngine
 import Reputation
 import Telemetry
+import Timers
 
 /// Orders about blocks, campaigns and entries, from the cluster or given locally.
 extension RelayNode {
@@ -41,9 +43,8 @@ extension RelayNode {
     func remindOfLocalOrders() async {
         var watch = ClockWatch()
         let clock = SharedKnowledge.systemClock()
-        while !Task.isCancelled {
+        await repeating(every: .seconds(5)) {
             if watch.wentBack(clock()) { _ = apply(localOrders.all(now: WallClock.now())) }
-            try? await Task.sleep(for: .seconds(5))
         }
     }
 

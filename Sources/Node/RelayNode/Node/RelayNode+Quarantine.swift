@@ -1,11 +1,5 @@
 import AdminProtocol
 import Delivery
-import FilterService
-import FilterValues
-import Intake
-import Quarantine
-import QueueEngine
-import Telemetry
 
 extension RelayNode {
     /// Nil if the quarantine is empty.
@@ -22,18 +16,5 @@ extension RelayNode {
                 .ok, "\(count) quarantined \(count == 1 ? "message is" : "messages are") stored only here",
                 advice: "a release needs this node; before you remove it permanently, run `chappe leave`")
         ]
-    }
-
-    static func quarantine(
-        _ seams: DeliverySeams, _ dispatcher: Dispatcher, _ filter: MailFilter, cluster: any ClusterAccess,
-        metrics: MetricRegistry
-    ) -> QuarantineService {
-        var random = SystemRandomNumberGenerator()
-        let ids = QueueIDSource(using: &random)
-        let local = LocalQuarantine(
-            store: seams.store, dispatcher: dispatcher, events: seams.events, clock: seams.clock,
-            nextID: { ids.next(at: $0) }, falsePositive: { filter.released(score: $0) },
-            teach: { filter.released($0, content: $1, by: $2) })
-        return QuarantineService(local, cluster: cluster, metrics: metrics)
     }
 }

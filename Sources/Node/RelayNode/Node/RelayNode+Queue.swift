@@ -1,6 +1,7 @@
 package import AdminProtocol
 import Campaigns
 import ClusterNode
+import ClusterViews
 import Delivery
 import HostSystem
 package import MailValues

@@ -1,27 +1,23 @@
 package import AdminProtocol
-import BounceService
 import ClusterNode
+import ClusterViews
 import Delivery
 import FilterService
 import Glibc
 import HostSystem
 import Intake
-import MailValues
-import MilterAndRspamd
 import NodeConfiguration
-import Quarantine
 import RoutingPolicy
 import SMTPTransport
-import SourceWatch
+import Services
 import Synchronization
-import TLSPolicies
 import Telemetry
 
 extension RelayNode {
     /// Reads the file again and puts all of it in force, or nothing.
     package func reload(by who: String) -> ConfigurationReport {
-        service.reloading()
-        defer { service.ready("accepting mail") }
+        systemd.reloading()
+        defer { systemd.ready("accepting mail") }
         let (plan, report) = examine()
         guard let plan, !report.hasErrors else {
             refuse(report, by: who)
@@ -75,18 +71,10 @@ extension RelayNode {
     /// A transaction ends under what it began with, and the next of its session goes by this; what a session was offered,
     /// its TLS among it, stays as it is.
     private func adopt(_ plan: NodePlan) {
-        filter.adopt(plan.configuration)
-        filterServer.adopt(plan)
-        milters.adopt(plan.configuration.milters, hostname: plan.configuration.hostname.name)
-        quarantine.adopt(plan.configuration.filter.quarantine)
-        bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
-        intake.adopt(filter.installed(in: plan.intake))
         knowledge.adopt(SharedKnowledge.Settings(plan.configuration))
         authenticator.adopt(plan.accounts)
-        adoptPage(plan)
-        sourceWatch.adopt(plan.configuration.outbound.sources, hostname: plan.configuration.hostname)
-        tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
-        removedDomains.adopt(plan.configuration.relay)
+        services.adopt(plan)
+        intake.adopt(filter.installed(in: plan.intake))
         dispatcher.apply(removedDomains.guarding(plan.delivery))
         sessions.withLock { sessions in
             for listener in plan.listeners where sessions[listener.configuration.name] != nil {

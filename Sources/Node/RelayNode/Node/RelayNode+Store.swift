@@ -1,5 +1,6 @@
 package import AdminProtocol
 import ClusterNode
+import ClusterViews
 import Cryptography
 import Glibc
 import HostSystem

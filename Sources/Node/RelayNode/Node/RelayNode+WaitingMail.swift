@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterNode
+import ClusterViews
 import Delivery
 import HostSystem
 import Intake
@@ -7,54 +8,46 @@ import LocalMail
 import LocalSubmission
 import MailValues
 import NodeConfiguration
-import Quarantine
 import SMTPTransport
 import Synchronization
 import Telemetry
+import Timers
 
-/// Mail that waits outside the normal flow: in the spool, dropped, held for a campaign, or for a removed domain.
+/// Mail that waits outside the normal flow: in the spool, held for a campaign, or for a removed domain.
 extension RelayNode {
     private static let pickupInterval = Duration.seconds(1)
 
-    /// Works until the task is cancelled.
-    func keepWaitingMail() async {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await self.dropped.run() }
-            group.addTask { await self.removedDomains.run(self.dispatcher) }
-            group.addTask(executorPreference: DiskExecutor.shared) { await self.takeSpooledMail() }
-            group.addTask(executorPreference: DiskExecutor.shared) { await self.announceCampaignMail() }
+    var spoolService: NodeJob {
+        let pickup = SpoolPickup()
+        return NodeJob { [self] in
+            await withTaskExecutorPreference(DiskExecutor.shared) { await takeSpooledMail(pickup) }
+        } status: {
+            pickup.notes.map { .init(.ok, $0, advice: "`mailq` lists them; see sendmail(8)") }
         }
     }
 
-    var waitingMailOperations: [AdminOperation] {
-        dropped.operations + [
-            AdminOperation(.get, RelayDomainQueue.resource) { [self] _ in
-                .json(removedDomains.queue(of: dispatcher))
-            }
-        ]
-    }
-
-    var waitingMailProblems: [NodeStatus.Problem] {
-        var problems =
-            dropped.problems
-            + pickup.notes.map { .init(.ok, $0, advice: "`mailq` lists them; see sendmail(8)") }
-        if let count = dispatcher.status.heldForReview[.removedDomain] {
+    var removedDomainService: NodeJob {
+        let listing = AdminOperation(.get, RelayDomainQueue.resource) { [self] _ in
+            .json(removedDomains.queue(of: dispatcher))
+        }
+        return NodeJob(operations: [listing]) { [self] in
+            await removedDomains.run(dispatcher)
+        } status: { [dispatcher] in
+            guard let count = dispatcher.status.heldForReview[.removedDomain] else { return [] }
             let filter = "--held-by \(HoldingCheck.removedDomain.owner)"
-            problems.append(
+            return [
                 .init(
                     .ok,
                     "\(count) \(count == 1 ? "message is" : "messages are") held for a removed relay domain",
                     advice:
                         "`chappe queue ls \(filter)`; add the domain again, or `chappe queue release \(filter)` "
-                        + "when its MX records name the new server (\(Runbook.queueGrows.path))"))
+                        + "when its MX records name the new server (\(Runbook.queueGrows.path))")
+            ]
         }
-        return problems
     }
 
-    private func takeSpooledMail() async {
-        var random = SystemRandomNumberGenerator()
-        let ids = QueueIDSource(using: &random)
-        repeat {
+    private func takeSpooledMail(_ pickup: SpoolPickup) async {
+        await repeating(every: Self.pickupInterval) {
             let inForce = inForce.withLock { $0 }
             let configuration = inForce.plan.configuration
             let address = InsideAddress.best(
@@ -76,17 +69,19 @@ extension RelayNode {
                         id: ids.next(at: WallClock.now()))
                 }
             }
-        } while (try? await Task.sleep(for: Self.pickupInterval)) != nil
+        }
     }
 
-    private func announceCampaignMail() async {
+    func announceCampaignMail() async {
         var notices = CampaignNotices(campaignWatch)
-        while (try? await Task.sleep(for: CampaignNotices.checkInterval)) != nil {
+        await repeating(every: CampaignNotices.checkInterval, waitsFirst: true) {
             let configuration = inForce.withLock { $0.plan.configuration }
             // If the store cannot write, it reports that itself, and the next round tries again.
-            try? await notices.sendIfDue(
-                to: configuration.postmaster, every: configuration.filter.campaigns.noticeInterval,
-                now: WallClock.now())
+            try? await withTaskExecutorPreference(DiskExecutor.shared) {
+                try await notices.sendIfDue(
+                    to: configuration.postmaster, every: configuration.filter.campaigns.noticeInterval,
+                    now: WallClock.now())
+            }
         }
     }
 }

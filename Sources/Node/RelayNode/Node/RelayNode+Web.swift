@@ -6,7 +6,6 @@ import ClusterViews
 import Delivery
 import FilterValues
 import HostSystem
-import Intake
 import MailValues
 import NodeConfiguration
 import Pacing
@@ -14,8 +13,10 @@ import Quarantine
 import QueueStorage
 import SMTPProtocol
 import SMTPTransport
+import Services
 import Synchronization
 import Telemetry
+import Timers
 import WebConsole
 
 /// The web page, and the operations over all members that it needs.
@@ -50,12 +51,10 @@ extension RelayNode {
 
     private static let (changeCall, destinationsCall) = ("views/change", "views/destinations")
 
-    static func views(
-        _ store: RocksQueue, _ dispatcher: Dispatcher, _ metrics: NodeMetrics, cluster: any ClusterAccess,
-        refusals: RecentRefusals
-    ) -> ClusterViews {
-        let seams = ClusterViews.Seams(
-            cluster: cluster, store: store, ledger: { try store.ledger(before: $0, $1) },
+    func views(_ context: ServiceContext) -> ClusterViews {
+        let (store, dispatcher, metrics) = (store, dispatcher, metrics)
+        return ClusterViews(
+            context, refusals: events, ledger: { try store.ledger(before: $0, $1) },
             census: { dispatcher.census(ageBounds: $0) }, held: { dispatcher.heldForReview(limit: $0) },
             counts: {
                 let commands = NodeMetrics.RefusalStage.allCases.map {
@@ -67,12 +66,11 @@ extension RelayNode {
                     Int(metrics.messagesAccepted.value), Int((commands + sessions).reduce(0, +)),
                     counters.delivered, counters.deferred,
                 ]
-            }, clock: { WallClock.now() }, monotonicClock: Self.monotonicClock)
-        return ClusterViews(seams, refusals: refusals)
+            }, monotonicClock: Self.monotonicClock)
     }
 
     var viewOperations: [AdminOperation] {
-        views.operations + [
+        [
             AdminOperation(.get, "overview/destinations") { [self] _ in
                 let all = await cluster.sharing.askAll(
                     Self.destinationsCall, true, for: PaceOverview.self, timeout: .seconds(2))
@@ -149,7 +147,7 @@ extension RelayNode {
         NodeLog.say(
             "web page: \(page.tls == nil ? "http" : "https")://\(SocketEndpoint(address: socket.address, port: listener.port))/"
         )
-        while (try? await Task.sleep(for: .seconds(86_400))) != nil {}
+        _ = await Wakeup().wait { false }  // until the task is cancelled
         await listener.close()
         await Task { await server.drain(grace: .seconds(2)) }.value
     }

@@ -1,6 +1,5 @@
 import BounceService
 import ClusterNode
-import ClusterSharing
 import ClusterViews
 import Cryptography
 import DNSRecords
@@ -16,7 +15,6 @@ package import HostSystem
 import HostWatch
 import InjectService
 import Intake
-import LocalMail
 import MailValues
 import MilterAndRspamd
 import NIOCore
@@ -27,11 +25,12 @@ import QueueHandover
 import QueueStorage
 import SMTPProtocol
 import SMTPTransport
+import Services
 import SharedLimits
-import SourceWatch
 import Synchronization
 import TLSPolicies
 import Telemetry
+import Timers
 
 /// The node: the one place where all parts meet.
 ///
@@ -57,8 +56,9 @@ package final class RelayNode: Sendable {
     let unreadableRecordsKnown: Set<UnreadableRecord>
     let resolver: UnboundResolver
     /// For the watch over source addresses.
-    private let uncachedResolver: OnDemandResolver
-    let events: any EventSink
+    let uncachedResolver: OnDemandResolver
+    let sourceChanges = Wakeup()
+    let events: RecentRefusals
     let eventFile: EventFile?
     let metrics = NodeMetrics()
     let dispatcher: Dispatcher
@@ -67,16 +67,12 @@ package final class RelayNode: Sendable {
     let knowledge: SharedKnowledge
     let filter: MailFilter
     let hosts: HostWatch
-    let views: ClusterViews
     let page = Mutex<Page?>(nil)
     let milters: Milters
-    let filterServer: FilterServer
     let quarantine: QuarantineService
     let dropped: DroppedMail
     let removedDomains: RemovedDomains
-    let pickup = SpoolPickup()
     let bounces: BounceService
-    let sourceWatch: SourceWatch
     let intake: IntakeFlow
     let injection: InjectService
     let campaignWatch: CampaignWatch
@@ -99,8 +95,10 @@ package final class RelayNode: Sendable {
     let isLoaded = Atomic<Bool>(false)
     let reported = Mutex(Reported())
     let lanes: EventLoopLanes
-    private let stopRequests: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation)
-    let service = ServiceManager()
+    private let stopRequests = AsyncStream<Void>.makeStream()
+    let systemd = ServiceManager()
+    let services = ServiceList<NodePlan>()
+    let ids: QueueIDSource
 
     // MARK: Start
 
@@ -156,8 +154,7 @@ package final class RelayNode: Sendable {
         startedAt = now
         try NodeFolders.prepare(configuration, owner: nil)
         eventFile = try Self.eventFile(configuration.events)
-        let refusals = RecentRefusals(passingTo: eventFile ?? NoEvents())
-        events = refusals
+        events = RecentRefusals(passingTo: eventFile ?? NoEvents())
         (store, clusterContent) = try Self.openStore(configuration, sockets, now: now)
         unreadableRecordsKnown = Set(Self.unreadableRecords(in: store))
         do { resolver = try UnboundResolver(NodePlan.resolver(configuration.dns)) } catch {
@@ -180,24 +177,18 @@ package final class RelayNode: Sendable {
         }
         web = CurlClient(
             authoritiesFile: configuration.tls.serverAuthoritiesFile, userAgent: "Chappe/\(NodeVersion.text)")
-        tlsPolicies = PolicyService(
-            .init(store: store, resolver: resolver, web: web, events: events, clock: { WallClock.now() }),
-            metrics: metrics.registry)
-        tlsPolicies.adopt(plan.delivery.security, isDialable: plan.delivery.isDialable)
-        seams.policies = tlsPolicies
         let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
         cluster = ClusterService(
             ClusterService.Settings(
                 folder: configuration.dataDirectory, address: configuration.cluster.address,
                 port: configuration.cluster.port, name: configuration.hostname.name), store: clusterStore)
-        bounces = BounceService(
+        let context = ServiceContext(
             store: store, cluster: cluster.sharing, events: events, metrics: metrics.registry,
-            clock: { WallClock.now() })
-        bounces.adopt(plan.bounces, isOwnDomain: plan.delivery.isOwnDomain)
-        seams.bounces = bounces
-        hosts = HostWatch(
-            .init(cluster: cluster.sharing, store: store, events: events, clock: { WallClock.now() }),
-            metrics: metrics.registry)
+            clock: WallClock.now)
+        tlsPolicies = PolicyService(context, resolver: resolver, web: web)
+        bounces = BounceService(context)
+        hosts = HostWatch(context)
+        (seams.policies, seams.bounces, seams.sourceRefused) = (tlsPolicies, bounces, sourceChanges.request)
         seams.recipientRefused = { [weak hosts] in hosts?.refused($0, of: $1) }
         removedDomains = RemovedDomains(configuration.relay, store: store)
         dispatcher = Dispatcher(
@@ -219,18 +210,12 @@ package final class RelayNode: Sendable {
             etcd: configuration.etcd, usesEtcd: configuration.coordinator == .etcd,
             dataDirectory: configuration.dataDirectory, clusterPort: configuration.cluster.port,
             .init(
-                name: configuration.hostname.name, dispatcher: dispatcher, delivery: seams,
-                cluster: cluster.sharing,
-                lane: DispatchLane.shared))
-        var environment = FilterEnvironment { WallClock.now() }
-        environment.resolver = resolver
-        environment.web = web
-        environment.cluster = cluster.sharing
-        environment.relayBlocks = knowledge
-        environment.events = events
-        environment.metrics = metrics.registry
-        environment.campaigns = knowledge
-        environment.store = store
+                context, name: configuration.hostname.name, dispatcher: dispatcher, cluster: cluster.sharing,
+                clock: seams.clock, lane: DispatchLane.shared))
+        var environment = FilterEnvironment(clock: context.clock)
+        (environment.store, environment.cluster, environment.events) = (store, context.cluster, events)
+        (environment.metrics, environment.resolver, environment.web) = (context.metrics, resolver, web)
+        (environment.relayBlocks, environment.campaigns) = (knowledge, knowledge)
         environment.isRestricted = { [hosts] context in
             guard hosts.restrictsAnybody, let id = context.id else { return false }
             let sender = WatchedSender(
@@ -238,40 +223,30 @@ package final class RelayNode: Sendable {
             return hosts.hold(for: sender, message: id, since: context.receivedAt) != nil
         }
         hosts.attach(dispatcher)
-        views = Self.views(store, dispatcher, metrics, cluster: cluster.sharing, refusals: refusals)
         filter = MailFilter(environment, more: [RspamdPart(), hosts])
-        filter.adopt(configuration)
-        filterServer = FilterServer(filter) { WallClock.now() }
-        filterServer.adopt(plan)
         milters = Milters(version: NodeVersion.text, metrics: metrics.registry)
-        milters.adopt(configuration.milters, hostname: configuration.hostname.name)
-        quarantine = Self.quarantine(
-            seams, dispatcher, filter, cluster: cluster.sharing, metrics: metrics.registry)
-        quarantine.adopt(configuration.filter.quarantine)
+        var random = SystemRandomNumberGenerator()
+        ids = QueueIDSource(using: &random)
+        quarantine = QuarantineService(
+            LocalQuarantine(
+                context, dispatcher: dispatcher, clock: seams.clock, nextID: ids.next,
+                falsePositive: filter.released(score:), teach: filter.released(_:content:by:)))
         dropped = DroppedMail(beside: quarantine)
         var uncached = NodePlan.resolver(configuration.dns)
         uncached.limits = .uncached
         uncachedResolver = OnDemandResolver(uncached)
-        var watching = SourceWatch.Seams(
-            cluster: cluster.sharing, delivery: dispatcher, resolver: uncachedResolver, events: events,
-            clock: { WallClock.now() })
-        watching.hasAddress = InterfaceAddresses.canBind
-        sourceWatch = SourceWatch(watching, metrics: metrics.registry)
-        var random = SystemRandomNumberGenerator()
         intake = IntakeFlow(
-            policy: filter.installed(in: plan.intake), store: store, feed: dispatcher, events: events,
-            metrics: metrics,
+            policy: plan.intake, store: store, feed: dispatcher, events: events, metrics: metrics,
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
-            ids: QueueIDSource(using: &random), gate: knowledge, responder: quarantine, bounces: bounces,
+            ids: ids, gate: knowledge, responder: quarantine, bounces: bounces,
             reports: ReportReader(filter, senders: hosts), senders: hosts, milters: milters,
-            clock: { WallClock.now() })
+            clock: context.clock)
+        quarantine.attach(intake.bar)
         injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
         campaignWatch = CampaignWatch(
             knowledge: knowledge, dispatcher: dispatcher, cluster: cluster.sharing, store: store,
-            metrics: metrics
-        ) { [intake] listener in intake.policy.listeners[listener]?.verdicts ?? .reject
-        }
+            metrics: metrics, rule: { [intake] in intake.policy.listeners[$0]?.verdicts ?? .reject })
         server = SMTPServer(lanes: lanes, clock: Self.monotonicClock)
         certificates = Dictionary(
             uniqueKeysWithValues: plan.listeners.compactMap { listener in
@@ -283,7 +258,9 @@ package final class RelayNode: Sendable {
         localOrders = LocalOrders(store, lane: DispatchLane.shared)
         // A member delivers once it knows that it may.
         dispatcher.pause(true)
-        stopRequests = AsyncStream.makeStream()
+        addServices(context, sockets)
+        services.adopt(plan)
+        intake.adopt(filter.installed(in: plan.intake))
     }
 
     /// Timeouts must not follow steps of the wall clock.
@@ -310,33 +287,23 @@ package final class RelayNode: Sendable {
         answerViewCalls()
         try await cluster.start(clusterContent)
         // After the stored orders, which include suspensions, and before the first delivery.
-        let configuration = inForce.withLock { $0.plan.configuration }
-        sourceWatch.adopt(configuration.outbound.sources, hostname: configuration.hostname)
-        let adminServers = try await openAll(sockets)
+        services.prepare()
+        // A node never accepts mail while it cannot be monitored.
+        let adminServers: Task<Void, any Error>
+        do { adminServers = try await startAdminServers() } catch {
+            await closeListeners(forGood: true)
+            await closeGround()
+            throw error
+        }
+        openListeners(sockets.all)
         await closeListenersIfDraining()
-        let coordinating = coordinator.start()
+        services.start()
         let delivery = Task { await dispatcher.run { self.catchUp() } }
         let loading = Task { await load() }
-        let judging = Task { await campaignWatch.run() }
-        let filtering = Task { await filter.run() }
-        let serving = Task {
-            async let page: Void = servePage(sockets.web)
-            await serveFilter(sockets)
-            await page
-        }
-        let counting = Task { await views.run() }
-        let quarantining = Task { await quarantine.run(bar: intake.bar) }
-        let suppressing = Task { await bounces.run() }
-        let watching = Task { await sourceWatch.run() }
-        let reporting = Task { await tlsPolicies.run(reportOutbox) }
-        let watchdog = Task { await keepWatchdog() }
         publishInsideAddress()
-        let keeping = Task { await keepWaitingMail() }
-        let reminding = Task { await remindOfLocalOrders() }
         tell("ready", listeners: true)
-        service.ready("accepting mail")
+        systemd.ready("accepting mail")
 
-        var failure: NodeError?
         let failed = Task {
             do { try await adminServers.value } catch {
                 NodeLog.say("error: admin: \(error)")
@@ -348,54 +315,23 @@ package final class RelayNode: Sendable {
         // One grace for all: deliveries in hand end while sessions do, and what still comes in waits on the disk.
         let grace = inForce.withLock { $0.plan.configuration.shutdownGrace }
         // † Killed between a final dot and its reply, the node would send the message again. The minute is for the store.
-        service.stopping(atMost: grace + .seconds(60))
+        systemd.stopping(atMost: grace + .seconds(60))
         tell("stopping", listeners: false)
-        keeping.cancel()
+        services.cancel(.first)
         await closeListeners(forGood: true)
         dispatcher.stop(grace: grace)
         web.close()
         await server.drain(grace: grace)
-        await keeping.value
-        serving.cancel()
-        await serving.value
-        filtering.cancel()
-        quarantining.cancel()
-        await filtering.value
-        await quarantining.value
-        failure = await loading.value
-        campaignWatch.stop()
-        await judging.value
+        await services.stop(.first)
+        await services.stop(.afterSessions)
+        let failure = await loading.value
+        await services.stop(.afterFilter)
         await delivery.value
-        counting.cancel()
-        await counting.value
-        coordinating.cancel()
-        await coordinating.value
-        suppressing.cancel()
-        await suppressing.value
-        watching.cancel()
-        await watching.value
-        reporting.cancel()
-        await reporting.value
-        watchdog.cancel()
-        reminding.cancel()
+        await services.stop(.afterDelivery)
         adminServers.cancel()
         await failed.value
         await closeGround()
-        if failure == nil, let why = endReason.withLock({ $0 }) { failure = why }
-        if let failure { throw failure }
-    }
-
-    /// Starts the admin servers first, so that a node never accepts mail while it cannot be monitored.
-    private func openAll(_ sockets: NodeSockets) async throws(NodeError) -> Task<Void, any Error> {
-        do throws(NodeError) {
-            let adminServers = try await startAdminServers()
-            openListeners(sockets.all)
-            return adminServers
-        } catch {
-            await closeListeners(forGood: true)
-            await closeGround()
-            throw error
-        }
+        if let failure = failure ?? endReason.withLock({ $0 }) { throw failure }
     }
 
     /// Stops the parts that the servers depend on.
@@ -434,10 +370,8 @@ package final class RelayNode: Sendable {
     ///
     /// What cannot be read must not be taken for not there: a damaged queue ends the node.
     private func load() async -> NodeError? {
-        let report = await withCheckedContinuation { continuation in
-            DispatchQueue.global().async { [dispatcher] in
-                continuation.resume(returning: Result { () throws(StoreError) in try dispatcher.rebuild() })
-            }
+        let report = await withTaskExecutorPreference(DiskExecutor.shared) {
+            Result { () throws(StoreError) in try dispatcher.rebuild() }
         }
         switch report {
         case .success(let report):
@@ -458,13 +392,10 @@ package final class RelayNode: Sendable {
         return nil
     }
 
-    private func keepWatchdog() async {
-        guard let interval = service.watchdogInterval else { return }
-        while !Task.isCancelled {
-            // Silence is what tells systemd to start us anew.
-            if await isLive() { service.alive() }
-            try? await Task.sleep(for: interval)
-        }
+    func keepWatchdog() async {
+        guard let interval = systemd.watchdogInterval else { return }
+        // If the node stays silent, systemd restarts it.
+        await repeating(every: interval) { if await isLive() { systemd.alive() } }
     }
 
     func tell(_ what: String, listeners: Bool) {

@@ -1,4 +1,3 @@
-import ClusterSharing
 import Delivery
 import FoundationEssentials
 import HostSystem
@@ -7,6 +6,7 @@ import NodeConfiguration
 import QueueEngine
 import RoutingPolicy
 import Synchronization
+import Timers
 
 /// Holds the queued mail of a domain that was removed from `relay.domains`, and releases it if the domain comes back.
 ///

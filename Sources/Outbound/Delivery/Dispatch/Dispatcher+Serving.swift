@@ -78,6 +78,7 @@ extension Dispatcher {
                     state.settings.replies.isBlock(failure.failure.reply, of: source)
                 {
                     state.blocked(worker, failure.failure.reply, causedBy: nil, &effects)
+                    seams.sourceRefused?()
                 }
                 state.openingFailed(
                     worker, failure.failure, isRefusalByAll: failure.isRefusalByAll, isFinal: failure.isFinal,

@@ -34,6 +34,7 @@ extension Dispatcher: SourceUser {
             case .deferred, .withheld: counts.deferred += 1
             }
         }
+        defer { if blocking != nil { seams.sourceRefused?() } }
         return change { state, effects in
             state.sources.count(counts, from: source)
             return blocking.map { state.blocked(worker, $0, causedBy: work.id, &effects) } ?? false

@@ -21,6 +21,8 @@ package struct DeliverySeams: Sendable {
     package var bounces: (any BounceObserver)?
     /// Is called on the event loop if a host has refused a recipient as unknown or disabled.
     package var recipientRefused: (@Sendable (Mailbox, Envelope) -> Void)?
+    /// Is called if a host blocks a source address. It must not call the dispatcher.
+    package var sourceRefused: (@Sendable () -> Void)?
 
     package init(
         store: any QueueStore, resolver: any DNSResolver, dialer: any Dialer, events: any EventSink,

@@ -4,8 +4,10 @@ import DNSRecords
 import FilterValues
 import MailValues
 import SMTPProtocol
+import Services
 import SourceAddresses
 import Synchronization
+import Timers
 
 extension SourceWatch {
     package var operations: [AdminOperation] {
@@ -23,7 +25,7 @@ extension SourceWatch {
     var overview: SourceOverview {
         let knowledge = refresh(sharingCounts: true)
         let settings = state.withLock { $0.settings }
-        let names = Dictionary(seams.cluster.members.map { ($0.id, $0.name) }) { first, _ in first }
+        let names = Dictionary(context.cluster.members.map { ($0.id, $0.name) }) { first, _ in first }
         let domains = settings.domains.compactMap { ListSubject(domain: $0.name) }
         return SourceOverview(
             addresses: Array(settings.addresses.keys).inOrder.map {
@@ -48,7 +50,8 @@ extension SourceWatch {
             )
         }
         if configured != nil {
-            publish(.checkRequest(at: seams.clock()), about: address, lifetime: .seconds(60))
+            publish(.checkRequest(at: context.clock()), about: address, lifetime: .seconds(60))
+            changes.request()
         }
         async let name = checkName(
             of: address, helloName: configured?.source.helloName ?? configured?.node?.name)
@@ -78,7 +81,7 @@ extension SourceWatch {
         func line(_ result: SourceCheck.Line.Result, _ detail: String) -> SourceCheck.Line {
             SourceCheck.Line(check: "reverse DNS", result: result, detail: detail)
         }
-        let resolver = seams.resolver
+        let resolver = resolver
         do throws(DNSError) {
             let names = try await resolver.names(of: address).values
             guard let name = names.first(where: { $0 == helloName }) ?? names.first else {

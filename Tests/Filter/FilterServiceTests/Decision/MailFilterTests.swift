@@ -77,22 +77,6 @@ struct MailFilterTests {
         #expect(await asks("to c@d"))
     }
 
-    @Test("the deadline keeps all results in order, and is not awaited by jobs that finish")
-    func deadline() async {
-        let quick: @Sendable () async -> Int = { 1 }
-        let yielding: @Sendable () async -> Int = {
-            await Task.yield()
-            return 2
-        }
-        let stuck: @Sendable () async -> Int = {
-            await Self.cancellation()
-            return 3
-        }
-        #expect(await Deadline.run([stuck, quick], within: .milliseconds(1)) == [3, 1])
-        let jobs = [yielding, quick, yielding]
-        for _ in 0..<500 { #expect(await Deadline.run(jobs, within: .seconds(3600)) == [2, 1, 2]) }
-    }
-
     @Test("rejecting by score starts after 30,000 good messages in the cluster, and a release stops it")
     func goodMail() async throws {
         let good = DecisionScene(["sign a.test"])

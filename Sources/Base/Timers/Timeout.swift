@@ -1,0 +1,55 @@
+import Synchronization
+
+/// Limits the time of asynchronous work.
+package enum Timeout {
+    /// Runs jobs concurrently, cancels them when the time is up, and returns their results in order.
+    ///
+    /// A cancelled job still returns what it has. If no job has to wait, no timer starts and no thread is woken.
+    package static func run<Value: Sendable>(
+        _ jobs: [@Sendable () async -> Value], within limit: Duration
+    ) async -> [Value] {
+        guard !jobs.isEmpty else { return [] }
+        let results = Results<Value>(count: jobs.count)
+        await withTaskGroup(of: Bool.self) { group in
+            for (index, job) in jobs.enumerated() {
+                group.addImmediateTask {
+                    let value = await job()
+                    results.values.withLock { $0[index] = value }
+                    return results.isComplete
+                }
+            }
+            guard !results.isComplete else { return }
+            group.addTask {
+                try? await Task.sleep(for: limit)
+                return true
+            }
+            for await isOver in group where isOver { group.cancelAll() }
+        }
+        return results.values.withLock { $0.compactMap { $0 } }
+    }
+
+    package static func run<Value: Sendable>(
+        within limit: Duration, _ job: @escaping @Sendable () async -> Value
+    ) async -> Value {
+        await run([job], within: limit)[0]
+    }
+
+    /// Returns nil at the timeout, also if `ask` ignores cancellation. It is then cancelled, but not awaited.
+    package static func answer<Answer: Sendable>(
+        within limit: Duration, on executor: (any TaskExecutor)? = nil,
+        _ ask: @escaping @Sendable () async -> Answer
+    ) async -> Answer? {
+        let (answers, continuation) = AsyncStream.makeStream(of: Answer.self)
+        let asking = Task(executorPreference: executor) { continuation.yield(await ask()) }
+        defer { asking.cancel() }
+        return await run(within: limit) { await answers.first { _ in true } }
+    }
+
+    private final class Results<Value: Sendable>: Sendable {
+        let values: Mutex<[Value?]>
+
+        init(count: Int) { values = Mutex(Array(repeating: nil, count: count)) }
+
+        var isComplete: Bool { values.withLock { $0.allSatisfy { $0 != nil } } }
+    }
+}

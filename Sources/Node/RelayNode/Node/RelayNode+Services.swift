@@ -1,0 +1,76 @@
+import AdminProtocol
+import BounceService
+import ClusterNode
+import ClusterSharing
+import Delivery
+import FilterService
+import FilterValues
+import HostSystem
+import Intake
+import MailValues
+import MilterAndRspamd
+import NodeConfiguration
+import Quarantine
+import Services
+import SourceWatch
+import TLSPolicies
+
+extension RelayNode {
+    /// The list of services. Its order is also that of their problems in `chappe status`.
+    func addServices(_ context: ServiceContext, _ sockets: NodeSockets) {
+        let filterServer = FilterServer(filter, clock: context.clock)
+        let sourceWatch = SourceWatch(
+            context, delivery: dispatcher, resolver: uncachedResolver, changes: sourceChanges,
+            hasAddress: InterfaceAddresses.canBind)
+        cluster.sharing.wake(sourceChanges, for: [.sourceListings, .sourceUse], .sourceAddresses)
+
+        services.add(views(context), stops: .afterDelivery)
+        services.add(coordinator, stops: .afterDelivery)
+        services.add(campaignWatch, stops: .afterFilter)
+        services.add(bounces, stops: .afterDelivery) { [bounces] in
+            bounces.adopt($0.bounces, isOwnDomain: $0.delivery.isOwnDomain)
+        }
+        services.add(milters, stops: .afterSessions) { [milters] in
+            milters.adopt($0.configuration.milters, hostname: $0.configuration.hostname.name)
+        }
+        services.add(dropped, stops: .first)
+        services.add(spoolService, stops: .first)
+        services.add(removedDomainService, stops: .first) {
+            self.removedDomains.adopt($0.configuration.relay)
+        }
+        services.add(NodeJob(work: announceCampaignMail), stops: .first)
+        services.add(serving(filterServer, at: sockets), stops: .afterSessions, adopt: filterServer.adopt)
+        services.add(NodeJob { await self.servePage(sockets.web) }, stops: .afterSessions, adopt: adoptPage)
+        services.add(filter, stops: .afterSessions) { [filter] in filter.adopt($0.configuration) }
+        services.add(quarantine, stops: .afterSessions) {
+            self.quarantine.adopt($0.configuration.filter.quarantine)
+        }
+        services.add(sourceWatch, stops: .afterDelivery) {
+            sourceWatch.adopt($0.configuration.outbound.sources, hostname: $0.configuration.hostname)
+        }
+        services.add(tlsService, stops: .afterDelivery) { [tlsPolicies] in
+            tlsPolicies.adopt($0.delivery.security, isDialable: $0.delivery.isDialable)
+        }
+        services.add(NodeJob(work: remindOfLocalOrders), stops: .afterDelivery)
+        // Last, because systemd also watches a node that stops.
+        services.add(NodeJob(work: keepWatchdog), stops: .afterDelivery)
+    }
+
+    private var tlsService: NodeJob {
+        let outbox: PolicyService.Outbox = (nextID: ids.next, signed: dispatcher.signed, feed: dispatcher)
+        return NodeJob(
+            operations: tlsPolicies.operations(outbox) { await self.dispatcher.security(of: $0) },
+            work: { await self.tlsPolicies.run(outbox) }, status: { self.tlsPolicies.problems })
+    }
+}
+
+/// A service whose work needs several parts of the node.
+struct NodeJob: Service {
+    var operations: [AdminOperation] = []
+    let work: @Sendable () async -> Void
+    var status: @Sendable () -> [NodeStatus.Problem] = { [] }
+
+    var problems: [NodeStatus.Problem] { status() }
+
+    func run() async { await work() }
+}

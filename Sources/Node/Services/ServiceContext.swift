@@ -1,0 +1,21 @@
+package import FilterValues
+package import MailValues
+package import QueueEngine
+package import Telemetry
+
+/// What every service may use of its node.
+package struct ServiceContext: Sendable {
+    package let store: any QueueStore
+    package let cluster: any ClusterAccess
+    package let events: any EventSink
+    package let metrics: MetricRegistry
+    package let clock: @Sendable () -> Timestamp
+
+    package init(
+        store: any QueueStore, cluster: any ClusterAccess, events: any EventSink,
+        metrics: MetricRegistry = MetricRegistry(), clock: @escaping @Sendable () -> Timestamp
+    ) {
+        (self.store, self.cluster, self.events) = (store, cluster, events)
+        (self.metrics, self.clock) = (metrics, clock)
+    }
+}
