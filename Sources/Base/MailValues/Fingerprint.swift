@@ -47,7 +47,7 @@ package struct Fingerprint: Hashable, Sendable {
 
     /// The first eight octets as a number.
     @inlinable
-    package var word: UInt64 { digest.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+    package var word: UInt64 { UInt64(bigEndian: digest.prefix(8)) }
 
     /// Nil unless there are 32 octets.
     package init?(_ kind: Kind, digest: [UInt8]) {

@@ -8,14 +8,10 @@ package enum IPAddress: Hashable, Sendable {
     package init?(octets: some Collection<UInt8>) {
         switch octets.count {
         case 4:
-            self = .v4(octets.reduce(0) { $0 << 8 | UInt32($1) })
+            self = .v4(UInt32(bigEndian: octets))
         case 16:
-            var high: UInt64 = 0
-            var low: UInt64 = 0
-            for (index, octet) in octets.enumerated() {
-                if index < 8 { high = high << 8 | UInt64(octet) } else { low = low << 8 | UInt64(octet) }
-            }
-            self = Self.unmapped(high: high, low: low)
+            self = Self.unmapped(
+                high: UInt64(bigEndian: octets.prefix(8)), low: UInt64(bigEndian: octets.dropFirst(8)))
         default:
             return nil
         }
@@ -33,12 +29,8 @@ package enum IPAddress: Hashable, Sendable {
     /// Four or sixteen octets in network order.
     package var octets: [UInt8] {
         switch self {
-        case .v4(let bits): (0..<4).map { UInt8(truncatingIfNeeded: bits >> UInt32(24 - 8 * $0)) }
-        case .v6(let high, let low):
-            (0..<16).map { (index: Int) -> UInt8 in
-                let shift: Int = 56 - 8 * (index % 8)
-                return UInt8(truncatingIfNeeded: (index < 8 ? high : low) >> shift)
-            }
+        case .v4(let bits): bits.bigEndianOctets
+        case .v6(let high, let low): (UInt128(high) << 64 | UInt128(low)).bigEndianOctets
         }
     }
 

@@ -39,12 +39,7 @@ package struct QueueID: Hashable, Comparable, Sendable {
 
     package init?(octets: some Collection<UInt8>) {
         guard octets.count == 16 else { return nil }
-        var high: UInt64 = 0
-        var low: UInt64 = 0
-        for (index, octet) in octets.enumerated() {
-            if index < 8 { high = high << 8 | UInt64(octet) } else { low = low << 8 | UInt64(octet) }
-        }
-        self.init(high: high, low: low)
+        self.init(high: UInt64(bigEndian: octets.prefix(8)), low: UInt64(bigEndian: octets.dropFirst(8)))
     }
 }
 

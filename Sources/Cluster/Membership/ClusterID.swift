@@ -1,3 +1,5 @@
+import MailValues
+
 /// The name of a cluster: 128 bits by chance, drawn by `chappe init`. Frames of another cluster are not ours.
 package struct ClusterID: Hashable, Sendable, CustomStringConvertible {
     private let high: UInt64
@@ -7,8 +9,8 @@ package struct ClusterID: Hashable, Sendable, CustomStringConvertible {
 
     package init?(octets: some Collection<UInt8>) {
         guard octets.count == Self.sizeOctets else { return nil }
-        high = octets.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
-        low = octets.dropFirst(8).reduce(0) { $0 << 8 | UInt64($1) }
+        high = UInt64(bigEndian: octets.prefix(8))
+        low = UInt64(bigEndian: octets.dropFirst(8))
     }
 
     package init(using random: inout some RandomNumberGenerator) {
@@ -16,9 +18,7 @@ package struct ClusterID: Hashable, Sendable, CustomStringConvertible {
         low = random.next()
     }
 
-    package var octets: [UInt8] {
-        (0..<16).map { UInt8(truncatingIfNeeded: ($0 < 8 ? high : low) >> UInt64(56 - $0 % 8 * 8)) }
-    }
+    package var octets: [UInt8] { high.bigEndianOctets + low.bigEndianOctets }
 
     /// 32 lower-case hexadecimal digits.
     package var description: String {

@@ -68,5 +68,5 @@ package struct FactDelta: Sendable, Hashable {
 
 extension NodeID {
     /// A key's octets are as good as chance, so any eight of them tell nodes apart.
-    fileprivate var summand: UInt64 { octets.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+    fileprivate var summand: UInt64 { UInt64(bigEndian: octets.prefix(8)) }
 }

@@ -1,3 +1,5 @@
+import MailValues
+
 /// One member's count of good messages since the last false positive at the reject threshold.
 ///
 /// A false positive starts a new round on all members. Rounds are numbered, so that no clocks are compared.
@@ -12,14 +14,12 @@ package struct GoodMailCount: Sendable, Equatable {
 
     package init?(_ octets: [UInt8]) {
         guard octets.count >= 8 else { return nil }
-        round = octets[0..<4].reduce(0) { $0 << 8 | UInt32($1) }
-        messages = octets[4..<8].reduce(0) { $0 << 8 | UInt32($1) }
+        round = UInt32(bigEndian: octets[0..<4])
+        messages = UInt32(bigEndian: octets[4..<8])
         guard round < .max else { return nil }
     }
 
-    package var octets: [UInt8] {
-        [round, messages].flatMap { number in [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> $0) } }
-    }
+    package var octets: [UInt8] { round.bigEndianOctets + messages.bigEndianOctets }
 
     /// The sum over the members that are in the newest round.
     package static func total(_ counts: [GoodMailCount]) -> Int {

@@ -21,9 +21,7 @@ package struct GoodScores: Sendable, Equatable {
     /// Nil for a damaged record, and for one of a later version.
     package init?(_ octets: [UInt8]) {
         guard octets.count == 5 + 4 * counts.count, octets[0] == Self.version else { return nil }
-        func word(_ index: Int) -> UInt32 {
-            octets[1 + 4 * index..<5 + 4 * index].reduce(0) { $0 << 8 | UInt32($1) }
-        }
+        func word(_ index: Int) -> UInt32 { UInt32(bigEndian: octets[1 + 4 * index..<5 + 4 * index]) }
         day = word(0)
         counts = counts.indices.map { Float(bitPattern: word($0 + 1)) }
         guard counts.allSatisfy({ $0 >= 0 && $0 <= Self.countHighest }) else { return nil }

@@ -26,9 +26,7 @@ package struct SenderHistory: Sendable, Equatable {
     /// Nil for a damaged record, and for one of a later version.
     package init?(_ octets: [UInt8]) {
         guard octets.count == 41, octets[0] == Self.version else { return nil }
-        func word(_ index: Int) -> UInt64 {
-            octets[1 + 8 * index..<9 + 8 * index].reduce(0) { $0 << 8 | UInt64($1) }
-        }
+        func word(_ index: Int) -> UInt64 { UInt64(bigEndian: octets[1 + 8 * index..<9 + 8 * index]) }
         guard word(0) <= Self.millisecondsLatest else { return nil }
         since = Timestamp(milliseconds: Int64(word(0)))
         (current, good, spam, recipients) = (word(1), word(2), word(3), word(4))

@@ -40,7 +40,7 @@ package enum ReputationSubject: Hashable, Sendable {
         case .network(let network):
             [network.address.isV4 ? Tag.v4 : Tag.v6, UInt8(network.prefixLength)] + network.address.octets
         case .system(let number):
-            [Tag.system] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: number >> UInt32($0)) }
+            [Tag.system] + number.bigEndianOctets
         case .domain(let name): [Tag.domain] + name.utf8
         case .signer(let name): [Tag.signer] + name.utf8
         case .account(let name): [Tag.account] + name.utf8
@@ -62,7 +62,7 @@ package enum ReputationSubject: Hashable, Sendable {
             self = .network(network)
         case Tag.system:
             guard rest.count == 4 else { return nil }
-            self = .system(rest.reduce(0) { $0 << 8 | UInt32($1) })
+            self = .system(UInt32(bigEndian: rest))
         case Tag.domain:
             guard let name = Self.name(rest) else { return nil }
             self = .domain(name)

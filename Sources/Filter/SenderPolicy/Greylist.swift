@@ -60,14 +60,14 @@ package struct Greylist: Sendable, Equatable {
     /// A value is six octets: milliseconds since 1970, most significant first.
     private static func times(of key: [UInt8], in cluster: any ClusterAccess) -> [Timestamp] {
         cluster.values(key: key, in: .greylist).map { value in
-            Timestamp(milliseconds: value.octets.prefix(6).reduce(0) { $0 << 8 | Int64($1) })
+            Timestamp(milliseconds: Int64(bigEndian: value.octets.prefix(6)))
         }
     }
 
     private static func record(
         _ time: Timestamp, key: [UInt8], for span: Duration, in cluster: any ClusterAccess
     ) {
-        let octets = (0..<6).reversed().map { UInt8(truncatingIfNeeded: time.milliseconds >> (8 * $0)) }
+        let octets = Array(time.milliseconds.bigEndianOctets.suffix(6))
         cluster.publish(octets, key: key, in: .greylist, lifetime: span)
     }
 }

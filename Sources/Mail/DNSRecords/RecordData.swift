@@ -7,7 +7,7 @@ package enum RecordData {
     package static func mx(_ data: [UInt8]) -> MXRecord? {
         guard data.count > 2, let target = DNSName.text(data[2...]), target.octetCount == data.count - 2
         else { return nil }
-        return MXRecord(preference: UInt16(data[0]) << 8 | UInt16(data[1]), exchange: target.name)
+        return MXRecord(preference: UInt16(bigEndian: data[0...1]), exchange: target.name)
     }
 
     /// RFC 1035 §3.4.1.

@@ -1,4 +1,5 @@
 import Cryptography
+import MailValues
 import Yams
 
 /// The digest of the settings that version 0.1.0 computes, for comparison with members that run it.
@@ -16,7 +17,7 @@ enum SharedDigest {
     static func of(_ root: Node?) -> UInt64 {
         var digest = SHA256()
         if let root { add(root, to: &digest) }
-        return digest.finish().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        return UInt64(bigEndian: digest.finish().prefix(8))
     }
 
     private static func add(_ node: Node, to digest: inout SHA256) {

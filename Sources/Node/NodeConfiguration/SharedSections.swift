@@ -91,7 +91,7 @@ package struct SharedSections {
     }
 
     private static func shortened(_ digest: inout SHA256) -> UInt32 {
-        digest.finish().prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+        UInt32(bigEndian: digest.finish().prefix(4))
     }
 
     private func digest(of settings: [(name: String, value: Node)]) -> UInt32 {

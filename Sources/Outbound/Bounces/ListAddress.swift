@@ -47,9 +47,3 @@ package struct ListAddress: Sendable, Equatable, CustomStringConvertible {
         }
     }
 }
-
-extension UInt64 {
-    package init(bigEndian octets: ArraySlice<UInt8>) { self = octets.reduce(0) { $0 << 8 | UInt64($1) } }
-
-    package var bigEndianOctets: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: self >> (56 - 8 * $0)) } }
-}

@@ -1,3 +1,5 @@
+import MailValues
+
 /// Records of the suppression list on their way between members. Each has its length in two octets before it.
 package enum RecordBatch {
     package static func append(_ record: [UInt8], to batch: inout [UInt8]) {

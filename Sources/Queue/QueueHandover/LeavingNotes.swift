@@ -94,14 +94,14 @@ enum LeavingNotes {
 
     // MARK: Writing
 
-    static func epoch(_ epoch: UInt64) -> QueueChange { .note(key: epochKey, value: octets(epoch)) }
+    static func epoch(_ epoch: UInt64) -> QueueChange { .note(key: epochKey, value: epoch.bigEndianOctets) }
 
     static func left(_ hasLeft: Bool = true) -> QueueChange {
         .note(key: leftKey, value: hasLeft ? [1] : nil)
     }
 
     static func receipt(_ receipt: Receipt, _ subject: HandoverFrame.Subject) -> QueueChange {
-        .note(key: receiptKey(receipt.id, subject), value: octets(receipt.epoch))
+        .note(key: receiptKey(receipt.id, subject), value: receipt.epoch.bigEndianOctets)
     }
 
     static func forget(_ id: QueueID, _ subject: HandoverFrame.Subject) -> QueueChange {
@@ -109,7 +109,7 @@ enum LeavingNotes {
     }
 
     static func transfer(_ subject: HandoverFrame.Subject, number: UInt64) -> QueueChange {
-        .note(key: transferPrefix + octets(subject), value: octets(number))
+        .note(key: transferPrefix + octets(subject), value: number.bigEndianOctets)
     }
 
     // MARK: Octets
@@ -134,11 +134,7 @@ enum LeavingNotes {
         return HandoverFrame.Subject(leavingNode: leavingNode, receiver: receiver)
     }
 
-    private static func octets(_ number: UInt64) -> [UInt8] {
-        withUnsafeBytes(of: number.bigEndian) { Array($0) }
-    }
-
     private static func number(_ octets: [UInt8]) -> UInt64? {
-        octets.count == 8 ? octets.reduce(0) { $0 << 8 | UInt64($1) } : nil
+        octets.count == 8 ? UInt64(bigEndian: octets) : nil
     }
 }

@@ -21,11 +21,7 @@ enum Key {
     /// Before the key of a note (`QueueChange.note`).
     static let notePrefix: [UInt8] = Array("note/".utf8)
 
-    static func numbered(_ id: QueueID, _ number: UInt32) -> [UInt8] {
-        var key = id.octets
-        for shift: UInt32 in [24, 16, 8, 0] { key.append(UInt8(truncatingIfNeeded: number >> shift)) }
-        return key
-    }
+    static func numbered(_ id: QueueID, _ number: UInt32) -> [UInt8] { id.octets + number.bigEndianOctets }
 
     /// The key right after all of the id's.
     static func end(of id: QueueID) -> [UInt8] { id.octets + Array(repeating: 0xFF, count: 16) }

@@ -19,7 +19,7 @@ package struct LinkContact: Hashable, Sendable {
 
     init?(octets: [UInt8]) {
         guard octets.count > 4, let address = IPAddress(octets: octets[4...]) else { return nil }
-        func port(_ place: Int) -> UInt16 { UInt16(octets[place]) << 8 | UInt16(octets[place + 1]) }
+        func port(_ place: Int) -> UInt16 { UInt16(bigEndian: octets[place...place + 1]) }
         self.init(address: address, controlPort: port(0), bulkPort: port(2))
     }
 }

@@ -26,9 +26,5 @@ struct SignedText {
         octets.append(contentsOf: part)
     }
 
-    mutating func add(_ number: UInt64) {
-        for shift in stride(from: UInt64(56), through: 0, by: -8) {
-            octets.append(UInt8(truncatingIfNeeded: number >> shift))
-        }
-    }
+    mutating func add(_ number: UInt64) { octets += number.bigEndianOctets }
 }

@@ -35,16 +35,14 @@ package struct ProgressMark: Hashable, Sendable {
 
     /// The form on the wire and in the store: node, incarnation, count (both big-endian), signature.
     package var octets: [UInt8] {
-        var octets = node.octets
-        for number in [incarnation, count] { withUnsafeBytes(of: number.bigEndian) { octets += $0 } }
-        return octets + signature
+        node.octets + [incarnation, count].flatMap(\.bigEndianOctets) + signature
     }
 
     package init?(octets: [UInt8]) {
         guard octets.count == Self.sizeOctets, let node = NodeID(octets: octets[..<32]) else { return nil }
         self.node = node
-        incarnation = octets[32..<40].reduce(0) { $0 << 8 | UInt64($1) }
-        count = octets[40..<48].reduce(0) { $0 << 8 | UInt64($1) }
+        incarnation = UInt64(bigEndian: octets[32..<40])
+        count = UInt64(bigEndian: octets[40..<48])
         signature = Array(octets[48...])
     }
 }

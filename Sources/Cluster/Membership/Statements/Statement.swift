@@ -40,12 +40,9 @@ package enum Statement: Hashable, Sendable {
         switch self {
         case .order(let order): text += OrderFact(order).octets
         case .admission(let admission):
-            text += admission.node.octets
-            for shift in stride(from: UInt64(56), through: 0, by: -8) {
-                text.append(UInt8(truncatingIfNeeded: admission.number >> shift))
-            }
+            text += admission.node.octets + admission.number.bigEndianOctets
         }
-        return SHA256.digest(of: text).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        return UInt64(bigEndian: SHA256.digest(of: text).prefix(8))
     }
 
     /// When it says nothing any more.

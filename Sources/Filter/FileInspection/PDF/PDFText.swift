@@ -1,3 +1,5 @@
+import MailValues
+
 /// Turns the strings that a PDF draws into text, well enough to find phrases in it.
 struct PDFText {
     private typealias Table = (codeOctets: Int, texts: [Int: String])
@@ -35,7 +37,7 @@ struct PDFText {
     }
 
     private static func code(_ octets: ArraySlice<UInt8>) -> Int {
-        octets.prefix(2).reduce(0) { $0 << 8 | Int($1) }
+        Int(bigEndian: octets.prefix(2))
     }
 
     /// ISO 32000 §9.10.3

@@ -1,3 +1,5 @@
+import MailValues
+
 /// One command or reply of the milter protocol: a length of 32 bits, a letter and data.
 ///
 /// The protocol has no standard. Sendmail's libmilter (`mfdef.h`) and Postfix's `milter8.c` define it.
@@ -49,7 +51,7 @@ package struct MilterPacket: Sendable, Equatable {
 
     /// The number of 32 bits at this offset.
     package func number(at offset: Int) -> UInt32? {
-        data.count < offset + 4 ? nil : data[offset..<offset + 4].reduce(0) { $0 << 8 | UInt32($1) }
+        data.count < offset + 4 ? nil : UInt32(bigEndian: data[offset..<offset + 4])
     }
 
     package static func number(_ value: UInt32) -> [UInt8] {
@@ -80,7 +82,7 @@ package struct MilterReader: Sendable {
     /// Nil while the packet is incomplete.
     package mutating func next() throws(NeighbourFailure) -> MilterPacket? {
         guard input.count >= start + 4 else { return nil }
-        let length = input[start..<start + 4].reduce(0) { $0 << 8 | Int($1) }
+        let length = Int(bigEndian: input[start..<start + 4])
         guard (1...Self.packetOctetsLongest).contains(length) else {
             throw NeighbourFailure("it does not use the milter protocol")
         }

@@ -134,7 +134,7 @@ struct FailureCounts {
     static func key(_ octets: MessageOctets, _ context: MailContext) -> UInt64 {
         let tail = (0..<octets.pieceCount).suffix(2).flatMap { octets.piece($0) ?? [] }.suffix(1024)
         let recipient = context.recipients.first.map { "\($0)" } ?? ""
-        return SHA256.digest(of: Array(recipient.utf8) + tail).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        return UInt64(bigEndian: SHA256.digest(of: Array(recipient.utf8) + tail).prefix(8))
     }
 
     mutating func add(_ key: UInt64) -> Int {

@@ -83,7 +83,7 @@ package struct ProxyHeader: Equatable, Sendable {
     private static func parseBinary(_ octets: Octets) -> Outcome {
         for index in 0..<min(octets.count, 12) where octets[index] != signature[index] { return .invalid }
         guard octets.count >= 16 else { return .incomplete }
-        let length = Int(octets[14]) << 8 | Int(octets[15])
+        let length = Int(bigEndian: octets[14...15])
         guard octets[12] >> 4 == 2, octets[12] & 0xF <= 1, length + 16 <= binaryOctets else {
             return .invalid
         }
@@ -108,7 +108,7 @@ package struct ProxyHeader: Equatable, Sendable {
         guard body.count >= fixed, let source = IPAddress(octets: body.part(0..<addressOctets)),
             let destination = IPAddress(octets: body.part(addressOctets..<2 * addressOctets))
         else { return .invalid }
-        func port(_ at: Int) -> UInt16 { UInt16(body[at]) << 8 | UInt16(body[at + 1]) }
+        func port(_ at: Int) -> UInt16 { UInt16(bigEndian: body[at...at + 1]) }
         let endpoints = Endpoints(
             source: source, sourcePort: port(fixed - 4), destination: destination,
             destinationPort: port(fixed - 2))
