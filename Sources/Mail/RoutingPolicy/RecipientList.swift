@@ -84,8 +84,10 @@ package struct RecipientList: Sendable, Equatable {
         let text = try FileText(file)
         if RecipientLDIF.isLDIF(text) { return try FileText(RecipientLDIF.addresses(in: text)) }
         // From the file, because the text no longer shows which lines were not UTF-8.
-        guard let joined = QuotedCells.joined(FileText.unwrapped(file)) else { return text }
-        return try FileText(joined)
+        guard let joined = try CSV.joiningRows(of: file, breaksMost: RecipientTable.breaksMost) else {
+            return text
+        }
+        return joined
     }
 
     /// The first address, where others are names alone, with its line.

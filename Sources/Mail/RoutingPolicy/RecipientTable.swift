@@ -26,6 +26,8 @@ struct RecipientTable {
     /// Cells of the line with the headings.
     private let width: Int?
 
+    /// Line breaks in one cell.
+    static let breaksMost = 100
     /// Lines by which the separator is found.
     private static let linesJudged = 1_000
     /// Commas last: `Doe, Anna;anna@example.org`.
@@ -134,19 +136,8 @@ struct RecipientTable {
 
     /// Nil: a quotation mark is not closed.
     private static func cells(of entry: ArraySlice<UInt8>, _ separator: UInt8) -> [ArraySlice<UInt8>]? {
-        var cells: [ArraySlice<UInt8>] = []
-        var start = entry.startIndex
-        var isQuoted = false
-        for index in entry.indices {
-            if entry[index] == UInt8(ascii: "\"") {
-                isQuoted.toggle()
-            } else if entry[index] == separator && !isQuoted {
-                cells.append(cell(entry[start..<index]))
-                start = index + 1
-            }
-        }
-        cells.append(cell(entry[start...]))
-        return isQuoted ? nil : cells
+        guard entry.count(where: { $0 == 0x22 }).isMultiple(of: 2) else { return nil }
+        return CSV.cells(of: entry, separator: separator).map(cell)
     }
 
     /// `""` is an empty cell.

@@ -20,7 +20,7 @@ package struct AddressFile: Sendable, Equatable {
 
     /// One column is used for the whole file, because another column may hold the address of an employee.
     package init(_ file: [UInt8]) throws(FileText.Problem) {
-        let rows = Self.rows(try FileText(file))
+        let rows = try Self.rows(of: file)
         let header = rows.prefix(Self.captionRowsMost).firstIndex { Self.titledColumn(in: $0.octets) != nil }
         let firstWithAddress = rows.firstIndex { Self.cells($0.octets).contains { Self.address($0) != nil } }
         let start = header.map { $0 + 1 } ?? firstWithAddress ?? rows.count
@@ -79,24 +79,13 @@ package struct AddressFile: Sendable, Equatable {
         return names.firstIndex(of: title)
     }
 
-    /// Lines of a cell in quotes that are joined. A stray quote must not hide the rest of the file.
+    /// Line breaks in one cell.
     static let cellLinesMost = 20
 
-    private static func rows(_ text: FileText) -> [Row] {
-        func isOpen(_ octets: ArraySlice<UInt8>) -> Bool { octets.count { $0 == 0x22 } % 2 == 1 }
-        var lines = Array(text.lines)[...]
-        var rows: [Row] = []
-        while let line = lines.popFirst() {
-            guard line.octets.first != 0x23 else { continue }
-            var octets = line.octets
-            if isOpen(octets), let last = lines.prefix(cellLinesMost).firstIndex(where: { isOpen($0.octets) })
-            {
-                octets = ArraySlice(Array(octets) + lines[...last].flatMap { [0x20] + $0.octets })
-                lines = lines[(last + 1)...]
-            }
-            rows.append((line.number, octets))
-        }
-        return rows
+    private static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] {
+        var text = try FileText(file)
+        if let joined = try CSV.joiningRows(of: file, breaksMost: cellLinesMost) { text = joined }
+        return text.lines.filter { $0.octets.first != 0x23 }.map { ($0.number, $0.octets) }
     }
 
     private static func separator(in row: ArraySlice<UInt8>) -> UInt8? {
@@ -105,20 +94,8 @@ package struct AddressFile: Sendable, Equatable {
 
     /// - Parameter separator: nil uses the one that the row has.
     private static func cells(_ row: ArraySlice<UInt8>, separator: UInt8? = nil) -> [String] {
-        let separator = separator ?? Self.separator(in: row)
-        var cells: [[UInt8]] = [[]]
-        var isQuoted = false
-        for octet in row {
-            if octet == 0x22 {
-                isQuoted.toggle()
-            } else if octet == separator, !isQuoted {
-                cells.append([])
-            } else {
-                cells[cells.count - 1].append(octet)
-            }
-        }
-        return cells.map {
-            var text = String(decoding: $0, as: UTF8.self).drop(while: \.isWhitespace)
+        CSV.cells(of: row, separator: separator ?? Self.separator(in: row)).map { cell in
+            var text = String(decoding: cell.filter { $0 != 0x22 }, as: UTF8.self).drop(while: \.isWhitespace)
             while text.last?.isWhitespace == true { text.removeLast() }
             return String(text)
         }

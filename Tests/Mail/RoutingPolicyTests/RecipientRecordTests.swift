@@ -31,7 +31,7 @@ struct RecipientRecordTests {
         let start = "Name,Mail\r\n\"A\r\nB\",anna@example.org\r\n"
         #expect(
             problem(start + "\"Bob,bob@example.org\n\"Eve\",eve@example.org\n").hasPrefix("line 4: a quot"))
-        let tall = String(repeating: "\n", count: QuotedCells.breaksMost + 1)
+        let tall = String(repeating: "\n", count: RecipientTable.breaksMost + 1)
         #expect(problem(start + "\"Bob\(tall)\",bob@example.org\n").hasPrefix("line 4: a quot"))
     }
 

@@ -44,13 +44,13 @@ package struct PeopleFile: Sendable {
 }
 
 private struct Table {
-    private let separator: Character
+    private let separator: UInt8
     private let fullName: Int?
     /// The columns of the first and the last name, or none.
     private let nameParts: [Int]
 
     init?(headings text: String) {
-        let separator = text.first { ",;\t".contains($0) } ?? "\t"
+        let separator = text.utf8.first { ",;\t".utf8.contains($0) } ?? 0x09
         let headings = Self.cells(text, separator).map { $0.lowercased().filter(\.isLetter) }
         func column(_ names: String...) -> Int? { names.compactMap { headings.firstIndex(of: $0) }.first }
         let parts = [
@@ -74,11 +74,9 @@ private struct Table {
         return read(nameParts) ?? fullName.flatMap { read([$0]) }
     }
 
-    private static func cells(_ row: String, _ separator: Character) -> [Substring] {
-        var isQuoted = false
-        return row.split(omittingEmptySubsequences: false) {
-            if $0 == "\"" { isQuoted.toggle() }
-            return $0 == separator && !isQuoted
+    private static func cells(_ row: String, _ separator: UInt8) -> [Substring] {
+        CSV.cells(of: ArraySlice(row.utf8), separator: separator).map {
+            Substring(decoding: $0, as: UTF8.self)
         }
     }
 }
