@@ -30,6 +30,7 @@ let ground: [Target] = [
     cLibrary("CMagic"),
     cLibrary("CPSL"),
     cLibrary("CSeccomp"),
+    cLibrary("CSpawn"),
     cLibrary("CZlib"),
     cLibrary("CCurl"),
     cLibrary("CMaxMind"),
@@ -169,7 +170,7 @@ let system: [Target] = [
     // Periodic loops, wake-ups and timeouts
     library(4, "Timers"),
     // Other programs as child processes
-    library(4, "ChildProcesses"),
+    library(4, "ChildProcesses", on: ["CSpawn"]),
     // Bounded reading and durable writing of whole files
     library(4, "SmallFiles"),
     // Versions for the records that are stored as JSON
@@ -202,7 +203,7 @@ let inputOutput: [Target] = [
         5, "FileInspection",
         on: [
             "CArchive", "CIconv", "CMagic", "CSeccomp", "CZlib", "MessageFormat", "FilterValues",
-            "MessageAnalysis", "MailValues", "Threads",
+            "MessageAnalysis", "MailValues", "Threads", "ChildProcesses",
         ]),
     // Clients of clamd and ICAP
     library(
@@ -417,7 +418,9 @@ let programs: [Target] = [
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
             "MessageAnalysis", arguments,
         ]),
-    program("sendmail", on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles", "LocalMail"]),
+    program(
+        "sendmail",
+        on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles", "LocalMail", "ChildProcesses"]),
     program("simulate", on: ["ClusterSimulation", "LimitSimulation", arguments]),
     program(
         "benchmarks",

@@ -1,4 +1,4 @@
-import FoundationEssentials
+import CSpawn
 import Glibc
 
 /// Another program, in a process group of its own. It inherits no descriptors and no signal settings.
@@ -31,21 +31,26 @@ package final class ChildProcess {
 
     /// - Parameters:
     ///   - command: The path of the program, and its arguments.
-    ///   - output: The descriptor that gets its standard output and its errors.
-    package init(_ command: [String], environment: [String: String], output: Int32) throws(StartFailure) {
+    ///   - environment: Nil passes on that of this process.
+    ///   - input: The descriptor for its standard input; nil is /dev/null.
+    ///   - output: The descriptor for its standard output; nil is /dev/null.
+    ///   - errors: The descriptor for its errors; nil is the same as `output`.
+    package init(
+        _ command: [String], environment: [String: String]?, input: Int32? = nil, output: Int32?,
+        errors: Int32? = nil
+    ) throws(StartFailure) {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
-        for target in [STDOUT_FILENO, STDERR_FILENO] {
-            posix_spawn_file_actions_adddup2(&actions, output, target)
+        let streams = [(input, STDIN_FILENO), (output, STDOUT_FILENO), (errors ?? output, STDERR_FILENO)]
+        for case (let source?, let target) in streams {
+            posix_spawn_file_actions_adddup2(&actions, source, target)
         }
-        posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+        for (source, target) in streams where source == nil {
+            posix_spawn_file_actions_addopen(&actions, target, "/dev/null", O_RDWR, 0)
+        }
         // Not every library opens its descriptors with O_CLOEXEC.
-        for name in (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [] {
-            if let descriptor = Int32(name), descriptor > STDERR_FILENO {
-                posix_spawn_file_actions_addclose(&actions, descriptor)
-            }
-        }
+        posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1)
 
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
@@ -57,11 +62,15 @@ package final class ChildProcess {
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
 
-        let (arguments, variables) = (command.map { strdup($0) }, environment.map { strdup("\($0)=\($1)") })
+        let arguments = command.map { strdup($0) }
+        let variables = (environment ?? [:]).map { strdup("\($0)=\($1)") }
         defer { for text in arguments + variables { free(text) } }
         var process: pid_t = 0
-        let code = posix_spawn(
-            &process, command[0], &actions, &attributes, arguments + [nil], variables + [nil])
+        let code = (variables + [nil]).withUnsafeBufferPointer {
+            posix_spawn(
+                &process, command[0], &actions, &attributes, arguments + [nil],
+                environment == nil ? UnsafePointer(environ) : $0.baseAddress)
+        }
         guard code == 0 else { throw StartFailure(code: code) }
         id = process
     }
@@ -69,17 +78,24 @@ package final class ChildProcess {
     deinit {
         guard ending == nil else { return }
         kill(-id, SIGKILL)
-        while waitpid(id, nil, 0) < 0, errno == EINTR {}
+        wait()
     }
 
     /// Nil while it runs. It does not wait.
-    package func poll() -> Ending? {
-        guard ending == nil else { return ending }
+    package func poll() -> Ending? { collect(WNOHANG) }
+
+    /// Blocks until it has ended.
+    @discardableResult
+    package func wait() -> Ending { collect(0) ?? .unknown }
+
+    private func collect(_ options: Int32) -> Ending? {
         var status: Int32 = 0
-        switch waitpid(id, &status, WNOHANG) {
-        case 0: break
-        case id: ending = status & 0x7F == 0 ? .exit(code: status >> 8) : .signal(status & 0x7F)
-        default: ending = .unknown
+        while ending == nil {
+            switch waitpid(id, &status, options) {
+            case 0: return nil
+            case id: ending = status & 0x7F == 0 ? .exit(code: status >> 8) : .signal(status & 0x7F)
+            default: if errno != EINTR { ending = .unknown }
+            }
         }
         return ending
     }

@@ -1,3 +1,4 @@
+import ChildProcesses
 import Glibc
 import LocalMail
 import LocalSubmission
@@ -116,21 +117,18 @@ enum AdminMode {
     private static func chappe(_ arguments: [String]) -> String {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { failToStart(errno) }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, ends[1], 1)
         // If the caller ignores SIGCHLD, the exit status is lost.
         signal(SIGCHLD, SIG_DFL)
-        var child: pid_t = 0
-        let failure = withWords(arguments) { posix_spawnp(&child, program, &actions, nil, $0, environ) }
-        guard failure == 0 else { failToStart(failure) }
+        let child: ChildProcess
+        do {
+            child = try ChildProcess(
+                [program] + arguments, environment: nil, output: ends[1], errors: STDERR_FILENO)
+        } catch { failToStart(error.code) }
         close(ends[1])
         let output = readToEnd(ends[0])
         close(ends[0])
-        var status: Int32 = 0
-        while waitpid(child, &status, 0) < 0 && errno == EINTR {}
-        guard status == 0 else { exit(status & 0x7F == 0 ? status >> 8 : SendmailExit.system.rawValue) }
+        guard case .exit(let code) = child.wait() else { exit(SendmailExit.system.rawValue) }
+        guard code == 0 else { exit(code) }
         return String(decoding: output, as: UTF8.self)
     }
 
@@ -147,11 +145,9 @@ enum AdminMode {
 
     /// Replaces this process with `chappe`.
     private static func become(_ arguments: [String]) -> Never {
-        failToStart(
-            withWords(arguments) { words in
-                execvp(program, words)
-                return errno
-            })
+        let words: [UnsafeMutablePointer<CChar>?] = (["chappe"] + arguments).map { strdup($0) } + [nil]
+        execv(program, words)
+        failToStart(errno)
     }
 
     private static func failToStart(_ number: Int32) -> Never {
@@ -165,14 +161,9 @@ enum AdminMode {
         let count = readlink("/proc/self/exe", &path, path.count - 1)
         let own = String(decoding: path.prefix(max(count, 0)).map(UInt8.init(bitPattern:)), as: UTF8.self)
         let beside = own.split(separator: "/").dropLast().map { "/" + $0 }.joined() + "/chappe"
-        return access(beside, X_OK) == 0 ? beside : "chappe"
-    }
-
-    private static func withWords(
-        _ arguments: [String], _ body: ([UnsafeMutablePointer<CChar>?]) -> Int32
-    ) -> Int32 {
-        let words: [UnsafeMutablePointer<CChar>?] = (["chappe"] + arguments).map { strdup($0) } + [nil]
-        defer { for word in words { free(word) } }
-        return body(words)
+        guard let found = ChildProcess.find(beside) ?? ChildProcess.find("chappe") else {
+            failToStart(ENOENT)
+        }
+        return found
     }
 }

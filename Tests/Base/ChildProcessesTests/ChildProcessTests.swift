@@ -37,6 +37,19 @@ struct ChildProcessTests {
         #expect(try output(of: "test -e /proc/self/fd/\(open) || echo closed").text == "closed\n")
     }
 
+    @Test("it reads the given input, and without an environment it gets that of this process")
+    func input() throws {
+        var ends: [Int32] = [0, 0]
+        try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0)
+        defer { for end in ends { close(end) } }
+        let line = String(cString: try #require(getenv("PATH"))) + "\n"
+        write(ends[0], line, line.utf8.count)
+        let script = #"read -r path; echo discarded && test "$path" = "$PATH" && exit 3"#
+        let child = try ChildProcess(
+            ["/bin/sh", "-c", script], environment: nil, input: ends[1], output: nil)
+        #expect(child.wait() == .exit(code: 3))
+    }
+
     @Test("terminate sends SIGTERM")
     func terminates() throws {
         #expect(try output(of: "echo; exec tail -f /dev/null") { $0?.terminate() }.ending == .signal(SIGTERM))
