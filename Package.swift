@@ -257,7 +257,7 @@ let services: [Target] = [
             "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
-            "Injection", "HostProfiles", "MilterAndSpamdProtocols",
+            "Injection", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
             yams,
         ]),
     // Moving a queue between running nodes
@@ -497,7 +497,7 @@ let suites: [Target] = [
     tests("CampaignDetectionTests", on: ["CampaignDetection"]),
     tests("OpenRelaysTests", on: ["OpenRelays"]),
     tests("FilterPolicyTests", on: ["FilterPolicy"]),
-    tests("IntakeTests", on: ["Intake", "TestSupport"]),
+    tests("IntakeTests", on: ["Intake", "Timers", "TestSupport"]),
     tests("DeliveryTests", on: ["Delivery", "TestSupport", "ConfigurationSupport"]),
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),

@@ -29,7 +29,7 @@ final class SenderFacts: Sendable {
     }
 }
 
-/// Runs SPF, DKIM, DMARC, ARC and the reverse lookup within their timeout.
+/// Runs the `MailAuthenticationJudge` for the filter, and looks up the sender's mail hosts within the same timeout.
 ///
 /// For an unsigned message the results depend only on the session and on From, so a burst from one sender shares them.
 final class SenderCheck: Sendable {
@@ -45,19 +45,13 @@ final class SenderCheck: Sendable {
     }
 
     private let resolver: any DNSResolver
-    private let trustedSealers: Set<String>
-    private let serverName: String
-    private let timeout: Duration
+    private let judge: MailAuthenticationJudge
     private let clock: @Sendable () -> Timestamp
     private let recent = Mutex<[Key: (facts: SenderFacts, valid: Range<Timestamp>)]>([:])
 
     init?(_ configuration: Configuration, _ environment: FilterEnvironment) {
-        let settings = configuration.filter.authentication
-        guard settings.isEnabled, let resolver = environment.resolver else { return nil }
-        self.resolver = resolver
-        trustedSealers = Set(settings.trustedSealers.compactMap { DNSName.normalized($0.name) })
-        serverName = (settings.serverName ?? configuration.hostname).name
-        timeout = settings.timeout
+        guard let judge = configuration.senderJudge, let resolver = environment.resolver else { return nil }
+        (self.judge, self.resolver) = (judge, resolver)
         clock = environment.clock
     }
 
@@ -67,7 +61,7 @@ final class SenderCheck: Sendable {
     }
 
     func facts(for message: ExaminedMessage) async -> SenderFacts {
-        let facts = await Deadline.run([{ @Sendable in await self.check(message) }], within: timeout)[0]
+        let facts = await Deadline.run([{ @Sendable in await self.check(message) }], within: judge.timeout)[0]
         guard !Task.isCancelled, let key = Self.key(message) else { return facts }
         let hasFailure = facts.hasDNSFailure || facts.results.iprev.status == .temperror
         let now = clock()
@@ -80,11 +74,9 @@ final class SenderCheck: Sendable {
 
     private func check(_ message: ExaminedMessage) async -> SenderFacts {
         async let whyNoMailHost = whyNoMailHost(message.context.reversePath?.mailbox?.domain)
-        let results = await AuthenticationResults.check(
-            Self.content(message), from: Self.session(message), trustedSealers: trustedSealers,
-            resolver: resolver,
-            now: message.context.receivedAt)
-        return await SenderFacts(results, whyNoMailHost: whyNoMailHost, serverName: serverName)
+        let results = await judge.check(
+            message.octets, from: Self.session(message), resolver: resolver, now: message.context.receivedAt)
+        return await SenderFacts(results, whyNoMailHost: whyNoMailHost, serverName: judge.serverName)
     }
 
     private func whyNoMailHost(_ domain: Domain?) async -> String? {
@@ -101,21 +93,6 @@ final class SenderCheck: Sendable {
         } catch {
             if case .noSuchName = error { return "\(name) does not exist" }
             return nil
-        }
-    }
-
-    private static func content(_ message: ExaminedMessage) -> MessageContent {
-        let octets = message.octets
-        var first: [[UInt8]] = []
-        var missing = HeaderLimits().sectionOctets
-        while missing >= 0, first.count < octets.pieceCount, let piece = octets.piece(first.count) {
-            first.append(piece)
-            missing -= piece.count
-        }
-        return MessageContent(first, laterPieces: first.count..<octets.pieceCount) { number in
-            // A piece is missing if the transaction was aborted.
-            guard let piece = octets.piece(number) else { throw CancellationError() }
-            return piece
         }
     }
 

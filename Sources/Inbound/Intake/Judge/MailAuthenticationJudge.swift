@@ -1,70 +1,69 @@
-import DNSRecords
-import MailAuthentication
+package import DNSRecords
+package import FilterValues
+package import MailAuthentication
 package import MailValues
+import MessageFormat
 import RoutingPolicy
 import SMTPProtocol
 
-/// Checks who sent a message from outside, and adds Authentication-Results. It never refuses or holds.
+/// Runs SPF, DKIM, DMARC, ARC and iprev on a message from outside. The filter calls `check`.
+///
+/// While the filter is off, it is intake's judge: it adds Authentication-Results, and never refuses or holds.
 package final class MailAuthenticationJudge: MessageJudge {
+    /// Runs the checks, and cancels them after the given time. Cancelled checks return what they have.
+    package typealias Limiter =
+        @Sendable (Duration, @escaping @Sendable () async -> AuthenticationResults) async ->
+        AuthenticationResults
+
     package let name = "the SPF, DKIM and DMARC checks"
     package let examinesRelayClients = false
+    /// The authserv-id. `HeaderRules` must list it, so that forged fields are removed.
+    package let serverName: String
+    package let timeout: Duration
 
-    private let hostname: Domain
     private let trustedSealers: Set<String>
-    private let waitForTimeout: @Sendable () async -> Void
+    private let limiter: Limiter
 
     /// Returns nil if the checks are disabled.
-    ///
-    /// - Parameters:
-    ///   - hostname: the authserv-id. `HeaderRules` must list it, so that forged fields are removed.
-    ///   - pause: waits for the timeout, and returns early if its task is cancelled. Nil uses the system clock.
-    package init?(
-        _ settings: MailAuthenticationSettings, hostname: Domain,
-        pause: (@Sendable (Duration) async -> Void)? = nil
-    ) {
+    package init?(_ settings: MailAuthenticationSettings, hostname: Domain, limiter: @escaping Limiter) {
         guard settings.isEnabled else { return nil }
-        self.hostname = hostname
+        serverName = (settings.serverName ?? hostname).name
+        timeout = settings.timeout
         trustedSealers = Set(settings.trustedSealers.compactMap { DNSName.normalized($0.name) })
-        waitForTimeout = {
-            if let pause {
-                await pause(settings.timeout)
-            } else {
-                try? await Task.sleep(for: settings.timeout)
-            }
-        }
+        self.limiter = limiter
     }
 
     package func judge(_ message: ReceivedMessage) async -> Judgement {
         guard let resolver = message.resolver else { return Judgement() }
-        return await withTaskGroup(of: AuthenticationResults?.self) { group in
-            group.addTask { await self.check(message, resolver) }
-            group.addTask {
-                await self.waitForTimeout()
-                return nil
-            }
-            var judgement = Judgement()
-            for await results in group {
-                group.cancelAll()  // cancelled checks still return what they have
-                guard let results else { continue }
-                judgement.authentication = results
-                judgement.tags = [results.field(serviceID: hostname.name)]
-            }
-            return judgement
-        }
-    }
-
-    private func check(_ message: ReceivedMessage, _ resolver: any DNSResolver) async -> AuthenticationResults
-    {
-        let original = message.original
-        let content = MessageContent(
-            original.inMemory, laterPieces: original.inMemory.count..<original.pieceCount
-        ) { try original.piece($0) }
         let address = message.client.address
         let session = SessionIdentity(
             client: address == ConnectionFacts.unknownClient ? nil : address, helloName: message.helloName,
             reversePath: message.reversePath)
+        let results = await limiter(timeout) {
+            await self.check(message.octets, from: session, resolver: resolver, now: message.receivedAt)
+        }
+        var judgement = Judgement()
+        judgement.authentication = results
+        judgement.tags = [results.field(serviceID: serverName)]
+        return judgement
+    }
+
+    /// The caller must cancel it after `timeout`.
+    package func check(
+        _ octets: MessageOctets, from session: SessionIdentity, resolver: any DNSResolver, now: Timestamp
+    ) async -> AuthenticationResults {
+        var first: [[UInt8]] = []
+        var missing = HeaderLimits().sectionOctets
+        while missing >= 0, first.count < octets.pieceCount, let piece = octets.piece(first.count) {
+            first.append(piece)
+            missing -= piece.count
+        }
+        let content = MessageContent(first, laterPieces: first.count..<octets.pieceCount) { number in
+            // A piece is missing if the transaction was aborted.
+            guard let piece = octets.piece(number) else { throw CancellationError() }
+            return piece
+        }
         return await .check(
-            content, from: session, trustedSealers: trustedSealers, resolver: resolver,
-            now: message.receivedAt)
+            content, from: session, trustedSealers: trustedSealers, resolver: resolver, now: now)
     }
 }

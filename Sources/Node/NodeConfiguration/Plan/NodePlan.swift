@@ -15,6 +15,7 @@ package import QueueStorage
 import RoutingPolicy
 package import SMTPProtocol
 package import SMTPTransport
+import Timers
 import TransportSecurity
 
 /// The settings of each part of the node, derived from a configuration before any part is changed.
@@ -229,8 +230,7 @@ package struct NodePlan: Sendable {
             hostname: configuration.hostname, postmaster: configuration.postmaster,
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
-            judge: MailAuthenticationJudge(
-                configuration.filter.authentication, hostname: serverName), pools: pools,
+            judge: configuration.senderJudge, pools: pools,
             signer: delivery.signer, senderRewriting: delivery.senderRewriting,
             verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }))
     }
@@ -333,5 +333,14 @@ package struct NodePlan: Sendable {
         if let octets = configuration.contentBufferOctets { options.contentBufferOctets = octets }
         if let octets = configuration.blockCacheOctets { options.blockCacheOctets = octets }
         return options
+    }
+}
+
+extension Configuration {
+    /// Nil if the sender checks are disabled.
+    package var senderJudge: MailAuthenticationJudge? {
+        MailAuthenticationJudge(filter.authentication, hostname: hostname) {
+            await Timeout.run(within: $0, $1)
+        }
     }
 }

@@ -1,8 +1,10 @@
 import Cryptography
+import MailAuthentication
 import MailValues
 import SMTPProtocol
 import TestSupport
 import Testing
+import Timers
 
 @testable import Intake
 
@@ -16,15 +18,18 @@ struct MailAuthenticationJudgeTests {
     }
     private static func digest(_ text: String) -> [UInt8] { SHA256.digest(of: Array(text.utf8)) }
 
+    private static func judge(_ settings: MailAuthenticationSettings) -> MailAuthenticationJudge? {
+        MailAuthenticationJudge(settings, hostname: IntakeFixture.host) { await Timeout.run(within: $0, $1) }
+    }
+
     /// With `hangs`, DNS answers only after the timeout, which passes at once. Otherwise it never passes.
     private func fixture(hangs: Bool = false) -> IntakeFixture {
         let untilCancelled: @Sendable () async -> Void = { while !Task.isCancelled { await Task.yield() } }
         var settings = MailAuthenticationSettings()
         settings.isEnabled = true
+        settings.timeout = hangs ? .zero : .seconds(86_400)
         return IntakeFixture {
-            $0.judge = MailAuthenticationJudge(settings, hostname: IntakeFixture.host) { _ in
-                if !hangs { await untilCancelled() }
-            }
+            $0.judge = Self.judge(settings)
             $0.chunkOctets = 1024
             $0.resolver = ZoneResolver(
                 {
@@ -86,6 +91,6 @@ struct MailAuthenticationJudgeTests {
 
     @Test("there is no judge unless the checks are enabled")
     func off() {
-        #expect(MailAuthenticationJudge(MailAuthenticationSettings(), hostname: IntakeFixture.host) == nil)
+        #expect(Self.judge(MailAuthenticationSettings()) == nil)
     }
 }
