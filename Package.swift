@@ -242,7 +242,7 @@ let inputOutput: [Target] = [
     // The client of the admin socket
     library(5, "AdminClient", on: ["MailValues", "AdminProtocol"]),
     // Clock, privileges, interfaces, key and account files
-    library(5, "HostSystem", on: ["MailValues", "Cryptography", "Delivery", "SmallFiles"]),
+    library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles"]),
 ]
 
 /// The larger parts of a node.
@@ -254,7 +254,7 @@ let services: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "MailAuthentication",
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", "ContentRules",
-            "SpamModel", "FilterPolicy", "Intake", "Delivery", "SourceWatch", "SmallFiles",
+            "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
             "Injection", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
@@ -433,7 +433,8 @@ let programs: [Target] = [
 /// Fakes and programs that tests and trials share.
 let support: [Target] = [
     .target(
-        name: "TestSupport", dependencies: ["FilterValues", "Delivery"], path: "Tests/Support/TestSupport",
+        name: "TestSupport", dependencies: ["FilterValues", "DNSRecords", "Telemetry", "QueueEngine"],
+        path: "Tests/Support/TestSupport",
         swiftSettings: strict),
     .target(
         name: "AdminSupport", dependencies: ["AdminServer", "AdminClient"],

@@ -1,4 +1,3 @@
-import Delivery
 import MailValues
 
 /// Decides which messages have expired, so that a wrong wall clock does not empty the quarantine.

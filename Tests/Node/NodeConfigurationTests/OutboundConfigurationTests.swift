@@ -1,7 +1,6 @@
 import BlockLists
 import ConfigurationSupport
 import Cryptography
-import Delivery
 import MailAuthentication
 import MailValues
 import NodeConfiguration
@@ -51,7 +50,7 @@ struct OutboundConfigurationTests {
             try SmallFile(folder + "/chappe.yaml").replace(with: Array(settings.utf8))
             let (plan, problems) = NodePlan.examine(path: folder + "/chappe.yaml")
             let anna = Mailbox(localPart: "Anna", domain: Domain("example.net"))
-            let rewritten = plan?.delivery.senderRewriting?.rewritten(
+            let rewritten = plan?.outbound.senderRewriting?.rewritten(
                 anna, now: Timestamp(seconds: 1_800_000_000))
             let result = rewritten?.localPart ?? "\(problems)"
             #expect(result.contains(expected))

@@ -1,4 +1,3 @@
-import Delivery
 package import MailValues
 import Synchronization
 

@@ -2,21 +2,22 @@ package import Bounces
 import Cryptography
 import DNSRecords
 package import DNSResolution
-package import Delivery
 import FilterValues
 import HostSystem
 import Injection
 package import Intake
-import MailAuthentication
-import MailValues
+package import MailAuthentication
+package import MailValues
 import MessageFormat
+package import Pacing
 import QueueEngine
 package import QueueStorage
-import RoutingPolicy
+package import RoutingPolicy
 package import SMTPProtocol
 package import SMTPTransport
+package import SourceAddresses
 import Timers
-import TransportSecurity
+package import TransportSecurity
 
 /// The settings of each part of the node, derived from a configuration before any part is changed.
 ///
@@ -28,10 +29,21 @@ package struct NodePlan: Sendable {
         package var tls: TLSServerContext?
     }
 
+    /// What delivery needs from files and interfaces. The node adds the rest, so that this target need not import it.
+    package struct Outbound: Sendable {
+        package let listenerAddresses: Set<IPAddress>
+        package let credentials: [String: DialTarget.Credentials]
+        package let pools: SourcePools
+        package let signer: DKIMSigner
+        package let senderRewriting: SenderRewriting?
+        package let security: TransportSecuritySettings
+        package let replies: (catalogue: ReplyCatalogue, pace: PaceSettings, providers: [String: String])
+    }
+
     package var configuration: Configuration
     package var listeners: [Listener]
     package var intake: IntakePolicy
-    package var delivery: DeliverySettings
+    package var outbound: Outbound
     package var accounts: AccountTable
     package var clientTLS: TLSClientContext
     package var bounces: BounceSettings
@@ -53,21 +65,19 @@ package struct NodePlan: Sendable {
         let identities = reader.identities(now: WallClock.now())
         let listeners = Self.listeners(reader, identities)
         webTLS = reader.webTLS(identities, accounts: accounts)
-        let delivery = Self.delivery(reader)
+        let outbound = Self.outbound(reader)
         let clientTLS = Self.clientTLS(reader)
         let pools = reader.poolChoice(accounts: accounts)
         bounces = reader.bounces()
-        bounces.replies = delivery.replies
+        bounces.replies = outbound.replies.catalogue
         guard !reader.problems.hasErrors, let clientTLS else {
             throw ConfigurationError(path: path, problems: reader.problems.inOrder)
         }
         self.configuration = configuration
-        SharedSections.add(delivery.signer, to: &self.configuration.sharedSections)
+        SharedSections.add(outbound.signer, to: &self.configuration.sharedSections)
         self.listeners = listeners
-        intake = Self.intake(configuration, accounts, pools, delivery)
-        self.delivery = delivery
-        self.delivery.readers = { [relay = intake.relay] in relay.reportReaders(of: $0) }
-        self.delivery.isOwnDomain = { [own = configuration.relay.ownDomains] in own.value(for: $0) != nil }
+        intake = Self.intake(configuration, accounts, pools, outbound)
+        self.outbound = outbound
         self.accounts = AccountTable(
             accounts, certificates: Self.certificateAccounts(configuration), tokens: tokens)
         self.clientTLS = clientTLS
@@ -196,7 +206,7 @@ package struct NodePlan: Sendable {
 
     private static func intake(
         _ configuration: Configuration, _ accounts: [Account], _ pools: PoolChoice?,
-        _ delivery: DeliverySettings
+        _ outbound: Outbound
     ) -> IntakePolicy {
         var relay = configuration.relay
         for account in accounts where !account.senders.isEmpty {
@@ -231,37 +241,16 @@ package struct NodePlan: Sendable {
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
             judge: configuration.senderJudge, pools: pools,
-            signer: delivery.signer, senderRewriting: delivery.senderRewriting,
+            signer: outbound.signer, senderRewriting: outbound.senderRewriting,
             verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }))
     }
 
     // MARK: Delivery
 
-    private static func delivery(_ reader: PlanReader) -> DeliverySettings {
-        let configuration = reader.configuration
-        let wished = configuration.delivery
-        var settings = DeliverySettings(
-            hostName: configuration.hostname, postmaster: configuration.postmaster
-        ) {
-            $0.isPubliclyDialable
-        }
-        if let hello = wished.helloName { settings.helloName = hello.name }
-        settings.ownNames = Set(wished.ownNames.map(\.name))
-        settings.ownAddresses = Set(wished.ownAddresses)
-            .union(configuration.relay.ownAddresses)
-            .union(reader.listenerAddresses())
-        settings.sourceV4 = wished.sourceV4
-        settings.sourceV6 = wished.sourceV6
-        settings.addressFamilies =
-            switch wished.addressFamilies {
-            case .v4First: .v4First
-            case .v6First: .v6First
-            case .v4Only: .v4Only
-            case .v6Only: .v6Only
-            }
-        settings.port = wished.port
-        settings.routes = configuration.relay.routes
-        for (name, wished) in configuration.credentials {
+    private static func outbound(_ reader: PlanReader) -> Outbound {
+        let addresses = reader.listenerAddresses()
+        var credentials: [String: DialTarget.Credentials] = [:]
+        for (name, wished) in reader.configuration.credentials {
             let file = wished.passwordFile
             let password = reader.take("credentials.\(name).password-file", file: file) {
                 try TextFile.readSecret(file)
@@ -269,30 +258,14 @@ package struct NodePlan: Sendable {
             if let doubt = password.flatMap({ SecretText.doubt(about: $0, user: wished.user) }) {
                 reader.note(.warning, "credentials.\(name).password-file", "\(file): \(doubt)")
             }
-            if let password { settings.credentials[name] = .init(user: wished.user, password: password) }
+            if let password { credentials[name] = .init(user: wished.user, password: password) }
         }
-        settings.pools = reader.pools(logins: settings.credentials)
-        settings.signer = reader.signer()
-        settings.senderRewriting = reader.senderRewriting(signer: settings.signer)
-        settings.security = reader.security(signer: settings.signer)
-        let known = reader.replies()
-        settings.replies = known.catalogue
-        settings.providers = ProviderRules(known.providers.map { (suffix: $0.key, name: $0.value) })
-        settings.retry = wished.retry
-        settings.limits = wished.concurrency
-        settings.pace = known.pace
-        settings.eightBit = rule(wished.eightBit)
-        settings.eightBitByDomain = wished.eightBitByDomain.mapValues(rule)
-        settings.doubleBounceRecipient = wished.doubleBounceRecipient
-        settings.reportLimits.fullReturnOctets = wished.fullReturnOctets
-        return settings
-    }
-
-    private static func rule(_ rule: DeliveryConfiguration.EightBitRule) -> DeliverySettings.EightBitRule {
-        switch rule {
-        case .asItIs: .asItIs
-        case .bounce: .bounce
-        }
+        let (pools, signer) = (reader.pools(logins: credentials), reader.signer())
+        return Outbound(
+            listenerAddresses: addresses, credentials: credentials, pools: pools, signer: signer,
+            senderRewriting: reader.senderRewriting(signer: signer),
+            security: reader.security(signer: signer),
+            replies: reader.replies())
     }
 
     private static func clientTLS(_ reader: PlanReader) -> TLSClientContext? {

@@ -1,5 +1,3 @@
-package import MailValues
-
 /// The clock and the timers of delivery.
 package protocol DeliveryClock: AnyObject, Sendable {
     /// Runs evenly, whatever happens to the machine's clock: rests and waits are measured by it. It begins with the wall
@@ -16,7 +14,7 @@ extension DeliveryClock {
 
     /// By how much the machine's clock is ahead of the even one: not zero once it was set. Both are read one after the
     /// other, and in whole milliseconds: less than a second says nothing.
-    var ahead: Duration {
+    package var ahead: Duration {
         let ahead = wallTime - now
         return ahead > .seconds(-1) && ahead < .seconds(1) ? .zero : ahead
     }

@@ -1,0 +1,53 @@
+import DNSRecords
+import Delivery
+import Intake
+import MailValues
+import MessageFormat
+import NodeConfiguration
+import QueueEngine
+import RoutingPolicy
+
+extension NodePlan {
+    var delivery: DeliverySettings {
+        let wished = configuration.delivery
+        var settings = DeliverySettings(
+            hostName: configuration.hostname, postmaster: configuration.postmaster
+        ) { $0.isPubliclyDialable }
+        if let hello = wished.helloName { settings.helloName = hello.name }
+        settings.ownNames = Set(wished.ownNames.map(\.name))
+        settings.ownAddresses = outbound.listenerAddresses.union(wished.ownAddresses).union(
+            configuration.relay.ownAddresses)
+        settings.isOwnDomain = { [own = configuration.relay.ownDomains] in own.value(for: $0) != nil }
+        settings.readers = { [relay = intake.relay] in relay.reportReaders(of: $0) }
+        (settings.sourceV4, settings.sourceV6, settings.port) = (
+            wished.sourceV4, wished.sourceV6, wished.port
+        )
+        settings.addressFamilies =
+            switch wished.addressFamilies {
+            case .v4First: .v4First
+            case .v6First: .v6First
+            case .v4Only: .v4Only
+            case .v6Only: .v6Only
+            }
+        settings.routes = configuration.relay.routes
+        (settings.credentials, settings.pools) = (outbound.credentials, outbound.pools)
+        (settings.signer, settings.senderRewriting) = (outbound.signer, outbound.senderRewriting)
+        settings.security = outbound.security
+        (settings.replies, settings.pace) = (outbound.replies.catalogue, outbound.replies.pace)
+        settings.providers = ProviderRules(
+            outbound.replies.providers.map { (suffix: $0.key, name: $0.value) })
+        (settings.retry, settings.limits) = (wished.retry, wished.concurrency)
+        settings.eightBit = Self.rule(wished.eightBit)
+        settings.eightBitByDomain = wished.eightBitByDomain.mapValues(Self.rule)
+        settings.doubleBounceRecipient = wished.doubleBounceRecipient
+        settings.reportLimits.fullReturnOctets = wished.fullReturnOctets
+        return settings
+    }
+
+    private static func rule(_ rule: DeliveryConfiguration.EightBitRule) -> DeliverySettings.EightBitRule {
+        switch rule {
+        case .asItIs: .asItIs
+        case .bounce: .bounce
+        }
+    }
+}
