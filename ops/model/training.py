@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import struct
 import subprocess
 import sys
 import tempfile
@@ -18,9 +17,11 @@ except ImportError as error:
     sys.exit(f"{error}. Run: pip install scikit-learn")
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../bench/tools"))
+import fraud
 import neutral
 from nodeprocess import program
 from sources import HARD_KINDS, MADE_HEADERS, MEASURED_ONLY, SITES, WRITTEN
+from weights import curve_octets, file_octets, fractions, lay_out
 
 VERSION = 1
 # The influence of each FeatureGroup, in the order of the Swift declaration.
@@ -121,6 +122,12 @@ class Mail:
             sys.exit(f"chappe has model version {lines[0]['version']}, this script {VERSION}; build chappe from this source")
         self.other_language = np.array([line["other_language"] for line in lines])
         self.keys, self.matrices = zip(*(self.matrix([line["keys"][group] for line in lines]) for group in range(len(GROUPS))))
+        if lines[0].get("fraud_version") != fraud.VERSION:
+            sys.exit("chappe has another version of the fraud model than this script; build chappe from this source")
+        self.fraud_keys, self.fraud_matrices = zip(
+            *(self.matrix([line["fraud_keys"][group] for line in lines]) for group in range(len(fraud.GROUPS))))
+        self.kind = np.array([row.get("kind", "") for row in rows])
+        self.fraud = fraud.Calibration(self, SITES) if set(fraud.KINDS) <= set(self.kind[self.written]) else None
         lines = verdicts(rows, mode="off")
         self.rules = np.array([line["score"] for line in lines])
         self.named = np.array([any(each["name"] == NAMED_FINDING for each in line["findings"]) for line in lines])
@@ -185,20 +192,8 @@ class Classifier:
             each[np.isin(keys[kept], neutral.keys(group)) & (each > 0)] = 0
         self.bias = machine.intercept_[0]
         self.units = [np.abs(each).max(initial=1e-3) / 127 for each in weights]
-        self.lay_out(np.concatenate([keys[kept] for keys, kept in zip(mail.keys, columns)]),
-                     np.concatenate([np.round(each / unit) for each, unit in zip(weights, self.units)]))
-
-    def lay_out(self, keys, steps):
-        """Fills the buckets of WeightTable. A full bucket keeps its four strongest weights."""
-        order = np.lexsort((-np.abs(steps), keys >> 8))
-        order = order[np.sort(np.unique(keys[order], return_index=True)[1])]
-        keys, steps = keys[order], steps[order]
-        slots = np.arange(len(keys)) - np.searchsorted(keys >> 8, keys >> 8)
-        keys, steps, slots = (each[(slots < 4) & (steps != 0)] for each in (keys, steps, slots))
-        self.table = np.zeros((1 << 16, 8), np.int8)
-        self.table[keys >> 8, slots], self.table[keys >> 8, slots + 4] = keys.astype(np.int8), steps
-        self.steps = np.zeros(1 << 24, np.int8)
-        self.steps[keys] = steps
+        self.table, self.steps = lay_out(np.concatenate([keys[kept] for keys, kept in zip(mail.keys, columns)]),
+                                         np.concatenate([np.round(each / unit) for each, unit in zip(weights, self.units)]))
 
     def sums(self, mask):
         groups = zip(self.mail.matrices, self.mail.keys, self.units)
@@ -245,18 +240,15 @@ class Calibration:
         self.thresholds[0] = max(self.thresholds[0], LIMITS[-1])
 
     def points(self, sums, chosen, offset):
-        """As in Model.finding, for incoming mail."""
+        """As in Model.finding and FraudModel.finding, for incoming mail."""
         usual, limited = (np.interp(sums, *curve(offset, limits)) for limits in (LIMITS, self.other_limits))
-        return np.select([self.mail.named[chosen] & (usual > NAMED_START), self.mail.other_language[chosen]],
-                         [NAMED_START + (usual - NAMED_START) * NAMED_SHARE, limited], usual)
+        points = np.select([self.mail.named[chosen] & (usual > NAMED_START), self.mail.other_language[chosen]],
+                           [NAMED_START + (usual - NAMED_START) * NAMED_SHARE, limited], usual)
+        lifted = self.mail.fraud.points[chosen] if self.mail.fraud else 0
+        return np.where(lifted > np.maximum(points, 0), lifted, points)
 
     def file(self, classifier):
         """The model file, as Model+File.swift reads it."""
-        def fractions(*values):
-            return struct.pack(f"<{len(values)}i", *(round(value * 1e6) for value in values))
-
-        content = fractions(classifier.bias, *classifier.units)
-        for inputs, outputs in (curve(self.offset, LIMITS), curve(self.offset, self.other_limits), (RATES, self.thresholds)):
-            content += struct.pack("<I", len(inputs)) + fractions(*inputs, *outputs)
-        content += classifier.table.tobytes()
-        return b"chappe model" + struct.pack("<II", VERSION, neutral.fnv(content)) + content
+        curves = (curve(self.offset, LIMITS), curve(self.offset, self.other_limits), (RATES, self.thresholds))
+        content = fractions(classifier.bias, *classifier.units) + b"".join(curve_octets(*each) for each in curves)
+        return file_octets(b"chappe model", VERSION, content + classifier.table.tobytes())

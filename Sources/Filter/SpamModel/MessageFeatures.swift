@@ -15,10 +15,12 @@ package struct MessageFeatures: Sendable {
     package let keys: [[UInt32]]
     let body: Words
     let subject: Words
+    let sender: Words
 
     package init(_ view: MessageView, context: MailContext) {
         let subjectText = Self.withoutSpamTag(view.subject ?? "")
         let sender = Words(view.from.first?.name ?? "", countMost: Self.senderWordsMost)
+        self.sender = sender
         body = Self.bodyWords(view)
         subject = Words(subjectText, countMost: Self.subjectWordsMost)
 

@@ -159,7 +159,7 @@ struct ModelTests {
             return file
         }
         let cases: [([UInt8], ModelFileError)] = [
-            ([], .notAModel), (changed(at: 12), .otherVersion(9)), (changed(at: 99), .damaged),
+            ([], .notAModel), (changed(at: 12), .otherVersion(9, needed: 1)), (changed(at: 99), .damaged),
             (Array(Self.file.prefix(14)), .damaged),
         ]
         for (file, error) in cases { #expect(throws: error) { try Model(file: file) } }

@@ -3,7 +3,7 @@ package import NodeConfiguration
 import SpamModel
 import Synchronization
 
-/// Adds the model's finding to every message.
+/// Adds the findings of the spam model and the fraud model.
 package final class ModelPart: FilterPart {
     /// The content rule that recognises a sender who writes from the domain of its name.
     private static let namedSender = "good.named-sender"
@@ -21,11 +21,16 @@ package final class ModelPart: FilterPart {
         guard let model = settings.loaded else { return }
         var context = message.context
         if context.reverseName == .unknown { context.reverseName = result.reverseName }
-        var finding = model.finding(
-            for: message.sharedFeatures ?? MessageFeatures(message.view, context: context),
-            circumstances: result.circumstances,
+        let features = message.sharedFeatures ?? MessageFeatures(message.view, context: context)
+        let spam = model.finding(
+            for: features, circumstances: result.circumstances,
             isSenderNamed: result.findings.contains { $0.name == Self.namedSender && !$0.isWatched })
-        finding.isWatched = settings.mode == .watch
-        result.findings.append(finding)
+        let fraud = settings.fraud?.finding(
+            for: FraudFeatures(message.view, features), circumstances: result.circumstances,
+            spamPoints: spam.weight)
+        for case var finding? in [spam, fraud] {
+            finding.isWatched = settings.mode == .watch
+            result.findings.append(finding)
+        }
     }
 }

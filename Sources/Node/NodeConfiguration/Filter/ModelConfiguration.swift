@@ -8,10 +8,12 @@ package struct ModelConfiguration: Sendable, Equatable {
     package var file: String?
     /// Nil if the filter or the model is off.
     package var loaded: Model?
+    /// Always the shipped one.
+    package var fraud: FraudModel?
 
     package init() {}
 
-    package var findingKinds: [FindingKind] { [Model.findingKind] }
+    package var findingKinds: [FindingKind] { [Model.findingKind, FraudModel.findingKind] }
 
     /// The total score that this share of good mail reaches, such as 0.002.
     ///
@@ -54,5 +56,17 @@ package struct ModelConfiguration: Sendable, Equatable {
             return report("is not readable, or too large for a model; check the path, owner and permissions")
         }
         do { loaded = try Model(file: octets) } catch { report("\(error); \(remedy)") }
+        loadFraud(section)
+    }
+
+    private mutating func loadFraud(_ section: Section) {
+        let path = ShippedFiles.folder + "/fraud.bin"
+        let octets = ConfigurationFiles.system.read(path, Model.fileOctetsLongest)
+        do { fraud = try FraudModel(file: octets ?? []) } catch {
+            let cause = octets == nil ? "cannot be read" : "\(error)"
+            section.problems.warning(
+                at: section.place(of: "file"),
+                "filter.model: \(path) \(cause), so the finding model.fraud is off; install Chappe again")
+        }
     }
 }

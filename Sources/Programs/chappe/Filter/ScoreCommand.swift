@@ -1,7 +1,6 @@
 import AdminClient
 import ArgumentParser
 import DNSResolution
-import Dispatch
 import FilterPolicy
 import FilterService
 import FilterValues
@@ -9,7 +8,6 @@ import Glibc
 import MailValues
 import NodeConfiguration
 import SpamModel
-import Synchronization
 
 /// `chappe score FILE…`: needs no running node.
 struct ScoreCommand: ScreenCommand {
@@ -140,10 +138,6 @@ struct ScoreCommand: ScreenCommand {
     private typealias Item = (id: String?, row: Result<ScoreRow, ScoreRow.Problem>)
     private typealias Answer = Result<[UInt8], ScoreRow.Problem>
 
-    private final class Answers: Sendable {
-        let all = Mutex<[Answer]>([])
-    }
-
     private func row(_ name: String, _ message: ArraySlice<UInt8>) -> ScoreRow {
         var row = ScoreRow(file: name)
         row.saved = Array(message)
@@ -155,11 +149,10 @@ struct ScoreCommand: ScreenCommand {
         _ rows: [Item], _ filter: MailFilter, _ style: Style,
         now: Timestamp
     ) -> [Answer] {
-        let answers = Answers()
-        let finished = DispatchSemaphore(value: 0)
         let isOwn = ip.flatMap { IPAddress($0) }.map(filter.isInRelayNetworks) == true
         let direction = direction ?? (isOwn ? .outgoing : .incoming)
-        Task.detached {
+        return Blocking.run {
+            var answers: [Answer] = []
             for (_, row) in rows {
                 do throws(ScoreRow.Problem) {
                     let (row, start) = (try row.get(), ContinuousClock.now)
@@ -167,15 +160,13 @@ struct ScoreCommand: ScreenCommand {
                     message.context.direction = direction
                     let output = Self.output(
                         await filter.assess(message), id: row.id, took: .now - start, style)
-                    answers.all.withLock { $0.append(.success(output)) }
+                    answers.append(.success(output))
                 } catch {
-                    answers.all.withLock { $0.append(.failure(error)) }
+                    answers.append(.failure(error))
                 }
             }
-            finished.signal()
+            return answers
         }
-        finished.wait()
-        return answers.all.withLock { $0 }
     }
 
     private static func output(
