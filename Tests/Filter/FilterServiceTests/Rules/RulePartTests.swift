@@ -1,5 +1,4 @@
 import ConfigurationSupport
-import ContentRules
 import FilterService
 import FilterValues
 import Foundation
@@ -8,6 +7,8 @@ import MessageAnalysis
 import NodeConfiguration
 import TestSupport
 import Testing
+
+@testable import ContentRules
 
 @Suite("Content rules", .serialized)
 struct RulePartTests {
@@ -27,7 +28,8 @@ struct RulePartTests {
             "rules: {folder: \(Self.scripts)}, impersonation: {domains: example.org, people: [Jane Doe <jane@home.test>]}"
         )
         for lines in try cases(script) {
-            let findings = examine(Array(lines.dropFirst(2)), with: part).findings
+            let result = examine(Array(lines.dropFirst(2)), with: part)
+            let findings = result.findings.filter { $0.silencedBy.isDisjoint(with: result.circumstances) }
             let names = findings.map(\.name)
             let wrong = lines[1].split(separator: " ").filter { word in
                 if word.first == "<" {
@@ -36,6 +38,35 @@ struct RulePartTests {
                 return names.contains(String(word.dropFirst())) != (word.first == "+")
             }
             #expect(wrong.isEmpty, "\(lines[0]): \(names)")
+        }
+    }
+
+    @Test("every shipped rule has an example")
+    func examplesAreComplete() throws {
+        let set = try #require(try configuration("").filter.rules.files.compile().rules)
+        let shipped = Set(set.rules.filter(\.isReported).map(\.kind.name))
+        let named = Set(try cases("examples.txt").map { $0[0] })
+        #expect(shipped.subtracting(named) == [], "add these rules to Tests/Scripts/Rules/examples.txt")
+        #expect(named.subtracting(shipped) == [], "these examples name no shipped rule")
+    }
+
+    @Test("a shipped rule matches its example, and no longer after one small change")
+    func examples() throws {
+        let part = try part("impersonation: {domains: example.org, people: [Jane Doe <jane@home.test>]}")
+        func examine(_ message: String) -> CheckResult {
+            let whole = message.replacing(/\{(\d+) × ([^}]*)\}/) {
+                String(repeating: String($0.output.2), count: Int($0.output.1) ?? 0)
+            }
+            return self.examine(whole.components(separatedBy: "\n"), with: part)
+        }
+        for lines in try cases("examples.txt") {
+            let (rule, message) = (lines[0], lines.dropFirst(2).joined(separator: "\n"))
+            let change = try #require(lines[1].wholeMatch(of: /(.+) => ?(.*)/), "\(rule)").output
+            let match = examine(message)
+            let counted = match.findings.filter { $0.silencedBy.isDisjoint(with: match.circumstances) }
+            #expect(counted.map(\.name).contains(rule), "\(rule) does not match its example")
+            let miss = examine(message.replacingOccurrences(of: String(change.1), with: String(change.2)))
+            #expect(!miss.findings.map(\.name).contains(rule), "\(rule) matches its near miss")
         }
     }
 
@@ -147,27 +178,41 @@ struct RulePartTests {
 
     private func examine(_ lines: [String], with part: RulePart) -> CheckResult {
         var context = MailContext(receivedAt: Timestamp(seconds: 1_800_000_000))
-        context.recipients = [Mailbox(localPart: "robert", domain: Domain("example.org"))]
+        context.recipients = [mailbox("robert@example.org")]
         var result = CheckResult()
         var fields = Array(lines.prefix { !$0.isEmpty })
         let body = lines.dropFirst(fields.count + 1)
-        if fields.first?.first == "@" {
+        var files = FileContents()
+        while fields.first?.first == "@" {
             let words = fields.removeFirst().components(separatedBy: " ")
-            (context.client, context.helloName) = (IPAddress("198.51.100.77"), words[1])
-            context.reverseName = ["-": .missing, "?": .unknown][words[2]] ?? .confirmed(words[2])
-            result.circumstances = Circumstances(
-                Circumstances.names.filter { words.contains($0.name) }.map(\.value))
-            result.isAuthenticationUnknown = words.contains("dns-failed")
+            switch words[0] {
+            case "@from": context.reversePath = words[1] == "<>" ? .null : .mailbox(mailbox(words[1]))
+            case "@to": context.recipients = words.dropFirst().map(mailbox)
+            case "@qr": files.codes = [Array(words[1].utf8)]
+            case "@pdf":
+                files.links = [Array(words[1].utf8)]
+                files.texts = [Array(words.dropFirst(2).joined(separator: " ").utf8)]
+            default:
+                (context.client, context.helloName) = (IPAddress("198.51.100.77"), words[1])
+                context.reverseName = ["-": .missing, "?": .unknown][words[2]] ?? .confirmed(words[2])
+                result.circumstances = Circumstances(
+                    Circumstances.names.filter { words.contains($0.name) }.map(\.value))
+                result.isAuthenticationUnknown = words.contains("dns-failed")
+            }
         }
         let given = fields.map { $0.prefix { $0 != ":" } }
         fields += Self.usualFields.filter { !given.contains($0.prefix { $0 != ":" }) }
         fields = fields.filter { $0.last != ":" } + [""]
         fields += body.isEmpty ? ["See you tomorrow."] : body
         let octets = MessageOctets(Array(fields.joined(separator: "\r\n").utf8))
-        part.examine(
-            ExaminedMessage(context: context, octets: octets, view: MessageView(octets)), result: &result)
-        let circumstances = result.circumstances
-        result.findings.removeAll { !$0.silencedBy.isDisjoint(with: circumstances) }
+        var view = MessageView(octets)
+        view.adopt(files)
+        part.examine(ExaminedMessage(context: context, octets: octets, view: view), result: &result)
         return result
+    }
+
+    private func mailbox(_ address: String) -> Mailbox {
+        let sides = address.components(separatedBy: "@")
+        return Mailbox(localPart: sides[0], domain: Domain(sides[1]))
     }
 }
