@@ -1,0 +1,174 @@
+import AdminProtocol
+import Glibc
+import MailValues
+import Pacing
+import TestSupport
+import Testing
+
+@testable import EtcdService
+
+@Suite("The supervisor of etcd")
+struct EtcdSupervisorTests {
+    private static func founder(of cluster: FakeCluster = FakeCluster()) throws -> SupervisedNode {
+        let node = try SupervisedNode(of: cluster)
+        try node.found()
+        try node.run(until: "the founder votes") { node.role == .voter }
+        return node
+    }
+
+    @Test("etcd runs only while the members confirm that the node is no clone")
+    func needsConfirmation() async throws {
+        try await onOwnThread {
+            let node = try SupervisedNode(script: SupervisedNode.silent)
+            try node.found()
+            node.setConfirmed(false)
+            #expect(!node.round())
+            node.setConfirmed(true)
+            #expect(node.round())
+            let process = try node.takeProcess()
+            #expect(!node.round() && kill(process, 0) == 0)
+            node.setConfirmed(false)
+            node.round()
+            #expect(kill(process, 0) != 0)
+        }
+    }
+
+    @Test(
+        "a new etcd waits until the old grants have ended, but not for a clock that was set back",
+        arguments: [false, true])
+    func waitsForOldGrants(isClockSetBack: Bool) async throws {
+        try await onOwnThread {
+            let node = try SupervisedNode(script: SupervisedNode.silent)
+            try node.found(after: node.service.settings.linger)
+            node.clock.advance(by: node.service.settings.linger - .seconds(1))
+            #expect(!node.round())
+            #expect(node.problem.hasPrefix("the new etcd starts at"))
+            node.clock.setWall(ahead: isClockSetBack ? .seconds(-86_400) : .seconds(1))
+            #expect(node.round())
+        }
+    }
+
+    @Test("an etcd that fails is started again after growing pauses, and its cause is logged once")
+    func retries() async throws {
+        try await onOwnThread {
+            let node = try SupervisedNode(script: "echo 'panic: bind: address already in use'; exit 2")
+            try node.found()
+            try #expect(node.roundUntilEnd())
+            for pause in [1_000, 2_000, 4_000] {
+                #expect(node.problem == "etcd ended with exit code 2: panic: bind: address already in use")
+                node.clock.advance(by: .milliseconds(pause - 1))
+                #expect(!node.round())
+                node.clock.advance(by: .milliseconds(1))
+                try #expect(node.roundUntilEnd())
+            }
+            #expect(node.failures.count == 1)
+        }
+    }
+
+    @Test("a killed etcd comes back with its data, and a reset replaces it with an empty one")
+    func restartsAndResets() async throws {
+        try await onOwnThread {
+            let node = try Self.founder()
+            let (members, generation) = (try node.members, node.service.current?.book.generation ?? 0)
+            kill(try node.takeProcess(), SIGKILL)
+            try node.run(until: "the end is seen") { node.problem.contains("signal 9") }
+            #expect(node.hasData && node.role == .voter)
+            node.clock.advance(by: .seconds(1))
+            try node.run(until: "etcd answers again") { node.problem.isEmpty }
+            try #expect(node.members == members)
+
+            try node.found()
+            try node.run(until: "the new etcd answers") { node.role == .voter }
+            #expect(node.hasData && !node.service.folder.hasData(of: generation))
+            try #expect(node.members.map(\.id) != members.map(\.id))
+        }
+    }
+
+    @Test("a second coordinator joins and gets a vote, and deletes its data when it has left")
+    func joinsAndLeaves() async throws {
+        try await onOwnThread {
+            let cluster = FakeCluster(members: 2)
+            let (first, second) = (try Self.founder(of: cluster), try SupervisedNode(1, of: cluster))
+            try second.service.change { $0.role = .joining }
+            #expect(!second.round(), "it knows no etcd, and must not found one by itself")
+            try first.run(with: second, until: "the second node votes") { second.role == .voter }
+            try #expect(second.members.map(\.isLearner) == [false, false])
+            #expect(second.hasData)
+
+            try second.service.change { $0.role = .leaving }
+            try first.run(with: second, until: "its data is gone") {
+                second.role == .client && !second.hasData
+            }
+            try #expect(first.members.map(\.peerURL) == [first.service.current?.card.peerURL])
+        }
+    }
+
+    @Test("an etcd that is silent for 30 seconds, while another one answers, is killed")
+    func killsSilentEtcd() async throws {
+        try await onOwnThread {
+            let cluster = FakeCluster(members: 2)
+            let first = try Self.founder(of: cluster)
+            let second = try SupervisedNode(1, of: cluster, script: SupervisedNode.silent)
+            try second.service.change { $0.role = .joining }
+            try first.run(with: second, until: "it is a learner") {
+                second.problem.contains("cannot promote")
+            }
+            let process = try second.takeProcess()
+            cluster.clock.advance(by: .seconds(29))
+            second.round()
+            #expect(kill(process, 0) == 0 && second.failures.isEmpty)
+            try second.run(until: "the failure is logged") {
+                cluster.clock.advance(by: .seconds(1))
+                return !second.failures.isEmpty
+            }
+            #expect(kill(process, 0) != 0)
+            #expect(second.failures == ["etcd-failed etcd did not answer for 30 seconds"])
+        }
+    }
+
+    @Test("without a quorum a silent etcd is not killed, because the other members need it for one")
+    func keepsEtcdWithoutQuorum() async throws {
+        try await onOwnThread {
+            let node = try SupervisedNode(script: SupervisedNode.silent)
+            try node.found()
+            node.round()
+            let process = try node.takeProcess()
+            for _ in 0..<3 {
+                node.clock.advance(by: .seconds(60))
+                node.round()
+            }
+            #expect(kill(process, 0) == 0 && node.failures.isEmpty)
+        }
+    }
+
+    @Test("a member of etcd that belongs to no coordinator is removed after ten seconds")
+    func removesStray() async throws {
+        try await onOwnThread {
+            let node = try Self.founder()
+            let card = try #require(node.service.current?.card)
+            try node.run(until: "etcd has the stray member") {
+                try? EtcdAPI(node.service.folder).addLearner("https://\(card.host):11699", at: card.clientURL)
+                return try node.members.count == 2
+            }
+            node.round()
+            node.clock.advance(by: .seconds(9))
+            node.round()
+            try #expect(node.members.count == 2)
+            try node.run(until: "the removal is logged") {
+                node.clock.advance(by: .seconds(1))
+                return node.log.contains { $0.hasPrefix("etcd-member-removed") }
+            }
+            try #expect(node.members.map(\.peerURL) == [card.peerURL])
+        }
+    }
+}
+
+extension SupervisedNode {
+    /// Returns whether a round starts the program. If so, it runs rounds until the supervisor has seen the end.
+    fileprivate func roundUntilEnd() throws -> Bool {
+        guard round() else { return false }
+        let process = try takeProcess()
+        try run(until: "the program has ended") { kill(process, 0) != 0 }
+        return true
+    }
+}
