@@ -76,13 +76,13 @@ struct LocalListTests {
             return replicas.map { $0.hit(for: .host(.v4(0xC000_0201)))?.listing.listClass }
         }
         let large = try ListFile(
-            [UInt8](repeating: 0x23, count: ListReplica.pieceOctets) + "\n192.0.2.1".utf8)
+            [UInt8](repeating: 0x23, count: SharedFile.pieceOctets) + "\n192.0.2.1".utf8)
         #expect(await classes(after: 0, saves: large) == [.criminal, .other, .other])
         #expect(await classes(after: 1, saves: large) == [.criminal, .criminal, .criminal])
         #expect(await classes(after: 2, saves: try ListFile([])) == [nil, nil, nil])
 
         // A member that sends pieces without end.
-        let piece = Array(large.octets.prefix(ListReplica.pieceOctets))
+        let piece = Array(large.octets.prefix(SharedFile.pieceOctets))
         cluster[0].answer(ListReplica.callName) { _, _ in piece }
         _ = await classes(after: 0, saves: large)
         #expect(replicas[2].row.problem == "cannot copy the file from node1: the copy is invalid")

@@ -12,18 +12,16 @@ struct UpdateBoard {
         var failedAt: Moment?
     }
 
-    static let key = Array("update".utf8)
-    static let lifetime = Duration.seconds(3600)
     /// Later dates are ignored, or one wrong clock would stop all updates.
     static let clockErrorLargest = Duration.seconds(600)
 
     private let entries: [(member: MemberIdentity, entry: Entry)]
     private let preferred: MemberIdentity
 
-    init(_ cluster: any ClusterAccess, now: Timestamp) {
+    init(_ offers: [SharedValue], in cluster: any ClusterAccess, now: Timestamp) {
         let members = cluster.members
         preferred = cluster.member(responsibleFor: "virus-database")
-        entries = cluster.values(key: Self.key, in: .virusDatabases).compactMap { value in
+        entries = offers.compactMap { value in
             guard let member = members.first(where: { $0.id == value.origin }), member.isAlive,
                 var entry = try? Entry(json: value.octets)
             else { return nil }
