@@ -26,7 +26,7 @@ package final class ReplicatedTable: Sendable {
 
     let name: String
     let cluster: any ClusterAccess
-    let content = Mutex(TableContent())
+    let content = Mutex(Buckets<TableRecord>(bits: 8) { $0.version.milliseconds ^ $0.version.checksum })
     private let capacity: Int
     private let store: any QueueStore
     private let clock: @Sendable () -> Timestamp
@@ -77,7 +77,9 @@ package final class ReplicatedTable: Sendable {
     package func run(comparingEvery interval: Duration) async {
         await load()
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.compareRegularly(every: interval) }
+            group.addTask {
+                await self.cluster.compareTables(every: interval) { try await self.fetch(from: $0) }
+            }
             await wakeup.run(pause: .milliseconds(50)) { await flush() }
         }
         await flush()
