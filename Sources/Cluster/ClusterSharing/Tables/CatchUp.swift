@@ -44,8 +44,9 @@ package final class CatchUp: Sendable {
         return state.withLock { $0.isAnswered }
     }
 
-    /// Asks until one member has answered. Just after a start, no member counts as alive.
-    package func waitForAnswer(atMost limit: Duration) async {
+    /// Interrupts, and asks until one member has answered. Just after a start, no member counts as alive.
+    package func renew(waiting limit: Duration) async {
+        interrupt()
         let end = ContinuousClock.now + limit
         while await !fetch(waiting: Self.retryPause), .now < end,
             (try? await Task.sleep(for: Self.retryPause)) != nil
