@@ -56,7 +56,7 @@ extension BounceService {
         let now = context.clock()
         let entries = records.compactMap { record -> Suppression? in
             guard let stamp = Suppression.Stamp(record: record), !stamp.isObsolete(at: now),
-                stamp.changedAt - now < Self.clockLeadLongest
+                stamp.changedAt.isPlausible(now: now, lead: Self.clockLeadLongest)
             else { return nil }
             return Suppression(record: record)
         }

@@ -191,7 +191,7 @@ extension Suppression {
     /// The same entry, dated so that it replaces `old` even if another node's clock is ahead.
     func after(_ old: Stamp?) -> Suppression {
         var entry = self
-        if let old { entry.changedAt = max(changedAt, old.changedAt + .milliseconds(1)) }
+        entry.changedAt = changedAt.after(old?.changedAt)
         return entry
     }
 }

@@ -63,9 +63,9 @@ package final class ReplicatedTable: Sendable {
     /// The value can be read here at once. It is stored and sent a moment later.
     package func set(_ value: [UInt8], for key: UInt64) {
         guard value.count <= Self.valueOctetsLongest else { return }
-        let now = UInt64(clamping: clock().milliseconds)
+        let now = clock()
         let record = content.withLock { content in
-            let time = max(now, content[key].map { $0.version.milliseconds + 1 } ?? 0)
+            let time = UInt64(clamping: now.after(content[key]?.writtenAt).milliseconds)
             let record = TableRecord(key: key, value: value, milliseconds: time)
             _ = content.merge(record)
             return record

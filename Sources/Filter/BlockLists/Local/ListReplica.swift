@@ -65,8 +65,8 @@ package final class ListReplica: Sendable {
     package func newestModified(now: Timestamp) -> Timestamp? {
         let known = state.withLock { $0 }
         guard known.file != nil else { return nil }
-        let offered = offers.map(\.modified)
-        return (offered + [known.modified].compactMap { $0 }).filter { $0 - now < known.list.interval }.max()
+        let times = offers.map(\.modified) + [known.modified].compactMap { $0 }
+        return times.filter { $0.isPlausible(now: now, lead: known.list.interval) }.max()
     }
 
     package func report(downloadProblem: String?) { state.withLock { $0.downloadProblem = downloadProblem } }

@@ -12,9 +12,6 @@ struct UpdateBoard {
         var failedAt: Moment?
     }
 
-    /// Later dates are ignored, or one wrong clock would stop all updates.
-    static let clockErrorLargest = Duration.seconds(600)
-
     private let entries: [(member: MemberIdentity, entry: Entry)]
     private let preferred: MemberIdentity
 
@@ -31,8 +28,9 @@ struct UpdateBoard {
         }
     }
 
+    /// Otherwise one wrong clock would stop all updates.
     static func plausible(_ date: Moment?, now: Timestamp) -> Moment? {
-        date.flatMap { $0.timestamp <= now + clockErrorLargest ? $0 : nil }
+        date.flatMap { $0.timestamp.isPlausible(now: now) ? $0 : nil }
     }
 
     subscript(member: NodeID) -> Entry? { entries.first { $0.member.id == member }?.entry }
