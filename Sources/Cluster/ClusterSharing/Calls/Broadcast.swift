@@ -95,10 +95,5 @@ package final class Broadcast: Sendable {
         batch += writer.octets
     }
 
-    static func records(in batch: [UInt8]) -> [[UInt8]] {
-        var reader = FieldReader(batch)
-        var records: [[UInt8]] = []
-        while case (_, .bytes(let record))? = reader.next() { records.append(Array(record)) }
-        return records
-    }
+    static func records(in batch: [UInt8]) -> [[UInt8]] { NumberedFields(batch)?.list(1) ?? [] }
 }
