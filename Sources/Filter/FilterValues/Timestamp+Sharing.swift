@@ -1,7 +1,6 @@
 package import MailValues
 
-/// The rule for clocks that are ahead. A change is dated after the one that it replaces, so no clock can prevent a
-/// correction. A time that is too far ahead is ignored where it would make this node wait.
+/// The rule for clocks that are ahead: a change is dated after the one that it replaces, and an implausible time loses.
 extension Timestamp {
     /// This time, or a later one if that is needed to replace a change of the time `old`.
     package func after(_ old: Timestamp?) -> Timestamp {

@@ -121,7 +121,10 @@ package final class ListReplica: Sendable {
         guard let cluster else { return }
         publishOffer(now: now)
         let (known, offers) = (state.withLock { $0 }, offers)
-        let newest = offers.max { ($0.modified, $0.origin) < ($1.modified, $1.origin) }
+        let plausible = offers.filter { $0.modified.isPlausible(now: now, lead: known.list.interval) }
+        let newest = (plausible.isEmpty ? offers : plausible).max {
+            ($0.modified, $0.origin) < ($1.modified, $1.origin)
+        }
         guard let newest, newest.digest != known.list.file?.digest, newest.origin != cluster.ownMember.id
         else {
             return state.withLock { ($0.copy, $0.copyProblem) = (nil, nil) }
