@@ -106,7 +106,8 @@ package final class BounceService: Service {
 
     private func keepStored() async {
         var hour: Int64?
-        await storing.run(pause: Self.roundPause, timeout: { suppresses ? Self.cleaningInterval : nil }) {
+        func timeout() -> Duration? { suppresses ? Self.cleaningInterval : nil }
+        await storing.run(pause: Self.roundPause, timeout: timeout) {
             guard suppresses else { return }
             await storeWaiting()
             let now = context.clock()
