@@ -11,7 +11,7 @@ _pills.sales:
     no prior prescription, per pill|dose, soft tabs, meds, pills, generic drugs|medications,
     discreet|discrete shipping|packaging|delivery, erectile, erection|erections,
     cheap|quality medications|drugs, 100mg|20mg|50mg, full|total confidentiality, drugstore|e-shop,
-    fake|counterfeit medications|drugs, anti-depressants, men's health, worldwide shipping|delivery]
+    fake|counterfeit medications|drugs, anti-depressants, men's health]
 
 offer.pills:
   summary: The text sells prescription drugs
@@ -58,7 +58,7 @@ offer.disguised-words:
 
 _potency.phrases:
   in: text
-  words: [penis, your dick|cock|manhood|member|tool, enlarge|enlargement, male enhancement, girth, ejaculation,
+  words: [penis, your dick|cock|manhood|member|tool, enlarge your, enlargement, male enhancement, girth, ejaculation,
     sexual performance|life|health|stamina, satisfy your woman|partner|girl|lover, inches in length, libido,
     orgasm|orgasms, bigger|larger|small dick|cock|penis, impotence, in bed, size matters|does,
     your sex|love life, sperm, your girlfriend|gf, longer and thicker]

@@ -85,7 +85,7 @@ from.official-at-free-provider:
   cause: sender-name
   silenced-by: [own-client]
   in: from-name
-  words: [bank, united nations, western union, fbi, imf, lottery, federal, ministry, loan|loans, department,
+  words: [bank, united nations, western union, fbi, imf, lottery, federal, ministry, loans, loan office|offer|company, department,
     helpdesk, administrator]
   when: _from.free
 
