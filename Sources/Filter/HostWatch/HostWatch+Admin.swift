@@ -196,7 +196,8 @@ extension HostWatch {
                 .refused, "\(sender.client) is not in `relay.networks`",
                 advice: "for other hosts, use `chappe host block`")
         }
-        let time = now.after(standing?.decision?.at.timestamp)
+        // Later than the last decision, also if that came from a clock that is ahead.
+        let time = max(now, standing?.decision.map { $0.at.timestamp + .milliseconds(1) } ?? now)
         var ruling = Ruling(sender, kind, at: time, by: by, reasons: [change.reason])
         let last = standing?.decision
         ruling.releasedAt = kind == .released ? ruling.at : last?.releasedAt

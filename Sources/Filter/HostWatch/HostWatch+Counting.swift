@@ -179,11 +179,7 @@ extension HostWatch: FilterPart {
     }
 
     func sendCounts() {
-        if context.cluster.members.count > 1 {
-            counts.send(takeCounts())
-        } else {
-            state.withLock { $0.unsent = [:] }
-        }
+        if hasOtherMembers { counts.send(takeCounts()) } else { state.withLock { $0.unsent = [:] } }
     }
 
     func takeCounts() -> [[UInt8]] {

@@ -61,7 +61,6 @@ package final class HostWatch: Sendable {
     let context: ServiceContext
     let state = Mutex(State())
     let rulings: ReplicatedTable
-    let missedRulings: CatchUp
     let habits: ReplicatedTable
     let known: KnownSenders
     let volumes: VolumeMarks
@@ -80,7 +79,6 @@ package final class HostWatch: Sendable {
                 check: check)
         }
         rulings = table("host-rulings", Self.rulingsMost) { _ = try Self.rulingForm.value(from: $0) }
-        missedRulings = CatchUp(rulings)
         habits = table("host-habits", Self.profilesMost) { _ = try Self.habitsForm.value(from: $0) }
         known = KnownSenders(table: table("host-senders", KnownSenders.capacity))
         volumes = VolumeMarks(table: table("host-volumes", Self.profilesMost))

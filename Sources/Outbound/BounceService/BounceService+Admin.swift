@@ -1,6 +1,5 @@
 package import AdminProtocol
 import Bounces
-import ClusterSharing
 import HostSystem
 import MailValues
 import QueueEngine
@@ -117,7 +116,7 @@ extension BounceService {
         }
         var answer = SuppressionChangeAnswer()
         (answer.changed, answer.unchanged) = (outcome.records.count, entries.count - outcome.records.count)
-        answer.unconfirmed = await broadcast.sendAndWait(outcome.records)
+        answer.unconfirmed = await send(outcome.records)
         if answer.changed > 0 { record(outcome.records, reason, order, by: who) }
         guard outcome.droppedCount == 0 else {
             throw AdminProblem(

@@ -6,7 +6,6 @@ import Delivery
 import FilterService
 import FilterValues
 import HostSystem
-import HostWatch
 import Intake
 import MailValues
 import MilterAndRspamd
@@ -25,8 +24,6 @@ extension RelayNode {
             hasAddress: InterfaceAddresses.canBind)
         cluster.sharing.wake(sourceChanges, for: [.sourceListings, .sourceUse], .sourceAddresses)
 
-        services.add(restriction: hosts)
-        services.add(restriction: campaignWatch)
         services.add(views(context), stops: .afterDelivery)
         services.add(coordinator, stops: .afterDelivery)
         services.add(campaignWatch, stops: .afterFilter)
