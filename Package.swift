@@ -277,14 +277,6 @@ let services: [Target] = [
             "QueueEngine",
             "Timers",
         ]),
-    // The suppression list of all members, and the reader of reports
-    library(
-        6, "BounceService",
-        on: [
-            "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
-            "QueueEngine", "Intake", "Delivery", "HostSystem",
-            "Timers", "Services",
-        ]),
     // From an HTTP request to intake
     library(
         6, "InjectService", on: ["MailValues", "SMTPProtocol", "HTTPMessages", "Injection", "SMTPTransport"]),
@@ -296,6 +288,14 @@ let services: [Target] = [
             "Threads",
             "SmallFiles", "ChildProcesses", "HTTPClient",
             "Timers",
+        ]),
+    // The suppression list of all members, and the reader of reports
+    library(
+        7, "BounceService",
+        on: [
+            "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
+            "QueueEngine", "Intake", "Delivery", "HostSystem", "ClusterSharing",
+            "Timers", "Services",
         ]),
     // The running filter
     library(

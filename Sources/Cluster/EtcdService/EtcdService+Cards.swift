@@ -115,22 +115,11 @@ extension EtcdService {
     private func send(
         _ card: EtcdCard, to members: Set<NodeID>
     ) async -> [NodeID: Result<EtcdCard, CallFailure>] {
-        let request = card.octets
-        return await withTaskGroup(of: (NodeID, Result<EtcdCard, CallFailure>).self) {
-            [cluster = seams.cluster] group in
-            for member in members {
-                group.addTask {
-                    do throws(CallFailure) {
-                        let answer = try await cluster.call(
-                            Self.call, on: member, request, timeout: Self.timeout)
-                        guard let card = EtcdCard(octets: answer) else {
-                            throw CallFailure("its card is invalid")
-                        }
-                        return (member, .success(card))
-                    } catch { return (member, .failure(error)) }
-                }
+        await seams.cluster.call(Self.call, onEach: members, card.octets, timeout: Self.timeout).mapValues {
+            answer in
+            answer.flatMap { octets in
+                EtcdCard(octets: octets).map { .success($0) } ?? .failure(CallFailure("its card is invalid"))
             }
-            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }
 }

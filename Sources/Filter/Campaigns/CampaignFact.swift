@@ -51,16 +51,10 @@ package struct CampaignFact: Fact {
     }
 
     package init?(octets: [UInt8]) {
-        var numbers = [UInt64](repeating: 0, count: 8)
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            if case .number(let number) = value, (1...7).contains(field) { numbers[Int(field)] = number }
-        }
-        guard !reader.isBroken, numbers[4] <= UInt64(Self.bandHighest) else { return nil }
+        guard let fields = NumberedFields(octets), fields[4] <= UInt64(Self.bandHighest) else { return nil }
         self.init(
-            seen: numbers[1], senders: numbers[2], networks: numbers[3], band: UInt8(numbers[4]),
-            first: Timestamp(milliseconds: Int64(clamping: numbers[5])),
-            last: Timestamp(milliseconds: Int64(clamping: numbers[6])), isCertain: numbers[7] != 0)
+            seen: fields[1], senders: fields[2], networks: fields[3], band: UInt8(fields[4]),
+            first: fields.time(5), last: fields.time(6), isCertain: fields[7] != 0)
     }
 
     /// The merged reports: their origins and versions, and totals for display.

@@ -38,20 +38,12 @@ extension DropRecord {
     }
 
     package init?(octets: [UInt8]) {
-        var texts: [UInt8: [UInt8]] = [:]
-        var numbers: [UInt8: UInt64] = [:]
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            if case .bytes(let text) = value { texts[field] = Array(text) }
-            if case .number(let number) = value, number != 0 { numbers[field] = number }
-        }
-        guard !reader.isBroken, let fingerprint = Fingerprint(octets: texts[1] ?? []) else { return nil }
+        guard let fields = NumberedFields(octets), let fingerprint = Fingerprint(octets: fields.octets(1))
+        else { return nil }
+        let text = { (field: UInt8) in String(decoding: fields.octets(field), as: UTF8.self) }
         self.init(
-            fingerprint: fingerprint, by: String(decoding: texts[2] ?? [], as: UTF8.self),
-            reason: String(decoding: texts[3] ?? [], as: UTF8.self),
-            at: Timestamp(milliseconds: Int64(clamping: numbers[4] ?? 0)),
-            basis: numbers[5] == nil ? nil : numbers[6] ?? 0,
-            revokedAt: numbers[7].map { Timestamp(milliseconds: Int64(clamping: $0)) })
-        member = texts[8].flatMap { $0.isEmpty ? nil : String(decoding: $0, as: UTF8.self) }
+            fingerprint: fingerprint, by: text(2), reason: text(3), at: fields.time(4),
+            basis: fields[5] == 0 ? nil : fields[6], revokedAt: fields[7] == 0 ? nil : fields.time(7))
+        member = text(8).isEmpty ? nil : text(8)
     }
 }

@@ -55,30 +55,12 @@ package struct Revocation: Sendable, Equatable {
         default: return nil
         }
         covered = [:]
-        var reader = FieldReader(value)
-        while let (field, value) = reader.next() {
-            guard field == 1, case .bytes(let entry) = value else { continue }
-            guard covered.count < Self.originsLongest, let (node, version) = Self.entry(entry) else {
-                return nil
-            }
-            covered[node] = version
+        guard let entries = NumberedFields(value)?.list(1) else { return nil }
+        for entry in entries {
+            guard covered.count < Self.originsLongest, let fields = NumberedFields(entry),
+                let node = NodeID(octets: fields.octets(1))
+            else { return nil }
+            covered[node] = Version(incarnation: fields[2], counter: fields[3])
         }
-        if reader.isBroken { return nil }
-    }
-
-    private static func entry(_ octets: ArraySlice<UInt8>) -> (NodeID, Version)? {
-        var reader = FieldReader(octets)
-        var node: NodeID?
-        var version = Version(incarnation: 0, counter: 0)
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .bytes(let octets)): node = NodeID(octets: octets)
-            case (2, .number(let number)): version.incarnation = number
-            case (3, .number(let number)): version.counter = number
-            default: break
-            }
-        }
-        guard !reader.isBroken, let node else { return nil }
-        return (node, version)
     }
 }

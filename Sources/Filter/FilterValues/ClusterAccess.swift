@@ -104,6 +104,33 @@ package protocol ClusterAccess: AnyObject, Sendable {
     ) async throws(CallFailure) -> [UInt8]
 }
 
+extension ClusterAccess {
+    package var otherMembers: [MemberIdentity] {
+        let own = ownMember.id
+        return members.filter { $0.id != own }
+    }
+
+    package var livingOthers: [NodeID] { otherMembers.filter(\.isAlive).map(\.id) }
+
+    /// Calls the members at the same time, and returns when each has answered or failed.
+    package func call(
+        _ name: String, onEach members: some Sequence<NodeID>, _ request: [UInt8], timeout: Duration
+    ) async -> [NodeID: Result<[UInt8], CallFailure>] {
+        await withTaskGroup(of: (NodeID, Result<[UInt8], CallFailure>).self) { group in
+            for member in members {
+                group.addTask {
+                    do throws(CallFailure) {
+                        // With the `await` inside the tuple, Swift 6.3's optimiser sets `member` to zero.
+                        let answer = try await self.call(name, on: member, request, timeout: timeout)
+                        return (member, .success(answer))
+                    } catch { return (member, .failure(error)) }
+                }
+            }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
+    }
+}
+
 package enum CallLimits {
     package static let octetsLongest = 512 * 1024
 }

@@ -196,8 +196,7 @@ extension HostWatch {
                 .refused, "\(sender.client) is not in `relay.networks`",
                 advice: "for other hosts, use `chappe host block`")
         }
-        // Later than the last decision, also if that came from a clock that is ahead.
-        let time = max(now, standing?.decision.map { $0.at.timestamp + .milliseconds(1) } ?? now)
+        let time = now.after(standing?.decision?.at.timestamp)
         var ruling = Ruling(sender, kind, at: time, by: by, reasons: [change.reason])
         let last = standing?.decision
         ruling.releasedAt = kind == .released ? ruling.at : last?.releasedAt

@@ -179,7 +179,11 @@ extension HostWatch: FilterPart {
     }
 
     func sendCounts() {
-        if hasOtherMembers { counts.send(takeCounts()) } else { state.withLock { $0.unsent = [:] } }
+        if context.cluster.members.count > 1 {
+            counts.send(takeCounts())
+        } else {
+            state.withLock { $0.unsent = [:] }
+        }
     }
 
     func takeCounts() -> [[UInt8]] {

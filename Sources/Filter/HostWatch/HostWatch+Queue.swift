@@ -1,6 +1,7 @@
 import AdminProtocol
 import ClusterSharing
 import Delivery
+import FilterValues
 import HostProfiles
 import HostSystem
 package import Intake
@@ -59,7 +60,7 @@ extension HostWatch: SenderWatch {
 }
 
 /// What they mean for queued mail. Each member brings its own queue into line, also after it was down.
-extension HostWatch {
+extension HostWatch: MailRestriction {
     struct Settled: Codable, Sendable {
         var changed = 0
         var stillHeld = 0
@@ -67,6 +68,20 @@ extension HostWatch {
 
     /// A member that was down for longer is removed from the cluster.
     private static let decisionsMatterFor = Duration.seconds(30 * 86_400)
+    /// For the other members' rulings, and for applying them to the queue. After that, delivery starts anyway.
+    private static let catchUpTimes = (rulings: Duration.seconds(2), queue: Duration.seconds(60))
+
+    /// A member that was down must not deliver the mail of a sender that was isolated meanwhile.
+    package func catchUp() async { await catchUp(waiting: Self.catchUpTimes.rulings) }
+
+    func catchUp(waiting limit: Duration) async {
+        guard context.cluster.members.count > 1 else { return }
+        await missedRulings.renew(waiting: limit)
+        guard let dispatcher = state.withLock({ $0.hasNewsSinceLoad ? $0.dispatcher : nil }) else { return }
+        let end = ContinuousClock.now + Self.catchUpTimes.queue
+        while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil {}
+        await settle()
+    }
 
     /// The leaving member may have missed an isolation or a drop. The hold prevents a delivery before `settle`.
     package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
@@ -95,7 +110,6 @@ extension HostWatch {
         }
     }
 
-    /// A message has come back into the schedule, or from another member. It may have missed a ruling.
     package func handedOver(_ envelope: Envelope) {
         state.withLock { state in
             for sender in state.attributions.senders(of: envelope) where state.standings[sender] != nil {

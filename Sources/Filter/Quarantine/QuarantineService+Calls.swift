@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterSharing
 import Delivery
 import FilterValues
 import FoundationEssentials
@@ -27,7 +28,7 @@ extension QuarantineService {
         page.unanswered = await callAll(.list(filter: filter, cursor: cursor, limit: limit)) {
             (part: QuarantinePage, member) in
             for var entry in part.entries {
-                entry.node = member.name
+                entry.node = member
                 page.entries.append(entry)
             }
             // A cursor that does not advance would make a listing endless.
@@ -52,30 +53,13 @@ extension QuarantineService {
 
     /// Calls all members at once, and returns those that failed.
     func callAll<Answer: Decodable & Sendable>(
-        _ request: Call, _ take: (Answer, MemberIdentity) -> Void
+        _ request: Call, _ take: (Answer, _ member: String) -> Void
     ) async -> [MemberFailure] {
-        await withTaskGroup(of: (MemberIdentity, Result<Answer, CallFailure>).self) { group in
-            for member in cluster.members {
-                group.addTask {
-                    do {
-                        let octets = try await self.call(member, request)
-                        return (member, .success(try JSONDecoder().decode(Answer.self, from: Data(octets))))
-                    } catch {
-                        return (
-                            member, .failure(error as? CallFailure ?? CallFailure("its answer is malformed"))
-                        )
-                    }
-                }
-            }
-            var failures: [MemberFailure] = []
-            for await (member, result) in group {
-                switch result {
-                case .success(let answer): take(answer, member)
-                case .failure(let error):
-                    failures.append(MemberFailure(node: member.name, reason: error.description))
-                }
-            }
-            return failures.sorted { $0.node < $1.node }
+        let down = cluster.otherMembers.filter { !$0.isAlive }.map(\.name)
+        let all = await cluster.askAll(Call.name, request, for: Answer.self, timeout: request.timeout)
+        for (member, answer) in all.answers { take(answer, member) }
+        return all.unanswered.sorted { $0.key < $1.key }.map {
+            MemberFailure(node: $0.key, reason: down.contains($0.key) ? "it is down" : $0.value)
         }
     }
 

@@ -37,7 +37,11 @@ enum MemberCall: String, CaseIterable {
 
 extension Encodable {
     /// Encoding fails only for floating-point values, which this module does not send.
-    var json: [UInt8] { (try? Array(JSONEncoder().encode(self))) ?? [] }
+    var json: [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys  // Equal offers must have equal octets.
+        return (try? Array(encoder.encode(self))) ?? []
+    }
 }
 
 extension Decodable {

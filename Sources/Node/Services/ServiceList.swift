@@ -15,6 +15,7 @@ package final class ServiceList<Plan>: Sendable {
 
     private let entries = Mutex<[Entry]>([])
     private var all: [Entry] { entries.withLock { $0 } }
+    private let restricting = Mutex<[any MailRestriction]>([])
 
     package init() {}
 
@@ -25,6 +26,9 @@ package final class ServiceList<Plan>: Sendable {
         entries.withLock { $0.append(Entry(service: service, stage: stage, adopt: adopt)) }
     }
 
+    package func add(restriction: any MailRestriction) { restricting.withLock { $0.append(restriction) } }
+
+    package var restrictions: [any MailRestriction] { restricting.withLock { $0 } }
     package var problems: [NodeStatus.Problem] { all.flatMap(\.service.problems) }
     package var operations: [AdminOperation] { all.flatMap(\.service.operations) }
 

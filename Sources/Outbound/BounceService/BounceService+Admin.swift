@@ -1,5 +1,6 @@
 package import AdminProtocol
 import Bounces
+import ClusterSharing
 import HostSystem
 import MailValues
 import QueueEngine
@@ -116,7 +117,7 @@ extension BounceService {
         }
         var answer = SuppressionChangeAnswer()
         (answer.changed, answer.unchanged) = (outcome.records.count, entries.count - outcome.records.count)
-        answer.unconfirmed = await send(outcome.records)
+        answer.unconfirmed = await broadcast.sendAndWait(outcome.records)
         if answer.changed > 0 { record(outcome.records, reason, order, by: who) }
         guard outcome.droppedCount == 0 else {
             throw AdminProblem(

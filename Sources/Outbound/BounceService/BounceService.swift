@@ -1,5 +1,6 @@
 package import AdminProtocol
 package import Bounces
+import ClusterSharing
 import FilterValues
 import HostSystem
 package import MailValues
@@ -18,13 +19,11 @@ package final class BounceService: Service {
         var isOwnDomain: @Sendable (Domain) -> Bool = { _ in false }
         /// Entries for recipients that a host has refused. They are stored in the next round.
         var waiting: [Suppression] = []
-        /// Stored records that the other members get in the next round.
-        var unsent: [[UInt8]] = []
         var lastFull: Timestamp?
         var loadFailure: StoreError?
     }
 
-    /// Bounds `waiting` and `unsent`. Members get a dropped record by comparison; a dropped recipient bounces again.
+    /// Bounds `waiting`. A dropped recipient bounces again.
     static let backlogMost = 10_000
     private static let roundPause = Duration.milliseconds(250)
     private static let cleaningInterval = Duration.seconds(60)
@@ -35,7 +34,8 @@ package final class BounceService: Service {
     let list: SuppressionList
     let context: ServiceContext
     let state = Mutex(State())
-    let (storing, sending, comparing) = (Wakeup(), Wakeup(), Wakeup())
+    let broadcast: Broadcast
+    let (storing, comparing) = (Wakeup(), Wakeup())
     let bounces: CounterTable<BounceClass>
     let lateBounces: CounterTable<BounceClass>
     let reports: CounterTable<ReportKind>
@@ -45,6 +45,9 @@ package final class BounceService: Service {
 
     package init(_ context: ServiceContext) {
         (self.context, list) = (context, SuppressionList(store: context.store))
+        broadcast = Broadcast(
+            "suppress.put", cluster: context.cluster, timeout: ReplicatedTable.timeout,
+            framing: RecordBatch.append)
         let metrics = context.metrics
         bounces = metrics.counters(
             "chappe_bounces_total", "Recipients for which delivery has failed permanently.", label: "class")
@@ -98,7 +101,6 @@ package final class BounceService: Service {
         await withDiscardingTaskGroup { group in
             group.addTask(executorPreference: DiskExecutor.shared) { await self.keepStored() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.keepEqual() }
-            await sending.run(pause: Self.roundPause) { await sendUnsent() }
         }
     }
 
@@ -116,9 +118,11 @@ package final class BounceService: Service {
     }
 
     private func keepEqual() async {
-        await repeating(every: Self.comparisonInterval, waitsFirst: true) {
-            guard await comparing.wait(until: { suppresses }) else { return }
-            let took = await ContinuousClock().measure { await compareWithMembers() }
+        await context.cluster.compareTables(every: Self.comparisonInterval) {
+            await comparing.wait(until: { suppresses })
+        } fetch: { member in
+            // After a failure, the next comparison continues.
+            let took = await ContinuousClock().measure { try? await fetch(from: member) }
             // A full list never becomes equal to the others, and must not keep the disks busy.
             try? await Task.sleep(for: took * Self.restPerComparison)
         }
@@ -162,8 +166,7 @@ package final class BounceService: Service {
             let isLonger = entry.reason != old.reason && expires > old.expires
             return !old.applies(at: entry.changedAt) || isLonger ? entry.after(old) : nil
         }
-        state.withLock { $0.unsent += outcome.records.prefix(Self.backlogMost - $0.unsent.count) }
-        sending.request()
+        broadcast.send(outcome.records)
         for entry in outcome.records.compactMap(Suppression.init(record:)) {
             var event = Event(.suppression, at: entry.changedAt, message: QueueID(entry.origin))
             event.add("action", "add")
@@ -189,7 +192,7 @@ extension Suppression {
     /// The same entry, dated so that it replaces `old` even if another node's clock is ahead.
     func after(_ old: Stamp?) -> Suppression {
         var entry = self
-        if let old { entry.changedAt = max(changedAt, old.changedAt + .milliseconds(1)) }
+        entry.changedAt = changedAt.after(old?.changedAt)
         return entry
     }
 }

@@ -1,4 +1,5 @@
 import Bounces
+import ClusterSharing
 import MailValues
 import QueueEngine
 import Synchronization
@@ -12,8 +13,25 @@ final class SuppressionList: Sendable {
         var droppedCount = 0
     }
 
+    private struct Index {
+        private(set) var stamps = Buckets<Suppression.Stamp>(bits: SuppressionList.bucketBits) { $0.version }
+        private(set) var removalCount = 0
+
+        /// Entries that are not removals. Expired ones count until they are obsolete.
+        var count: Int { stamps.count - removalCount }
+
+        subscript(key: UInt64) -> Suppression.Stamp? {
+            get { stamps[key] }
+            set {
+                if stamps[key]?.reason == .removed { removalCount -= 1 }
+                if newValue?.reason == .removed { removalCount += 1 }
+                stamps[key] = newValue
+            }
+        }
+    }
+
     private struct State {
-        var index = SuppressionIndex()
+        var index = Index()
         var isLoaded = false
     }
 
@@ -21,6 +39,8 @@ final class SuppressionList: Sendable {
         func run(_ job: @escaping @Sendable () -> Void) { job() }
     }
 
+    static let bucketCount = 1 << bucketBits
+    private static let bucketBits = 12
     private static let prefix = Array("suppress/".utf8)
 
     private let store: any QueueStore
@@ -30,7 +50,13 @@ final class SuppressionList: Sendable {
 
     var isLoaded: Bool { state.withLock { $0.isLoaded } }
     var count: Int { state.withLock { $0.index.count } }
-    var digests: [UInt64] { state.withLock { $0.index.digests } }
+    var digests: [UInt64] { state.withLock { $0.index.stamps.checksums } }
+
+    func buckets(differingFrom theirs: [UInt64]) -> [Int] {
+        state.withLock { $0.index.stamps.differing(from: theirs) }
+    }
+
+    private static func bucket(of key: UInt64) -> Int { Int(key >> (64 - bucketBits)) }
 
     /// The bucket comes first, so that one bucket can be read by a prefix.
     private static func name(ofBucket number: Int) -> [UInt8] {
@@ -38,14 +64,14 @@ final class SuppressionList: Sendable {
     }
 
     private static func name(of key: UInt64) -> [UInt8] {
-        name(ofBucket: SuppressionIndex.bucket(of: key)) + key.bigEndianOctets
+        name(ofBucket: bucket(of: key)) + key.bigEndianOctets
     }
 
     // MARK: Reading
 
     /// Reads all stamps, and waits for the disk. Nothing may be changed before.
     func load() throws(StoreError) {
-        var index = SuppressionIndex()
+        var index = Index()
         let failure = store.readRecords(under: Self.prefix) { name, record in
             try Task.checkCancellation()
             guard let stamp = Suppression.Stamp(record: record) else { throw RecordError.malformed }
@@ -76,7 +102,7 @@ final class SuppressionList: Sendable {
     /// - Returns: the key to continue after, or nil at the end.
     func scan(buckets: [Int], after: UInt64?, _ body: ([UInt8]) -> Bool) throws(StoreError) -> UInt64? {
         var last: UInt64?
-        for number in buckets where last == nil && number >= after.map(SuppressionIndex.bucket) ?? 0 {
+        for number in buckets where last == nil && number >= after.map(Self.bucket) ?? 0 {
             try store.notes(under: Self.name(ofBucket: number)) { name, record in
                 let key = UInt64(bigEndian: name.suffix(8))
                 if after.map({ key > $0 }) ?? true, !body(record) { last = key }
@@ -129,16 +155,19 @@ final class SuppressionList: Sendable {
     /// If the store cannot write, the entries are dropped again after the next start.
     func dropObsolete(now: Timestamp) async {
         let batch = 64
-        for first in stride(from: 0, to: SuppressionIndex.bucketCount, by: batch) where !Task.isCancelled {
+        for first in stride(from: 0, to: Self.bucketCount, by: batch) where !Task.isCancelled {
             _ = await write { index in
-                (first..<first + batch).flatMap { index.dropObsolete(inBucket: $0, now: now) }
-                    .map { .note(key: Self.name(of: $0), value: nil) }
+                let keys = index.stamps.entries[first..<first + batch].flatMap { bucket in
+                    bucket.compactMap { $0.value.isObsolete(at: now) ? $0.key : nil }
+                }
+                for key in keys { index[key] = nil }
+                return keys.map { .note(key: Self.name(of: $0), value: nil) }
             }
         }
     }
 
     /// Commits under the lock, so that the store gets the changes in the same order as the index.
-    private func write(_ body: (inout SuppressionIndex) -> [QueueChange]) async -> StoreError? {
+    private func write(_ body: (inout Index) -> [QueueChange]) async -> StoreError? {
         await withCheckedContinuation { continuation in
             state.withLock { state in
                 guard state.isLoaded else {

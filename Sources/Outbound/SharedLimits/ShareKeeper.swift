@@ -121,15 +121,12 @@ final class ShareKeeper: Sendable {
 
     private func ask(_ book: inout ShareBook) async {
         let request = book.members.flatMap(\.octets)
-        await withTaskGroup(of: (NodeID, Int64?).self) { [cluster = seams.cluster] group in
-            for member in book.unconfirmed {
-                group.addTask {
-                    let answer = try? await cluster.call(
-                        Self.call, on: member, request, timeout: Self.timeout)
-                    return (member, answer.flatMap { Int64(String(decoding: $0, as: UTF8.self)) })
-                }
+        let answers = await seams.cluster.call(
+            Self.call, onEach: book.unconfirmed, request, timeout: Self.timeout)
+        for case (let member, .success(let answer)) in answers {
+            if let period = Int64(String(decoding: answer, as: UTF8.self)) {
+                book.confirm(period, by: member)
             }
-            for await case (let member, let period?) in group { book.confirm(period, by: member) }
         }
         follow(&book)
     }

@@ -60,6 +60,24 @@ struct LocalListTests {
         #expect(problem?.line == 2)
     }
 
+    @Test("a file from a clock that is far ahead is copied, but does not hide a later change")
+    func clockAhead() async throws {
+        let cluster = FakeCluster(members: 3)
+        let (list, now) = (LocalList(name: "drop"), cluster.clock.now)
+        let replicas = (0..<3).map { ListReplica(list, cluster: cluster[$0]) }
+        let cases = [("192.0.2.1", now + list.interval * 2, true), ("192.0.2.2", now, false)]
+        for (index, (entry, modified, isListed)) in cases.enumerated() {
+            cluster[index].answer(ListReplica.callName) { request, _ in
+                replicas[index].piece(for: request) ?? []
+            }
+            replicas[index].update(try ListFile(Array(entry.utf8)), modified: modified)
+            await replicas[index].synchronize(now: modified)
+            await replicas[2].synchronize(now: now)
+            #expect(
+                replicas[2].hasContent && (replicas[2].hit(for: .host(.v4(0xC000_0201))) != nil) == isListed)
+        }
+    }
+
     @Test("members copy the newest file, and refuse by it only once two of them have it")
     func sharing() async throws {
         let cluster = FakeCluster(members: 3)
@@ -76,13 +94,13 @@ struct LocalListTests {
             return replicas.map { $0.hit(for: .host(.v4(0xC000_0201)))?.listing.listClass }
         }
         let large = try ListFile(
-            [UInt8](repeating: 0x23, count: ListReplica.pieceOctets) + "\n192.0.2.1".utf8)
+            [UInt8](repeating: 0x23, count: SharedFile.pieceOctets) + "\n192.0.2.1".utf8)
         #expect(await classes(after: 0, saves: large) == [.criminal, .other, .other])
         #expect(await classes(after: 1, saves: large) == [.criminal, .criminal, .criminal])
         #expect(await classes(after: 2, saves: try ListFile([])) == [nil, nil, nil])
 
         // A member that sends pieces without end.
-        let piece = Array(large.octets.prefix(ListReplica.pieceOctets))
+        let piece = Array(large.octets.prefix(SharedFile.pieceOctets))
         cluster[0].answer(ListReplica.callName) { _, _ in piece }
         _ = await classes(after: 0, saves: large)
         #expect(replicas[2].row.problem == "cannot copy the file from node1: the copy is invalid")

@@ -110,7 +110,7 @@ final class UpdateTests {
             atPath: directory.path + "/a.ndb", withDestinationPath: "key")
         for name in ["key", "a.ndb"] { expect(try? directory.read(.init(name: name, offset: 0)), nil) }
         let now = cluster.clock.now
-        expect(UpdateBoard.plausible(Moment(now + UpdateBoard.clockErrorLargest * 2), now: now), nil)
+        expect(UpdateBoard.plausible(Moment(now + .seconds(1200)), now: now), nil)
     }
 
     @Test("clamd is told to skip ignored signatures")

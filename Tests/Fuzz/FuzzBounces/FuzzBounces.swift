@@ -18,11 +18,9 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let report = IncomingReport(octets, hasSender: count % 2 == 0, secrets: [[1]], replies: replies, now: now)
     precondition(report?.suppression == nil, "a report without a signed id must not suppress")
     for address in (try? AddressFile(octets))?.addresses ?? [] { _ = ListAddress(address.description)?.key }
-    var index = SuppressionIndex()
     for record in RecordBatch.records(in: octets[...]) + [octets] {
         guard let entry = Suppression(record: record) else { continue }
-        index[entry.address.key] = Suppression.Stamp(record: entry.record)
-        _ = index.dropObsolete(inBucket: SuppressionIndex.bucket(of: entry.address.key), now: now)
+        _ = (entry.address.key, Suppression.Stamp(record: entry.record)?.isObsolete(at: now))
     }
     return 0
 }

@@ -1,5 +1,6 @@
 import AdminProtocol
 import Bounces
+import ClusterSharing
 import ConfigurationSupport
 import FilterValues
 import MailValues
@@ -12,7 +13,7 @@ import Testing
 
 @testable import BounceService
 
-@Suite("The suppression list")
+@Suite("The suppression list", .timeLimit(.minutes(10)))
 struct BounceServiceTests {
     private let cluster = FakeCluster(members: 2)
     private let events = EventCollector()
@@ -80,7 +81,7 @@ struct BounceServiceTests {
     func report() async throws {
         let (first, second) = (await node(0), await node(1))
         #expect(try await second.read(bounce(from: first), hasSender: false, id: newID))
-        await second.sendUnsent()
+        while !refuses(first), !Task.isCancelled { await Task.yield() }
         #expect(refuses(first) && refuses(second) && first.refusal(of: bob, sender: .null) == nil)
         #expect(events.lines.last?.contains(#""class":"invalid-recipient""#) == true)
         cluster.clock.advance(by: .seconds(180 * 86_400))
@@ -147,15 +148,49 @@ struct BounceServiceTests {
         try await order(.manual, on: first)
         cluster.setAlive(false, member: 1)
         let long = String(repeating: "x", count: 280)
-        let many = (0..<BounceService.batchOctetsMost / 300).map { "\(long)\($0)@to.example" }
+        let many = (0..<Broadcast.batchOctets / 300).map { "\(long)\($0)@to.example" }
         #expect(try await order(.manual, many, on: first).unconfirmed == ["node2"])
         try await order(.removed, on: first)
         cluster.setAlive(true, member: 1)
-        await first.compareWithMembers()
+        try await first.fetch(from: cluster[1].ownMember.id)
         #expect(refuses(second) && !refuses(first))
-        await second.compareWithMembers()
+        try await second.fetch(from: cluster[0].ownMember.id)
         #expect(
             !refuses(second) && second.list.count == many.count && first.list.digests == second.list.digests)
+    }
+
+    @Test("a running member fetches what it has missed")
+    func comparing() async throws {
+        let (first, second) = (await node(0), await node(1))
+        cluster.setAlive(false, member: 1)
+        try await order(.manual, on: first)
+        cluster.setAlive(true, member: 1)
+        let running = Task { await second.run() }
+        while !refuses(second), !Task.isCancelled { await Task.yield() }
+        running.cancel()
+        await running.value
+        #expect(first.list.digests == second.list.digests)
+    }
+
+    @Test("a member with version 0.2.0 can send a record, compare the digests and read it back")
+    func releasedCalls() async throws {
+        let service = await node()
+        func call(_ name: String, _ request: [UInt8]) async throws -> [UInt8] {
+            try await cluster[1].call(name, on: cluster[0].ownMember.id, request, timeout: .seconds(600))
+        }
+        let entry = Suppression(
+            ListAddress(bob), .manual, at: cluster.clock.now, expires: nil, note: "", origin: "")
+        let batch = [0, UInt8(entry.record.count)] + entry.record
+        #expect(try await call("suppress.put", batch).isEmpty && refuses(service))
+        let (key, version) = (
+            entry.address.key, try #require(Suppression.Stamp(record: entry.record)).version
+        )
+        let mixed = (key ^ version).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
+        var digests = [UInt64](repeating: 0, count: 4096)
+        digests[Int(key >> 52)] = mixed.high ^ mixed.low
+        let zero = [UInt8](repeating: 0, count: 8)
+        #expect(try await call("suppress.digests", zero).words == digests)
+        #expect(try await call("suppress.read", zero + digests.map { $0 == 0 ? 0 : 1 }) == zero + batch)
     }
 
     @Test("a record that is dated far ahead is ignored")
@@ -163,7 +198,7 @@ struct BounceServiceTests {
         let (first, second) = (await node(0), await node(1))
         let later = cluster.clock.now + BounceService.clockLeadLongest
         let entry = Suppression(ListAddress(bob), .manual, at: later, expires: nil, note: "", origin: "")
-        #expect(await first.send([entry.record]).isEmpty)
+        #expect(await first.broadcast.sendAndWait([entry.record]).isEmpty)
         #expect(!refuses(second))
     }
 

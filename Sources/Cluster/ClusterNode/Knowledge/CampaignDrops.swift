@@ -7,7 +7,6 @@ package import MailValues
 package import QueueEngine
 import ReplicatedFacts
 import Synchronization
-import Timers
 
 /// The last `chappe campaign drop` of each campaign. All members store it, so one that was down deletes its mail later.
 final class CampaignDrops: Sendable {
@@ -15,8 +14,6 @@ final class CampaignDrops: Sendable {
         var alive = Set<NodeID>()
         var checked = Uptime.start
         var interrupted = Uptime.start
-        /// A member has sent its drops since the interruption.
-        var isAnswered = false
     }
 
     static let countMost = 1024
@@ -32,8 +29,7 @@ final class CampaignDrops: Sendable {
     private let dispatcher: Dispatcher
     /// The keys of the drops that may cover queued mail.
     private let pending = Mutex<Set<UInt64>>([])
-    /// The members whose drops are being fetched.
-    private let asked = Mutex<Set<NodeID>>([])
+    private let catchUp: CatchUp
     private let contact = Mutex(Contact())
 
     init(
@@ -47,6 +43,7 @@ final class CampaignDrops: Sendable {
         } check: {
             if DropRecord(octets: $0) == nil { throw RecordError.malformed }
         }
+        catchUp = CatchUp(table)
         table.watch { [weak self] records in self?.pending.withLock { $0.formUnion(records.map(\.key)) } }
     }
 
@@ -70,30 +67,19 @@ final class CampaignDrops: Sendable {
         let (alive, now) = (Set(cluster.members.filter(\.isAlive).map(\.id)), knowledge.clock().uptime)
         return contact.withLock {
             if alive != $0.alive || now - $0.checked > Self.tickGapLongest {
-                ($0.interrupted, $0.isAnswered) = (now, false)
+                $0.interrupted = now
+                catchUp.interrupt()
             }
             ($0.alive, $0.checked) = (alive, now)
             return now - $0.interrupted < Self.catchUpTime
         }
     }
 
-    /// Fetches the drops that this node may have missed from all members that answer in time. It does not wait again for
-    /// a member that has not answered the last request.
-    ///
-    /// - Returns: false if a drop may still be missing, because no member has answered yet.
+    /// Returns false if a drop may still be missing, because no member has answered since an interruption.
     @discardableResult
     func fetch(waiting limit: Duration) async -> Bool {
         guard checkContact(), cluster.members.count > 1 else { return true }
-        let others = cluster.members.filter { $0.isAlive && $0.id != cluster.ownMember.id }.map(\.id)
-        let requests = others.filter { member in asked.withLock { $0.insert(member).inserted } }.map {
-            member in
-            Task {
-                if (try? await table.fetch(from: member)) != nil { contact.withLock { $0.isAnswered = true } }
-                _ = asked.withLock { $0.remove(member) }
-            }
-        }
-        _ = await Timeout.answer(within: limit) { for request in requests { await request.value } }
-        return contact.withLock { $0.isAnswered }
+        return await catchUp.fetch(waiting: limit)
     }
 
     /// Makes the next `carryOut` apply the drops of this campaign again.

@@ -16,7 +16,7 @@ import Timers
 ///
 /// It finds messages by the dispatcher's index and reads only these. It does not change the holds of other
 /// owners.
-package final class CampaignWatch: Service {
+package final class CampaignWatch: Service, MailRestriction {
     private enum Call: Sendable {
         case changed([Fingerprint])
         case missed
@@ -63,10 +63,8 @@ package final class CampaignWatch: Service {
         answerDrops()
     }
 
-    /// The queue of the last run is in the schedule now.
     package func queueLoaded() { calls.continuation.yield(.loaded) }
 
-    /// The hold for a message that missed its campaign during a handover.
     package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
         guard let missed = missedCampaign(of: envelope) else { return nil }
         metrics.verdictsHeld.increment()
@@ -75,7 +73,6 @@ package final class CampaignWatch: Service {
             since: knowledge.clock().wall)
     }
 
-    /// A message has come back into the schedule, or from another member. It may have missed a campaign or a drop.
     package func handedOver(_ envelope: Envelope) {
         if let missed = missedCampaign(of: envelope),
             missedCampaigns.withLock({ $0.insert(missed.fingerprint).inserted })

@@ -67,46 +67,22 @@ package struct MemberFact: Fact {
     }
 
     package init?(octets: [UInt8]) {
-        var introduction: Introduction?
-        confirmed = [:]
-        oldestSerial = 0
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .bytes(let octets)): introduction = Introduction(decoding: Array(octets))
-            case (2, .bytes(let octets)):
-                guard confirmed.count < Self.confirmedLongest, let (node, serial) = Self.entry(octets) else {
-                    return nil
-                }
-                confirmed[node] = serial
-            case (3, .number(let serial)): oldestSerial = serial
-            case (4, .number(let abilities)): self.abilities = Abilities(rawValue: abilities)
-            case (5, .bytes(let octets)):
-                guard copies.count < Self.copiesLongest,
-                    let node = NodeID(octets: octets.prefix(NodeID.sizeOctets))
-                else { return nil }
-                copies.updateValue(
-                    LinkContact(octets: Array(octets.dropFirst(NodeID.sizeOctets))), forKey: node)
-            default: break
-            }
+        guard let fields = NumberedFields(octets), let introduction = Introduction(decoding: fields.octets(1))
+        else { return nil }
+        (self.introduction, confirmed, oldestSerial) = (introduction, [:], fields[3])
+        abilities = Abilities(rawValue: fields[4])
+        for octets in fields.list(2) {
+            guard confirmed.count < Self.confirmedLongest, let entry = NumberedFields(octets),
+                let node = NodeID(octets: entry.octets(1))
+            else { return nil }
+            confirmed[node] = entry[2]
         }
-        guard !reader.isBroken, let introduction else { return nil }
-        self.introduction = introduction
-    }
-
-    private static func entry(_ octets: ArraySlice<UInt8>) -> (NodeID, UInt64)? {
-        var reader = FieldReader(octets)
-        var node: NodeID?
-        var serial: UInt64 = 0
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .bytes(let octets)): node = NodeID(octets: octets)
-            case (2, .number(let number)): serial = number
-            default: break
-            }
+        for octets in fields.list(5) {
+            guard copies.count < Self.copiesLongest,
+                let node = NodeID(octets: octets.prefix(NodeID.sizeOctets))
+            else { return nil }
+            copies.updateValue(LinkContact(octets: Array(octets.dropFirst(NodeID.sizeOctets))), forKey: node)
         }
-        guard !reader.isBroken, let node else { return nil }
-        return (node, serial)
     }
 
     /// As is: what each member says of itself. Who speaks of another is not heard.

@@ -88,35 +88,22 @@ package struct MemberLoad: Fact {
     }
 
     package init?(octets: [UInt8]) {
-        var numbers = [UInt64](repeating: 0, count: 18)
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            switch value {
-            case .number(let number) where field == 24: isFilterDown = number != 0
-            case .bytes(let element) where field == 25:
-                guard let digest = Self.sections(element.prefix(4)).first else { return nil }
-                let name = String(decoding: element.dropFirst(4), as: UTF8.self)
-                namedSections[name.printable(limit: Self.namedSectionOctetsMost)] = digest
-            case .number(let number): if (1...17).contains(field) { numbers[Int(field)] = number }
-            case .bytes(let digests) where field == 15: sections = Self.sections(digests)
-            case .bytes(let text):
-                guard field == 11 else { continue }
-                guard text.count <= Self.releaseOctetsLongest,
-                    let text = String(validating: text, as: UTF8.self)
-                else { return nil }
-                release = text
-            case .float: break
-            }
+        guard let fields = NumberedFields(octets), fields.octets(11).count <= Self.releaseOctetsLongest,
+            let text = String(validating: fields.octets(11), as: UTF8.self)
+        else { return nil }
+        for element in fields.list(25) {
+            guard let digest = Self.sections(element.prefix(4)).first else { return nil }
+            let name = String(decoding: element.dropFirst(4), as: UTF8.self)
+            namedSections[name.printable(limit: Self.namedSectionOctetsMost)] = digest
         }
-        if reader.isBroken { return nil }
-        for index in [1, 5, 17] { numbers[index] = min(numbers[index], Self.messagesHighest) }
-        (queuedMessages, queuedOctets, copies) = (numbers[1], numbers[2], numbers[3])
-        (freeOctets, acceptedPerMinute) = (numbers[4], numbers[5])
-        (wireVersion, storeVersion, configuration) = (numbers[6], numbers[7], numbers[8])
-        (admittedSet, isReady) = (numbers[9], numbers[10] != 0)
-        (isLeaving, isSick, isQuarantined) = (numbers[12] != 0, numbers[13] != 0, numbers[14] != 0)
-        isDiskFull = numbers[16] != 0
-        quarantinedMessages = numbers[17]
+        let messages = { (field: UInt8) in min(fields[field], Self.messagesHighest) }
+        (queuedMessages, acceptedPerMinute, quarantinedMessages) = (messages(1), messages(5), messages(17))
+        (queuedOctets, copies, freeOctets) = (fields[2], fields[3], fields[4])
+        (wireVersion, storeVersion, configuration) = (fields[6], fields[7], fields[8])
+        (admittedSet, isReady, release) = (fields[9], fields[10] != 0, text)
+        (isLeaving, isSick, isQuarantined) = (fields[12] != 0, fields[13] != 0, fields[14] != 0)
+        sections = Self.sections(fields.octets(15)[...])
+        (isDiskFull, isFilterDown) = (fields[16] != 0, fields[24] != 0)
     }
 
     private static func sections(_ octets: ArraySlice<UInt8>) -> [UInt32] {

@@ -33,38 +33,16 @@ package struct OrderFact: Fact {
     }
 
     package init?(octets: [UInt8]) {
+        guard let fields = NumberedFields(octets), let kind = UInt16(exactly: fields[8]),
+            let by = String(validating: fields.octets(3), as: UTF8.self),
+            let reason = String(validating: fields.octets(4), as: UTF8.self)
+        else { return nil }
         order = Order(
-            unsigned: Order.Subject(OrderKind(rawValue: 0), []), number: 0, isLifted: false, by: "",
-            reason: "",
-            payload: [], expires: nil)
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            guard Self.read(field, value, into: &order) else { return nil }
-        }
-        guard !reader.isBroken, order.isWithinBounds, OperatorSeal(order.signature) != nil else { return nil }
-    }
-
-    private static func read(_ field: UInt8, _ value: FieldReader.Value, into order: inout Order) -> Bool {
-        switch (field, value) {
-        case (1, .number(let number)): order.number = number
-        case (2, .number(let lifted)): order.isLifted = lifted != 0
-        case (3, .bytes(let text)):
-            guard let text = String(validating: text, as: UTF8.self) else { return false }
-            order.by = text
-        case (4, .bytes(let text)):
-            guard let text = String(validating: text, as: UTF8.self) else { return false }
-            order.reason = text
-        case (5, .bytes(let payload)): order.payload = Array(payload)
-        case (6, .number(let moment)):
-            order.expires = moment == 0 ? nil : Timestamp(milliseconds: Int64(clamping: moment))
-        case (7, .bytes(let signature)): order.signature = Array(signature)
-        case (8, .number(let kind)):
-            guard let kind = UInt16(exactly: kind) else { return false }
-            order.subject.kind = OrderKind(rawValue: kind)
-        case (9, .bytes(let subject)): order.subject.octets = Array(subject)
-        default: break
-        }
-        return true
+            unsigned: Order.Subject(OrderKind(rawValue: kind), fields.octets(9)), number: fields[1],
+            isLifted: fields[2] != 0, by: by, reason: reason, payload: fields.octets(5),
+            expires: fields[6] == 0 ? nil : Timestamp(milliseconds: Int64(clamping: fields[6])))
+        order.signature = fields.octets(7)
+        guard order.isWithinBounds, OperatorSeal(order.signature) != nil else { return nil }
     }
 
     /// The one with the highest number.

@@ -27,21 +27,12 @@ package struct CallFrame: Sendable, Equatable {
     }
 
     package init?(octets: [UInt8]) {
-        guard octets.count >= 2, octets[0] == Self.marker, let kind = Kind(rawValue: octets[1]) else {
-            return nil
-        }
-        self.init(kind, number: 0, body: [])
-        var reader = FieldReader(octets[2...])
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .number(let value)): number = value
-            case (2, .bytes(let value)): name = String(decoding: value, as: UTF8.self)
-            case (3, .number(let value)): timeoutMilliseconds = UInt32(clamping: value)
-            case (4, .bytes(let value)): body = Array(value)
-            default: break
-            }
-        }
-        if reader.isBroken { return nil }
+        guard octets.count >= 2, octets[0] == Self.marker, let kind = Kind(rawValue: octets[1]),
+            let fields = NumberedFields(Array(octets[2...]))
+        else { return nil }
+        self.init(kind, number: fields[1], body: fields.octets(4))
+        name = String(decoding: fields.octets(2), as: UTF8.self)
+        timeoutMilliseconds = UInt32(clamping: fields[3])
     }
 
     package var octets: [UInt8] {

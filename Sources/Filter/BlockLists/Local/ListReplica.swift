@@ -7,13 +7,11 @@ import Synchronization
 
 /// This node's content of a local list: its own file, or the copy of a newer one on another member.
 ///
-/// Each member publishes the digest and time of its own file. A node fetches the newest file in pieces.
+/// Each member offers the digest and time of its own file. A node copies the newest one.
 package final class ListReplica: Sendable {
     package static let callName = "lists.read"
-    static let pieceOctets = 256 << 10
     static let callTimeout = Duration.seconds(10)
     static let retryInterval = Duration.seconds(5)
-    /// A member renews its offer after half of this time.
     static let offerLifetime = Duration.seconds(86_400)
 
     private struct Offer {
@@ -32,17 +30,20 @@ package final class ListReplica: Sendable {
         var fileProblem: String?
         var downloadProblem: String?
         var copyProblem: (text: String, retryAt: Timestamp)?
-        var renewAt = Timestamp(seconds: 0)
 
         var file: ListFile? { copy?.file ?? list.file }
     }
 
     private let state: Mutex<State>
     private let cluster: (any ClusterAccess)?
+    private let shared: SharedFile?
 
     package init(_ list: LocalList, cluster: (any ClusterAccess)?) {
         state = Mutex(State(list: list))
         self.cluster = cluster
+        shared = cluster.map {
+            SharedFile(list.key, in: .localLists, lifetime: Self.offerLifetime, cluster: $0)
+        }
     }
 
     package var list: LocalList { state.withLock { $0.list } }
@@ -64,8 +65,8 @@ package final class ListReplica: Sendable {
     package func newestModified(now: Timestamp) -> Timestamp? {
         let known = state.withLock { $0 }
         guard known.file != nil else { return nil }
-        let offered = known.list.isShared ? cluster.map { offers(in: $0).map(\.modified) } ?? [] : []
-        return (offered + [known.modified].compactMap { $0 }).filter { $0 - now < known.list.interval }.max()
+        let times = offers.map(\.modified) + [known.modified].compactMap { $0 }
+        return times.filter { $0.isPlausible(now: now, lead: known.list.interval) }.max()
     }
 
     package func report(downloadProblem: String?) { state.withLock { $0.downloadProblem = downloadProblem } }
@@ -118,16 +119,18 @@ package final class ListReplica: Sendable {
     /// Offers the own file and fetches a newer one. Call it about once a second, from one task.
     package func synchronize(now: Timestamp) async {
         guard let cluster else { return }
-        publishOffer(in: cluster, now: now)
-        let known = state.withLock { $0 }
-        let offers = known.list.isShared ? offers(in: cluster) : []
-        let newest = offers.max { ($0.modified, $0.origin) < ($1.modified, $1.origin) }
+        publishOffer(now: now)
+        let (known, offers) = (state.withLock { $0 }, offers)
+        let plausible = offers.filter { $0.modified.isPlausible(now: now, lead: known.list.interval) }
+        let newest = (plausible.isEmpty ? offers : plausible).max {
+            ($0.modified, $0.origin) < ($1.modified, $1.origin)
+        }
         guard let newest, newest.digest != known.list.file?.digest, newest.origin != cluster.ownMember.id
         else {
             return state.withLock { ($0.copy, $0.copyProblem) = (nil, nil) }
         }
         if let problem = known.copyProblem, now < problem.retryAt { return }
-        do throws(CallFailure) {
+        do {
             let file = try await file(of: newest, in: cluster)
             let isConfirmed = Merge.isWitnessed(
                 by: offers.filter { $0.digest == newest.digest }.map(\.origin))
@@ -141,46 +144,38 @@ package final class ListReplica: Sendable {
     }
 
     /// Ends this node's offer, when the list is no longer configured.
-    package func withdraw() { cluster?.publish([], key: tableKey, in: .localLists, lifetime: .zero) }
+    package func withdraw() { shared?.withdraw() }
 
     /// The answer to another member's call; nil if it asks for another file.
     package func piece(for request: [UInt8]) -> [UInt8]? {
         guard let fields = NumberedFields(request),
             let file = state.withLock({ $0.list.isShared ? $0.file : nil }), file.digest == fields.octets(1)
         else { return nil }
-        return Array(file.octets.dropFirst(fields.number(2)).prefix(Self.pieceOctets))
+        return Array(file.octets.dropFirst(fields.number(2)).prefix(SharedFile.pieceOctets))
     }
 
-    private var tableKey: [UInt8] { Array(list.key.utf8) }
-
-    private func offers(in cluster: any ClusterAccess) -> [Offer] {
-        cluster.values(key: tableKey, in: .localLists).compactMap { value in
+    private var offers: [Offer] {
+        guard let shared, list.isShared else { return [] }
+        return shared.offers.compactMap { value in
             NumberedFields(value.octets).map {
                 Offer(origin: value.origin, digest: $0.octets(1), modified: $0.time(2))
             }
         }
     }
 
-    private func publishOffer(in cluster: any ClusterAccess, now: Timestamp) {
+    private func publishOffer(now: Timestamp) {
         let known = state.withLock { $0 }
-        let published = offers(in: cluster).first { $0.origin == cluster.ownMember.id }
         guard known.list.isShared, let file = known.list.file, let modified = known.modified else {
-            if published != nil { withdraw() }
-            return
-        }
-        guard published?.digest != file.digest || published?.modified != modified || now >= known.renewAt
-        else {
-            return
+            return withdraw()
         }
         var writer = FieldWriter()
         writer.bytes(1, file.digest)
         writer.number(2, UInt64(clamping: modified.milliseconds))
-        cluster.publish(writer.octets, key: tableKey, in: .localLists, lifetime: Self.offerLifetime)
-        state.withLock { $0.renewAt = now + Self.offerLifetime / 2 }
+        shared?.offer(writer.octets, now: now)
     }
 
     /// If the origin is down, another member may have a copy.
-    private func file(of offer: Offer, in cluster: any ClusterAccess) async throws(CallFailure) -> ListFile {
+    private func file(of offer: Offer, in cluster: any ClusterAccess) async throws -> ListFile {
         if let file = state.withLock({ $0.file }), file.digest == offer.digest { return file }
         let alive = cluster.members.filter(\.isAlive).map(\.id)
         if alive.contains(offer.origin) {
@@ -194,16 +189,16 @@ package final class ListReplica: Sendable {
 
     private func fetch(
         _ digest: [UInt8], from member: NodeID, in cluster: any ClusterAccess
-    ) async throws(CallFailure) -> ListFile {
+    ) async throws -> ListFile {
         var octets: [UInt8] = []
-        while octets.count <= ListFile.octetsLongest {
+        try await SharedFile.copy(octetsMost: ListFile.octetsLongest) { offset in
             var request = FieldWriter()
             request.bytes(1, digest)
-            request.number(2, UInt64(octets.count))
-            let piece = try await cluster.call(
+            request.number(2, UInt64(offset))
+            return try await cluster.call(
                 Self.callName, on: member, request.octets, timeout: Self.callTimeout)
-            octets += piece
-            if piece.count < Self.pieceOctets { break }
+        } write: {
+            octets += $0
         }
         guard SHA256.digest(of: octets) == digest, let file = try? ListFile(octets) else {
             throw CallFailure("the copy is invalid")

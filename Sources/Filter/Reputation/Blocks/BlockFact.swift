@@ -83,22 +83,15 @@ package struct BlockFact: Fact {
     }
 
     package init?(octets: [UInt8]) {
-        evidence = []
-        since = Timestamp(milliseconds: 0)
-        var reader = FieldReader(octets)
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .bytes(let id)):
-                guard evidence.count < Self.evidenceCountLongest, id.count <= 4 * Self.evidenceOctetsLongest,
-                    let text = String(validating: id, as: UTF8.self)
-                else { return nil }
-                evidence.append(text)
-            case (2, .number(let moment)): since = Timestamp(milliseconds: Int64(clamping: moment))
-            case (3, .number(let flag)): isOpenRelay = flag != 0
-            default: break
-            }
+        guard let fields = NumberedFields(octets), fields.list(1).count <= Self.evidenceCountLongest else {
+            return nil
         }
-        if reader.isBroken { return nil }
+        (evidence, since, isOpenRelay) = ([], fields.time(2), fields[3] != 0)
+        for id in fields.list(1) {
+            guard id.count <= 4 * Self.evidenceOctetsLongest, let text = String(validating: id, as: UTF8.self)
+            else { return nil }
+            evidence.append(text)
+        }
     }
 
     /// Who says so, since when, and on what grounds.

@@ -1,4 +1,5 @@
 import Cryptography
+import FilterValues
 import FoundationEssentials
 import Glibc
 import SmallFiles
@@ -11,7 +12,6 @@ struct DatabaseDirectory: Sendable {
         var offset: Int
     }
 
-    static let pieceOctets = 256 * 1024
     static let ignoreFile = "chappe.ign2"
     private static let manifestFile = "chappe-manifest.json"
     /// clamd loads files by their extension, so it skips these.
@@ -115,10 +115,10 @@ struct DatabaseDirectory: Sendable {
     }
 
     private func piece(of name: String, at offset: Int) throws -> [UInt8] {
-        var octets = [UInt8](repeating: 0, count: Self.pieceOctets)
+        var octets = [UInt8](repeating: 0, count: SharedFile.pieceOctets)
         var count = 0
         try withFile(name, O_RDONLY, "read") {
-            count = pread($0, &octets, Self.pieceOctets, offset)
+            count = pread($0, &octets, SharedFile.pieceOctets, offset)
             return count >= 0
         }
         return Array(octets[..<count])

@@ -7,7 +7,6 @@ import VirusProtocols
 /// Keeps clamd's database current with one download for the whole cluster.
 final class DatabaseUpdater: Sendable {
     private struct State {
-        var publishedAt = Timestamp(seconds: 0)
         var failure: (text: String, at: Timestamp)?
         var directoryFailure: String?
     }
@@ -23,11 +22,12 @@ final class DatabaseUpdater: Sendable {
     private let slot: Slots
     private let environment: ScanEnvironment
     private let cluster: any ClusterAccess
+    private let shared: SharedFile
     private let startedAt: Timestamp
     private let state = Mutex(State())
 
     private var now: Timestamp { environment.clock() }
-    private var board: UpdateBoard { UpdateBoard(cluster, now: now) }
+    private var board: UpdateBoard { UpdateBoard(shared.offers, in: cluster, now: now) }
 
     init?(
         _ settings: VirusSettings.Update, servers: [ScannerServer], slot: Slots, environment: ScanEnvironment
@@ -39,6 +39,7 @@ final class DatabaseUpdater: Sendable {
         self.slot = slot
         self.environment = environment
         self.cluster = cluster
+        shared = SharedFile("update", in: .virusDatabases, lifetime: .seconds(3600), cluster: cluster)
         startedAt = environment.clock()
     }
 
@@ -140,17 +141,14 @@ final class DatabaseUpdater: Sendable {
     }
 
     private func fetch(_ file: Manifest.File, from source: MemberIdentity) async throws {
-        var position = DatabaseDirectory.Position(name: file.name, offset: 0)
-        repeat {
-            try Task.checkCancellation()
-            let piece = try await call(.read, on: source, position.json)
-            position.offset += piece.count
-            guard position.offset == file.sizeOctets || position.offset < file.sizeOctets && !piece.isEmpty
-            else {
-                throw ScannerFailure("\(file.name) has changed on \(source.name) since the download")
-            }
+        let size = try await SharedFile.copy(octetsMost: file.sizeOctets) {
+            try await call(.read, on: source, DatabaseDirectory.Position(name: file.name, offset: $0).json)
+        } write: { piece in
             try await blocking { _ in try self.directory.append(piece, toPartial: file.name) }
-        } while position.offset < file.sizeOctets
+        }
+        guard size == file.sizeOctets else {
+            throw ScannerFailure("\(file.name) has changed on \(source.name) since the download")
+        }
     }
 
     /// Publishes which database this node has, and passes the ignored signatures to clamd.
@@ -183,14 +181,10 @@ final class DatabaseUpdater: Sendable {
     }
 
     private func publish(_ change: (inout UpdateBoard.Entry) -> Void) {
-        state.withLock { state in
-            let old = board[cluster.ownMember.id]
-            var entry = old ?? UpdateBoard.Entry()
+        state.withLock { _ in
+            var entry = board[cluster.ownMember.id] ?? UpdateBoard.Entry()
             change(&entry)
-            guard entry != old || now - state.publishedAt > UpdateBoard.lifetime / 4 else { return }
-            state.publishedAt = now
-            cluster.publish(
-                entry.json, key: UpdateBoard.key, in: .virusDatabases, lifetime: UpdateBoard.lifetime)
+            shared.offer(entry.json, now: now)
         }
     }
 

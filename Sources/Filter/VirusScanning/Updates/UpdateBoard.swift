@@ -12,18 +12,13 @@ struct UpdateBoard {
         var failedAt: Moment?
     }
 
-    static let key = Array("update".utf8)
-    static let lifetime = Duration.seconds(3600)
-    /// Later dates are ignored, or one wrong clock would stop all updates.
-    static let clockErrorLargest = Duration.seconds(600)
-
     private let entries: [(member: MemberIdentity, entry: Entry)]
     private let preferred: MemberIdentity
 
-    init(_ cluster: any ClusterAccess, now: Timestamp) {
+    init(_ offers: [SharedValue], in cluster: any ClusterAccess, now: Timestamp) {
         let members = cluster.members
         preferred = cluster.member(responsibleFor: "virus-database")
-        entries = cluster.values(key: Self.key, in: .virusDatabases).compactMap { value in
+        entries = offers.compactMap { value in
             guard let member = members.first(where: { $0.id == value.origin }), member.isAlive,
                 var entry = try? Entry(json: value.octets)
             else { return nil }
@@ -33,8 +28,9 @@ struct UpdateBoard {
         }
     }
 
+    /// Otherwise one wrong clock would stop all updates.
     static func plausible(_ date: Moment?, now: Timestamp) -> Moment? {
-        date.flatMap { $0.timestamp <= now + clockErrorLargest ? $0 : nil }
+        date.flatMap { $0.timestamp.isPlausible(now: now) ? $0 : nil }
     }
 
     subscript(member: NodeID) -> Entry? { entries.first { $0.member.id == member }?.entry }

@@ -1,12 +1,12 @@
 import AdminProtocol
 package import ClusterNode
+import ClusterSharing
 import ClusterViews
 import Delivery
 import FilterService
 package import GossipTransport
 package import HandoverProtocol
 import HostSystem
-import HostWatch
 import Intake
 package import MailValues
 package import Membership
@@ -14,6 +14,7 @@ import NodeConfiguration
 import QueueEngine
 import QueueHandover
 import QueueStorage
+import Services
 import Synchronization
 package import Telemetry
 
@@ -59,7 +60,9 @@ extension RelayNode: ClusterHost {
 
     /// The other members may have isolated a sender before this node started or joined, or while it was frozen.
     package func catchUp() {
-        if hosts.hasOtherMembers { dispatcher.postponeAttempts { [hosts] in await hosts.catchUp() } }
+        guard cluster.sharing.members.count > 1 else { return }
+        dispatcher.postponeAttempts { [services] in for each in services.restrictions { await each.catchUp() }
+        }
     }
 
     /// Applies to clients and to leaving members.

@@ -8,7 +8,6 @@ import FilterValues
 package import GossipTransport
 import HandoverProtocol
 import HostSystem
-import HostWatch
 package import MailValues
 import Membership
 import NodeConfiguration
@@ -16,6 +15,7 @@ import QueueEngine
 import QueueHandover
 import QueueStorage
 import SMTPTransport
+import Services
 import SharedLimits
 import Synchronization
 
@@ -43,13 +43,9 @@ extension RelayNode {
             })
         seams.addOwnName = { [cluster] in Explanation.naming(cluster.sharing.ownMember.name, in: $0) }
         seams.writeEvent = { [events] in events.write($0) }
-        seams.holds = { [hosts, campaignWatch] envelope in
-            [hosts.hold(forAdopted: envelope), campaignWatch.hold(forAdopted: envelope)].compactMap { $0 }
-        }
-        seams.scheduled = { [hosts, campaignWatch] in
-            hosts.handedOver($0)
-            campaignWatch.handedOver($0)
-        }
+        let restrictions = services.restrictions
+        seams.holds = { envelope in restrictions.compactMap { $0.hold(forAdopted: envelope) } }
+        seams.scheduled = { for restriction in restrictions { restriction.handedOver($0) } }
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { [seams] () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: store, dispatcher: dispatcher, seams: seams)

@@ -6,6 +6,7 @@ import Delivery
 import FilterService
 import FilterValues
 import HostSystem
+import HostWatch
 import Intake
 import MailValues
 import MilterAndRspamd
@@ -24,6 +25,8 @@ extension RelayNode {
             hasAddress: InterfaceAddresses.canBind)
         cluster.sharing.wake(sourceChanges, for: [.sourceListings, .sourceUse], .sourceAddresses)
 
+        services.add(restriction: hosts)
+        services.add(restriction: campaignWatch)
         services.add(views(context), stops: .afterDelivery)
         services.add(coordinator, stops: .afterDelivery)
         services.add(campaignWatch, stops: .afterFilter)

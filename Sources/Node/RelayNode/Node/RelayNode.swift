@@ -283,7 +283,7 @@ package final class RelayNode: Sendable {
         // Before the cluster's: of two about one subject the newer holds.
         try obeyLocalOrders()
         await resumeDrain()
-        await hosts.load()
+        for restriction in services.restrictions { await restriction.load() }
         answerViewCalls()
         try await cluster.start(clusterContent)
         // After the stored orders, which include suspensions, and before the first delivery.
@@ -378,7 +378,7 @@ package final class RelayNode: Sendable {
             // Who has left has given them away.
             if clusterContent?.hasLeft != true { offeredAtStart.store(report.offered, ordering: .relaxed) }
             isLoaded.store(true, ordering: .releasing)
-            campaignWatch.queueLoaded()
+            for restriction in services.restrictions { restriction.queueLoaded() }
             NodeLog.say("queue: \(report.messages) messages scheduled")
             store.beginExamining()
         case .failure(.damaged(let detail)):

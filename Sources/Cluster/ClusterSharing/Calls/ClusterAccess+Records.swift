@@ -32,27 +32,14 @@ extension ClusterAccess {
 
     /// Asks the other members at the same time. Nil if there are none.
     package func records(about subject: String, skipping names: Set<String>) async -> MemberRecords? {
-        let own = ownMember
-        let others = members.filter { $0.id != own.id }
-        guard !others.isEmpty else { return nil }
+        guard !otherMembers.isEmpty else { return nil }
         let timeout = QueueID(subject) == nil ? RecordsCall.searchTimeout : RecordsCall.lookupTimeout
-        return await withTaskGroup(of: (String, NodeRecords?, String?).self) { group in
-            for member in others where !names.contains(member.name) {
-                group.addTask {
-                    do throws(CallFailure) {
-                        let answer = try await self.call(
-                            RecordsCall.name, on: member.id, Array(subject.utf8), timeout: timeout)
-                        let records = try? JSONDecoder().decode(NodeRecords.self, from: Data(answer))
-                        return (member.name, records, records == nil ? "its answer cannot be read" : nil)
-                    } catch { return (member.name, nil, error.description) }
-                }
-            }
-            var all = MemberRecords(ownName: own.name)
-            for await (name, records, failure) in group {
-                all.answers[name] = records
-                all.unanswered[name] = failure
-            }
-            return all
-        }
+        let found: MemberAnswers<NodeRecords> = await answers(
+            of: otherMembers.filter { !names.contains($0.name) }, to: RecordsCall.name, Array(subject.utf8),
+            timeout: timeout)
+        var all = MemberRecords(ownName: ownMember.name)
+        for (name, records) in found.answers { all.answers[name] = records }
+        all.unanswered = found.unanswered
+        return all
     }
 }

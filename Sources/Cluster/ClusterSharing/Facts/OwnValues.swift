@@ -92,15 +92,7 @@ extension OwnValues.Value {
     /// A damaged record counts as expired.
     init(record: [UInt8]) {
         self.init(isStored: true)
-        var reader = FieldReader(record)
-        while let (field, value) = reader.next() {
-            switch (field, value) {
-            case (1, .bytes(let value)): octets = Array(value)
-            case (2, .number(let value)): expires.milliseconds = Int64(clamping: value)
-            case (3, .number(let value)): number = value
-            default: break
-            }
-        }
-        if reader.isBroken { self = Self(isStored: true) }
+        guard let fields = NumberedFields(record) else { return }
+        (octets, expires.milliseconds, number) = (fields.octets(1), Int64(clamping: fields[2]), fields[3])
     }
 }

@@ -47,9 +47,9 @@ package struct TableRecord: Sendable, Equatable {
 
 /// Numbers of 64 bits, most significant octet first.
 extension [UInt8] {
-    init(words: [UInt64]) { self = words.map(\.bigEndian).withUnsafeBytes { Array($0) } }
+    package init(words: [UInt64]) { self = words.map(\.bigEndian).withUnsafeBytes { Array($0) } }
 
-    var words: [UInt64] {
+    package var words: [UInt64] {
         withUnsafeBytes { raw in
             (0..<raw.count / 8).map {
                 UInt64(bigEndian: raw.loadUnaligned(fromByteOffset: 8 * $0, as: UInt64.self))

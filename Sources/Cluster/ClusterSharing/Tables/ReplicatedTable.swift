@@ -26,7 +26,7 @@ package final class ReplicatedTable: Sendable {
 
     let name: String
     let cluster: any ClusterAccess
-    let content = Mutex(TableContent())
+    let content = Mutex(Buckets<TableRecord>(bits: 8) { $0.version.milliseconds ^ $0.version.checksum })
     private let capacity: Int
     private let store: any QueueStore
     private let clock: @Sendable () -> Timestamp
@@ -63,9 +63,9 @@ package final class ReplicatedTable: Sendable {
     /// The value can be read here at once. It is stored and sent a moment later.
     package func set(_ value: [UInt8], for key: UInt64) {
         guard value.count <= Self.valueOctetsLongest else { return }
-        let now = UInt64(clamping: clock().milliseconds)
+        let now = clock()
         let record = content.withLock { content in
-            let time = max(now, content[key].map { $0.version.milliseconds + 1 } ?? 0)
+            let time = UInt64(clamping: now.after(content[key]?.writtenAt).milliseconds)
             let record = TableRecord(key: key, value: value, milliseconds: time)
             _ = content.merge(record)
             return record
@@ -77,7 +77,9 @@ package final class ReplicatedTable: Sendable {
     package func run(comparingEvery interval: Duration) async {
         await load()
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.compareRegularly(every: interval) }
+            group.addTask {
+                await self.cluster.compareTables(every: interval) { try await self.fetch(from: $0) }
+            }
             await wakeup.run(pause: .milliseconds(50)) { await flush() }
         }
         await flush()

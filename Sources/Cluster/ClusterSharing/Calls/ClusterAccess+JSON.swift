@@ -40,10 +40,7 @@ extension ClusterAccess {
         guard let octets = try? JSONEncoder().encode(request) else {
             throw CallFailure("the request is malformed")
         }
-        let answer = try await call(name, on: member.id, Array(octets), timeout: timeout)
-        do { return try JSONDecoder().decode(Answer.self, from: Data(answer)) } catch {
-            throw CallFailure("its answer cannot be read")
-        }
+        return try Self.decoded(await call(name, on: member.id, Array(octets), timeout: timeout))
     }
 
     /// Asks all members at the same time, this node too.
@@ -51,25 +48,26 @@ extension ClusterAccess {
         _ name: String, _ request: some Encodable & Sendable, for type: Answer.Type,
         timeout: Duration = .seconds(4)
     ) async -> MemberAnswers<Answer> {
-        await withTaskGroup(of: (String, Result<Answer, CallFailure>).self) { group in
-            for member in members {
-                group.addTask {
-                    do throws(CallFailure) {
-                        return (
-                            member.name, .success(try await self.ask(member, name, request, timeout: timeout))
-                        )
-                    } catch { return (member.name, .failure(error)) }
-                }
-            }
-            var all = MemberAnswers<Answer>()
-            for await (member, result) in group {
-                switch result {
-                case .success(let answer): all.answers.append((member, answer))
-                case .failure(let error): all.unanswered[member] = error.description
-                }
-            }
-            all.answers.sort { $0.member < $1.member }
-            return all
+        let octets = (try? Array(JSONEncoder().encode(request))) ?? []
+        return await answers(of: members, to: name, octets, timeout: timeout)
+    }
+
+    func answers<Answer: Decodable & Sendable>(
+        of members: [MemberIdentity], to name: String, _ request: [UInt8], timeout: Duration
+    ) async -> MemberAnswers<Answer> {
+        let results = await call(name, onEach: members.map(\.id), request, timeout: timeout)
+        var all = MemberAnswers<Answer>()
+        for member in members.sorted(by: { $0.name < $1.name }) {
+            do throws(CallFailure) {
+                all.answers.append((member.name, try Self.decoded(results[member.id]?.get() ?? [])))
+            } catch { all.unanswered[member.name] = error.description }
+        }
+        return all
+    }
+
+    private static func decoded<Answer: Decodable>(_ octets: [UInt8]) throws(CallFailure) -> Answer {
+        do { return try JSONDecoder().decode(Answer.self, from: Data(octets)) } catch {
+            throw CallFailure("its answer cannot be read")
         }
     }
 }

@@ -5,7 +5,7 @@ import Timers
 
 /// A member fetches what it lacks in three steps: checksums of the buckets, versions in a bucket, records.
 extension ReplicatedTable {
-    private static let timeout = Duration.seconds(5)
+    package static let timeout = Duration.seconds(5)
     /// With 24 octets each, they fit into one call.
     private static let versionsMost = 20_000
     private static let keysPerCall = 4096
@@ -19,36 +19,21 @@ extension ReplicatedTable {
             guard let self, let number = request.first else { return [] }
             return content.withLock { content in
                 [UInt8](
-                    words: content.buckets[Int(number)].values.prefix(Self.versionsMost).flatMap {
+                    words: content.entries[Int(number)].values.prefix(Self.versionsMost).flatMap {
                         [$0.key, $0.version.milliseconds, $0.version.checksum]
                     })
             }
         }
         cluster.answer(name + "records") { [weak self] request, _ in
             let records = request.words.prefix(Self.keysPerCall).compactMap { self?[$0]?.octets }
-            return Broadcast.batches(of: records)[0]
-        }
-    }
-
-    /// A member that has become reachable is asked at once.
-    func compareRegularly(every interval: Duration) async {
-        var due: [NodeID: ContinuousClock.Instant] = [:]
-        await repeating(every: .seconds(1)) {
-            let own = cluster.ownMember.id
-            let others = cluster.members.filter { $0.isAlive && $0.id != own }.map(\.id)
-            due = due.filter { others.contains($0.key) }
-            for member in others where due[member] ?? .now <= .now {
-                let isDone = (try? await fetch(from: member)) != nil
-                due[member] = .now + (isDone ? interval : min(interval, Self.timeout))
-            }
+            return Broadcast.batches(of: records).first ?? []
         }
     }
 
     package func fetch(from member: NodeID) async throws(CallFailure) {
         trim()
         let theirs = try await cluster.call(name + "checksums", on: member, [], timeout: Self.timeout).words
-        let ours = content.withLock { $0.checksums }
-        for (number, checksum) in zip(ours.indices, theirs) where checksum != ours[number] && checksum != 0 {
+        for number in content.withLock({ $0.differing(from: theirs) }) {
             let words = try await cluster.call(
                 name + "versions", on: member, [UInt8(number)], timeout: Self.timeout
             ).words
@@ -63,6 +48,25 @@ extension ReplicatedTable {
                     in: try await cluster.call(name + "records", on: member, request, timeout: Self.timeout))
                 merge(records)
                 wanted = records.isEmpty ? [] : wanted.dropFirst(records.count)
+            }
+        }
+    }
+}
+
+extension ClusterAccess {
+    /// Fetches from each living member in turn, until the task is cancelled. One that comes back is asked at once.
+    ///
+    /// - Parameter isOn: may wait until the table is in use, so that no timer runs meanwhile.
+    package func compareTables(
+        every interval: Duration, isOn: () async -> Bool = { true }, fetch: (NodeID) async throws -> Void
+    ) async {
+        var due: [NodeID: ContinuousClock.Instant] = [:]
+        await repeating(every: .seconds(1)) {
+            let others = await isOn() ? livingOthers : []
+            due = due.filter { others.contains($0.key) }
+            for member in others where due[member] ?? .now <= .now {
+                let isDone = (try? await fetch(member)) != nil
+                due[member] = .now + (isDone ? interval : min(interval, ReplicatedTable.timeout))
             }
         }
     }

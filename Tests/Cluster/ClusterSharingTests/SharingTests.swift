@@ -1,0 +1,121 @@
+import FilterValues
+import MailValues
+import TestSupport
+import Testing
+
+@testable import ClusterSharing
+
+@Suite("Broadcasts, catching up and shared files", .timeLimit(.minutes(10)))
+struct SharingTests {
+    private let cluster = FakeCluster(members: 3)
+
+    private func table(_ member: Int, ahead: Duration = .zero) -> ReplicatedTable {
+        ReplicatedTable("t", capacity: 100, cluster: cluster[member], store: MemoryQueue()) { [cluster] in
+            cluster.clock.now + ahead
+        }
+    }
+
+    @Test("records that wait for a slow member arrive in order, in one call")
+    func slowMember() async {
+        let (arrivals, gate) = (
+            AsyncStream.makeStream(of: [[UInt8]].self), AsyncStream.makeStream(of: Void.self)
+        )
+        cluster[1].answer("b") { batch, _ in
+            arrivals.continuation.yield(Broadcast.records(in: batch))
+            for await _ in gate.stream {}
+            return []
+        }
+        let broadcast = Broadcast("b", cluster: cluster[0])
+        var calls = arrivals.stream.makeAsyncIterator()
+        broadcast.send([[1]])
+        #expect(await calls.next() == [[1]])
+        broadcast.send([[2], []])
+        broadcast.send([[3]])
+        gate.continuation.finish()
+        #expect(await calls.next() == [[2], [], [3]])
+        #expect(await broadcast.sendAndWait([[4]]) == ["node3"])
+    }
+
+    @Test("an answer to a request from before an interruption does not end the catch-up")
+    func staleAnswer() async {
+        let (own, other) = (table(0), table(1))
+        let catchUp = CatchUp(own)
+        cluster[1].answer("table/t/checksums") { _, _ in
+            catchUp.interrupt()
+            return []
+        }
+        #expect(await !catchUp.fetch(waiting: .seconds(3600)))
+        other.answerComparisons()
+        other.set([1], for: 7)
+        #expect(await catchUp.fetch(waiting: .seconds(3600)))
+        #expect(own[7]?.value == [1])
+    }
+
+    @Test(
+        "after outages and with wrong clocks, all members agree and a correction wins",
+        arguments: 1...50 as ClosedRange<UInt64>)
+    func outages(seed: UInt64) async {
+        var state = seed
+        func draw(_ count: Int) -> Int {
+            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return Int(state >> 33) % count
+        }
+        let tables = (0..<3).map { table($0, ahead: .seconds([0, 60, -86_400, 400 * 86_400][draw(4)])) }
+        func catchUp(_ member: Int) async -> Bool {
+            await CatchUp(tables[member]).fetch(waiting: .seconds(3600))
+        }
+        func heal() async {
+            for member in 0..<3 { cluster.setAlive(true, member: member) }
+            for member in 0..<3 { #expect(await catchUp(member)) }
+        }
+        var written = Set<UInt64>()
+        for step in 0..<UInt8(100) {
+            let (member, key) = (draw(3), UInt64(draw(20)) << 54)
+            cluster.clock.advance(by: .milliseconds(draw(3)))
+            switch draw(4) {
+            case 0: cluster.setAlive(draw(2) == 0, member: member)
+            case 1: _ = await catchUp(member)
+            default:
+                tables[member].set([step], for: key)
+                written.insert(key)
+            }
+        }
+        await heal()
+        for key in written {
+            #expect(tables[0][key] != nil && tables.allSatisfy { $0[key] == tables[0][key] })
+        }
+        for key in written.sorted() { tables[draw(3)].set([255], for: key) }
+        await heal()
+        #expect(tables.allSatisfy { $0.records.map(\.value) == written.map { _ in [255] } })
+    }
+
+    @Test("an offer lasts while its owner repeats it, and ends when it is withdrawn")
+    func offers() {
+        let files = (0..<2).map {
+            SharedFile("f", in: .localLists, lifetime: .seconds(100), cluster: cluster[$0])
+        }
+        for _ in 0..<10 {
+            files[0].offer([1], now: cluster.clock.now)
+            cluster.clock.advance(by: .seconds(20))
+            #expect(files[1].offers.map(\.octets) == [[1]])
+        }
+        files[0].offer([2], now: cluster.clock.now)
+        #expect(files[1].offers.map(\.octets) == [[2]])
+        files[0].withdraw()
+        #expect(files[1].offers.isEmpty)
+    }
+
+    @Test(
+        "a copy has the whole file, and ends within one piece of its limit",
+        arguments: [0, 1, SharedFile.pieceOctets, SharedFile.pieceOctets + 1, 3 * SharedFile.pieceOctets])
+    func copies(size: Int) async throws {
+        let file = (0..<size).map { UInt8($0 % 251) }
+        var copy: [UInt8] = []
+        let count = try await SharedFile.copy(octetsMost: SharedFile.pieceOctets + 1) {
+            Array(file.dropFirst($0).prefix(SharedFile.pieceOctets))
+        } write: {
+            copy += $0
+        }
+        #expect(count == copy.count && copy == Array(file.prefix(2 * SharedFile.pieceOctets)))
+    }
+}
