@@ -33,6 +33,13 @@ good.named-sender:
   when: _sender.named and (_link.to-author or not _link.suspect) and not (_host.poor or _request.by-person or
     request.call or request.login)
 
+# The model gives points for an address in the display name, and so does from.name-is-other-address.
+good.web-form:
+  summary: A contact form passes on a visitor's short text
+  weight: -2
+  cause: conversation
+  when: _from.visitor
+
 good.signed:
   summary: The message has a PGP or S/MIME signature, which was not verified
   weight: -1

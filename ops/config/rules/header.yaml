@@ -284,13 +284,14 @@ mailer.bulk:
   words: [mass|bulk mailer|sender|email, atomic mail, sendblaster, gammadyne, leaf phpmailer, supmailer,
     turbo-mailer, darkmailer, group mail, smart_send]
 
+# A capitalised name with a version, such as "Airmail 5", is a product.
 mailer.random:
   summary: The name of the mail program is random letters
   weight: 1.5
   cause: mailer
   silenced-by: [own-client, mailing-list]
   header: X-Mailer
-  pattern: '^(?-i)[A-Za-z][a-z]+( [a-z]+)*[ _-]\d\d?$'
+  pattern: '^(?-i)[a-z][a-z]+( [a-z]+)*[ _-]\d\d?$'
 
 to.missing:
   summary: There is no To or Cc header

@@ -128,8 +128,26 @@ _qr.known-service:
     - '^https://([-a-z0-9]+\.)*(stripe\.com|paypal\.com|paypal\.me|mollie\.com|sumup\.com|gocardless\.com|adyen\.link|klarna\.com|twint\.ch|payconiq\.com|xero\.com|intuit\.com|agenciatributaria\.es|gob\.(es|mx|ar)|gouv\.fr|gov\.uk)/'
     - '^https://(apps\.apple\.com|play\.google\.com|aka\.ms|wa\.me|([a-z]+\.)?linkedin\.com/(in|company))/'
 
+# Employers and payroll bureaus send staff to the login pages of these services.
+_qr.payroll-service:
+  in: qr-code
+  pattern:
+    - '^https://([-a-z0-9]+\.)*(adp|myworkday|paychex|paylocity|gusto|bamboohr|dayforcehcm|ultipro|rippling|sage|sdworx|personio|payfit|factorialhr|wolterskluwer)\.com/'
+    - '^https://([-a-z0-9]+\.)*((datev|personio|lexware)\.de|(silae|digiposte|edocperso)\.fr|(ilucca|paycomonline)\.net|sage\.hr|factorialhr\.es)/'
+
+# The portal has its own password, which the reader gets outside mail. A thief wants one that the reader uses elsewhere.
+_qr.own-password:
+  in: qr-text
+  pattern:
+    - '(password|pin|activation code|login details)\b[^.!?\n]* (by post|(our|separate) letter|in person)'
+    - '(zugangsdaten|passwort|kennwort|ierungscode)[^.!?\n]* (per post|(per|unserem|separatem) brief)'
+    - '(identifiants|mot de passe|code)\b[^.!?\n]* (par (courrier postal|la poste)|en main propre)'
+    - '(clave|contrase)[^.!?\n]* (por carta|correo postal|en mano)'
+  when: _qr.staff-words and not (_qr.loss or _login.mail-account or _from.free or _link.anybodys or _qr.has-recipient)
+
 _qr.trusted:
-  when: _qr.known-service and qr-links <= 2 or _qr.of-brand and not (_link.suspect or _qr.user-content)
+  when: _qr.known-service and qr-links <= 2 or (_qr.of-brand or qr-links = 1 and (_qr.payroll-service or
+    _qr.own-password)) and not (_link.suspect or _qr.user-content)
 
 _qr.user-content:
   in: qr-code

@@ -18,6 +18,12 @@ link.shows-trusted:
     (_link.unsubscribe or _link.to-author and words > 150) or (_link.shows-protected or _link.shows-https) and
     _link.suspect) and not (_sender.named or authenticated and _link.to-author)
 
+# Firebase serves this path itself, so the owner of the app cannot put a page there. A `continueUrl` could lead to one.
+_link.firebase-account:
+  in: url
+  pattern: '^https://[-a-z0-9]+\.firebaseapp\.com/__/auth/action\?((mode|oobcode|apikey|lang)=[-\w]+&?)+$'
+  when: links = 1 and qr-links + pdf-links = 0 and words < 80
+
 link.free-hosting:
   summary: A link leads to a page on free hosting
   weight: 1.8
@@ -30,7 +36,7 @@ link.free-hosting:
     ngrok-free.app, digitaloceanspaces.com, linodeobjects.com, backblazeb2.com, on.aws, telegra.ph, duckdns.org,
     ddns.net, hopto.org, cloudapp.azure.com, host.secureserver.net, webnode.com, mybluehost.me, surge.sh,
     myqcloud.com, googleusercontent.com]
-  when: not (_thread.reference or _has.list and _link.to-author)
+  when: not (_thread.reference or _has.list and _link.to-author or _link.firebase-account)
 
 link.free-page:
   summary: A short message points to a free home page or form

@@ -154,12 +154,14 @@ _ask.available:
     disponible|dispo, un|une instant|moment|minute, deux|cinq minutes, petit service, vous confier, te confier, tu es là|au,
     tienes|tiene unos|cinco|dos minutos, estás ahí|en|por|libre, una gestión|tarea, un encargo|recado]
 
+# A visitor who asks through a contact form whether the firm is available wants to book it.
 request.availability:
   summary: A short note asks for a favour or whether the reader is there
   weight: 1.5
   cause: request
   silenced-by: [own-client, mailing-list, bounce]
-  when: _ask.available and words < 110 and links + files = 0 and not (_has.list or _thread.reference)
+  when: _ask.available and words < 110 and links + files = 0 and not (_has.list or _thread.reference or
+    _subject.form and _from.form and not (_from.free or _pretext.no-call or _pretext.secret))
 
 _ask.transfer:
   in: text
@@ -176,12 +178,17 @@ _ask.money:
   words: [wire|transfer|payment|deposit|funds, überweisung|überweisen|anweisen|zahlung|anzahlung|kontostand, virement|versement|virer|paiement|acompte,
     transferencia|transferir|pago|anticipo, wired|transferred|payments, angewiesen|überwiesen, viré|virés, transferirse|abonarse]
 
+# A manager in a meeting asks about payments too, but writes from the firm's address and names no sum or account.
+_ask.money-unchecked:
+  when: _ask.money and (_pretext.secret or _pretext.no-call and (_call.amount or _text.iban or _bank.changed or _from.free or
+    _reply-to.other-domain))
+
 request.payment:
   summary: The writer asks the reader to make a transfer
   weight: 2
   cause: request
   silenced-by: [own-client, mailing-list, bounce]
-  when: (_ask.transfer and words < 250 or _ask.money and (_pretext.secret or _pretext.no-call) and words < 120) and links + files = 0
+  when: (_ask.transfer and words < 250 or _ask.money-unchecked and words < 120) and links + files = 0
     and not (_has.list or _thread.reference or _bank.warns)
 
 # A false charge, with a number to call.
@@ -222,13 +229,30 @@ _call.genuine:
     appuntamento|prenotazione, afspraak|reservering]
   pattern: ['ending \d\d\d\d', '[*x][*x][*x] ?\d\d\d\d']
 
+_call.office-hours:
+  in: [text, file-text]
+  words: [to|through friday|saturday, bis freitag|samstag, au vendredi|samedi, a viernes|sábado]
+
+# A tradesperson names the day of a visit, or offers another one.
+_call.visit:
+  in: text
+  words: [reschedule|rearrange|rebook, another day, verschieben|umbuchen|monteur, reporter|décaler|rdv, aplazar|reprogramar, otro día]
+  pattern: '(monday|tuesday|wednesday|thursday|friday|saturday|montag|dienstag|mittwoch|donnerstag|freitag|samstag|lundi|mardi|mercredi|jeudi|vendredi|samedi|lunes|martes|rcoles|jueves|viernes|bado),? (at |um |ab |\xC3\xA0 |a las )?\d'
+  when: not (_call.not-you or _call.brand or _call.office-hours)
+
+# A firm announces a renewal in its own name, and leaves the reader time.
+_call.announced:
+  in: text
+  words: [renew|renews on|next, verlängert sich am|zum, sera renouvelé|reconduit le, se renueva|renovará el]
+  when: _from.name-is-domain and not (_from.free or _brand.in-name or _call.not-you or _call.hours or _call.only)
+
 request.call:
   summary: A notice of a charge has no link, and gives a number to call to undo it
   weight: 2.5
   cause: request
   silenced-by: [own-client, mailing-list, bounce]
   when: (_call.not-you or _call.undo) and _call.number and _call.amount and links = 0 and (files = 0 and words < 400 or words < 40)
-    and not (_thread.reference or _has.list or _brand.is-author or _call.genuine or _call.complaint)
+    and not (_thread.reference or _has.list or _brand.is-author or _call.genuine or _call.complaint or _call.visit or _call.announced)
 
 # A customer who wants money back names an amount and a telephone number too.
 _call.complaint:

@@ -41,10 +41,25 @@ _subject.form:
   words: [form|enquiry|inquiry|submission, website|site message|contact, contact request|us, kontaktanfrage|kontaktformular|formular|anfrage,
     formulaire, demande de contact, formulario|consulta, modulo, contactformulier|contactaanvraag]
 
-_text.form:
+_text.fields:
   in: text
   pattern: '\b(name|naam|nom|nombre|nome) ?: .*\b(e-?mail|courriel|correo|message|nachricht|mensaje|messaggio|bericht) ?:'
-  when: _subject.form and not _from.free
+
+_text.form:
+  when: _text.fields and _subject.form and not _from.free
+
+_from.form:
+  in: from
+  words: [wordpress@|www-data@|web@|website@|webform@|form@|forms@|mailer@|contact@|kontakt@|formular@|formulaire@|contacto@|formulario@]
+
+# Many forms put the visitor's address into the display name. Fraud does that too, but needs a link, a file or a request.
+_from.visitor:
+  in: from-name
+  pattern: '\w@[-\w]+\.\w'
+  when: (_subject.form or _from.form or _text.fields) and files + images = 0 and words < 200 and (links = 0 or
+    _text.form and link-hosts = 1 and _link.to-author) and not (_from.free or _host.suspect or _link.suspect or _text.bait or
+    _fee.phrases or _request.by-person or request.call or impersonation.person or impersonation.domain or
+    _from.name-has-recipient-domain)
 
 reply-to.other-free-mailbox:
   summary: Replies go to a different mailbox at a free provider
@@ -52,7 +67,7 @@ reply-to.other-free-mailbox:
   cause: reply-to
   silenced-by: [own-client, mailing-list]
   when: _reply-to.free and _reply-to.other-address and not (_from.via or _from.notifier or _thread.reference or
-    _sender.platform or _text.form)
+    _sender.platform or _text.form or _from.visitor)
 
 # Calendars and booking services send replies to the person for whom they write.
 _from.notifier:
@@ -178,6 +193,7 @@ from.trial-domain:
   silenced-by: [own-client]
   in: from
   domains: [onmicrosoft.com, firebaseapp.com]
+  when: not _link.firebase-account
 
 from.free-provider-forged:
   summary: An address at a free provider comes from a suspect host
@@ -191,7 +207,8 @@ impersonation.brand-name:
   weight: 3.5
   cause: sender-name
   silenced-by: [own-client, mailing-list]
-  when: _brand.in-name and (_brand.is-name or _from.role) and not (_from.via or _sender.named)
+  when: _brand.in-name and (_brand.is-name or _from.role) and not (_from.via or _sender.named or
+    _from.visitor and links = 0)
 
 impersonation.brand-mention:
   summary: The display name mentions a brand, but the address is not the brand's
