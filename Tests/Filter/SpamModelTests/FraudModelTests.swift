@@ -59,6 +59,10 @@ struct FraudModelTests {
             "Please find attached our invoice 2026. Payment is due within 30 days. Thank you for your business.",
             "Sehr geehrter Herr Roth, bitte senden Sie uns ein Angebot über 40 Paletten. Mit freundlichen Grüßen",
             "Your appointment is on Monday at 9:30. To move it, call the practice on 020 7946 0011.",
+            "Your receipt #2291. $45.00 paid with Mastercard 0021. Download invoice: https://pay.test/i/8 "
+                + "Questions? Call +1 415-555-0102.",
+            "Dear customer, your mailbox moves to a new server on Saturday. Incoming messages will be held. You "
+                + "may need to sign in to webmail again. Your password stays the same. https://elm.statuspage.io",
         ])
     func letters(text: String) throws {
         let letter = features(view(text, from: "Elm Road Dental <desk@elmroad-dental.co.uk>"))
