@@ -7,6 +7,8 @@ import PackageDescription
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
+let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -109,7 +111,7 @@ let engines: [Target] = [
     // Pools of source addresses
     library(2, "SourceAddresses", on: ["MailValues", "SMTPProtocol"]),
     // Limits for providers and tenants, warm-up
-    library(2, "Pacing", on: ["MailValues"]),
+    library(2, "Pacing", on: ["MailValues", "AdminProtocol"]),
     // Settings of Postfix, KumoMTA and PowerMTA, turned into ours
     library(2, "ConfigurationImport", on: ["MailValues"]),
     // Envelopes, scheduling, concurrency limits
@@ -165,6 +167,10 @@ let flows: [Target] = [
 
 /// Threads and files, for the targets that do I/O.
 let system: [Target] = [
+    // Hummingbird's routers on connections that the node accepts itself
+    library(
+        4, "HTTPServing",
+        on: ["MailValues", "HTTPMessages", nioCore, nioPosix, nioEmbedded, nioHTTP1, hummingbird, log]),
     // Named threads
     library(4, "Threads"),
     // Periodic loops, wake-ups and timeouts
@@ -238,7 +244,9 @@ let inputOutput: [Target] = [
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
-    library(5, "AdminServer", on: ["MailValues", "AdminProtocol", nioCore, hummingbird, log, lifecycle]),
+    library(
+        5, "AdminServer",
+        on: ["MailValues", "AdminProtocol", "HTTPServing", nioCore, hummingbird, log, lifecycle]),
     // The client of the admin socket
     library(5, "AdminClient", on: ["MailValues", "AdminProtocol"]),
     // Clock, privileges, interfaces, key and account files
@@ -332,8 +340,8 @@ let services: [Target] = [
         7, "WebConsole",
         on: [
             "MailValues", "SMTPProtocol", "Cryptography", "HTTPMessages", "Telemetry", "AdminProtocol",
-            "Intake", "SmallFiles",
-            "SMTPTransport", "NodeConfiguration",
+            "Intake", "SmallFiles", "SMTPTransport", "NodeConfiguration", "HTTPServing", "AdminServer",
+            nioCore, hummingbird,
         ]),
     // Limits that several nodes share: fixed shares, or etcd
     library(
@@ -378,7 +386,8 @@ let filterUsers: [Target] = [
             "HTTPMessages",
             "Telemetry", "AdminProtocol", "MessageAnalysis", "MilterAndSpamdProtocols", "SpamModel",
             "FilterPolicy", "Intake", "SMTPTransport",
-            "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", nioCore, nioPosix,
+            "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", "HTTPServing", nioCore,
+            nioPosix, hummingbird,
             "Timers", "Services",
         ]),
 ]
@@ -416,7 +425,7 @@ let programs: [Target] = [
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
-            "MessageAnalysis", arguments,
+            "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", arguments,
         ]),
     program(
         "sendmail",
@@ -502,6 +511,7 @@ let suites: [Target] = [
     tests("DeliveryTests", on: ["Delivery", "TestSupport", "ConfigurationSupport"]),
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
+    tests("HTTPServingTests", on: ["HTTPServing"]),
     tests("ThreadsTests", on: ["Threads"]),
     tests("TimersTests", on: ["Timers"]),
     tests("ChildProcessesTests", on: ["ChildProcesses"]),

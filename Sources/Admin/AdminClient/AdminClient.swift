@@ -48,28 +48,22 @@ package struct AdminClient: Sendable {
         self.frozenAfter = frozenAfter
     }
 
-    package func get<Answer: Decodable>(
-        _ resource: String, query: [(name: String, value: String)] = []
-    ) throws(Failure)
-        -> Answer
-    {
+    package func get<Answer: Decodable>(_ resource: String, query: Query = []) throws(Failure) -> Answer {
         try decoded(octets(resource, query: query))
     }
 
     package func send<Answer: Decodable>(
-        _ body: some Encodable, to resource: String, method: String = "POST"
-    )
-        throws(Failure) -> Answer
-    {
+        _ body: some Encodable, to resource: String, method: String = "POST", query: Query = []
+    ) throws(Failure) -> Answer {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.withoutEscapingSlashes]
         guard let octets = try? encoder.encode(body) else {
             throw .notUnderstood(path: path, detail: "the request cannot be written as JSON")
         }
         // A change sent to a frozen node would wait in the socket and take effect long after the command has failed.
-        _ = try answer("GET", "version", query: [], body: [])
+        _ = try answer("GET", Routes.version.outline.path, query: [], body: [])
         do throws(Failure) {
-            return try decoded(answer(method, resource, query: [], body: Array(octets)))
+            return try decoded(answer(method, resource, query: query, body: Array(octets)))
         } catch {
             switch error {
             case .frozen, .unreachable: throw .unconfirmed(error)
@@ -82,14 +76,12 @@ package struct AdminClient: Sendable {
     package static func escaped(_ text: String) -> String { HTTPRequestText.escaped(text) }
 
     /// The body of the answer as it came.
-    package func octets(
-        _ resource: String, query: [(name: String, value: String)] = []
-    ) throws(Failure) -> [UInt8] {
+    package func octets(_ resource: String, query: Query = []) throws(Failure) -> [UInt8] {
         try answer("GET", resource, query: query, body: [])
     }
 
     private func answer(
-        _ method: String, _ resource: String, query: [(name: String, value: String)], body: [UInt8]
+        _ method: String, _ resource: String, query: Query, body: [UInt8]
     ) throws(Failure) -> [UInt8] {
         let request = HTTPRequestText.octets(
             method: method, path: AdminAPI.root + "/" + resource, query: query, body: body)
@@ -115,7 +107,7 @@ package struct AdminClient: Sendable {
         return .notUnderstood(path: path, detail: "status \(response.status) without a reason")
     }
 
-    private func decoded<Answer: Decodable>(_ octets: [UInt8]) throws(Failure) -> Answer {
+    package func decoded<Answer: Decodable>(_ octets: [UInt8]) throws(Failure) -> Answer {
         do {
             return try JSONDecoder().decode(Answer.self, from: Data(octets))
         } catch {

@@ -1,6 +1,6 @@
 /// The errors and warnings for a configuration file.
 package struct ConfigurationReport: Codable, Hashable, Sendable {
-    package enum Severity: String, Codable, Sendable { case error, warning }
+    package enum Severity: String, Codable, Sendable, CaseIterable { case error, warning }
 
     package struct Finding: Codable, Hashable, Sendable {
         package var severity: Severity

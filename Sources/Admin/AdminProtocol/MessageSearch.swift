@@ -1,6 +1,5 @@
 /// The parameters of `GET /v1/messages`. A message must match all that are given. Texts match anywhere, in any case.
 package struct MessageQuery: Codable, Sendable, Equatable {
-    package static let resource = "messages"
     package static let textOctetsLongest = 320
 
     /// In the sender, a recipient, the subject, the Message-ID, the id, the client or the reply.

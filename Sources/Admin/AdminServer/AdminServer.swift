@@ -1,5 +1,7 @@
 package import AdminProtocol
 import Glibc
+import HTTPServing
+import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Logging
@@ -37,9 +39,8 @@ package final class AdminServer: Service {
     }
 
     private let settings: Settings
-    private let backend: any AdminBackend
-    private let cluster: (any ClusterBackend)?
-    private let operations: [AdminOperation]
+    /// All routes of the API.
+    package let operations: [AdminOperation]
     private let onRunning: @Sendable () async -> Void
     private let failure = Mutex<Failure?>(nil)
 
@@ -49,9 +50,16 @@ package final class AdminServer: Service {
         operations: [AdminOperation] = [], onRunning: @escaping @Sendable () async -> Void = {}
     ) {
         self.settings = settings
-        self.backend = backend
-        self.cluster = cluster
-        self.operations = operations
+        let all =
+            backend.nodeOperations + backend.queueOperations(cluster) + (cluster?.clusterOperations ?? [])
+            + operations
+        let document = Routes.openAPI.answerRaw { _ in
+            let (routes, version) = (
+                all.map(\.route) + [Routes.openAPI.outline], await backend.version().version
+            )
+            return .text(try OpenAPI.document(routes, version: version), type: "application/json")
+        }
+        self.operations = all + [document]
         self.onRunning = onRunning
     }
 
@@ -95,19 +103,21 @@ package final class AdminServer: Service {
         }
     }
 
-    func router() -> Router<AdminContext> {
+    private func router() -> Router<AdminContext> {
         let router = Router(context: AdminContext.self)
-        router.middlewares.add(CallerMiddleware())
-        router.middlewares.add(ProblemMiddleware())
-        let routes = router.group(RouterPath(AdminAPI.root))
-        StatusRoutes(backend: backend).add(to: routes)
-        QueueRoutes(backend: backend).add(to: routes)
-        RawRoutes(backend: backend, readers: settings.rawReaders).add(to: routes)
-        ExplainRoutes(backend: backend, cluster: cluster).add(to: routes)
-        ConfigurationRoutes(backend: backend).add(to: routes)
-        MaintenanceRoutes(backend: backend).add(to: routes)
-        if let cluster { ClusterRoutes(backend: cluster).add(to: routes) }
-        OperationRoutes(operations: operations, readers: settings.rawReaders).add(to: routes)
+        router.middlewares.add(
+            NoRoute { request, _ in
+                AdminProblem(.notFound, "there is no \(request.method.rawValue) \(request.uri.path)").response
+            })
+        for operation in operations {
+            operation.add(to: router) { [readers = settings.rawReaders] request, context in
+                guard let caller = await context.caller() else {
+                    return AdminProblem(.forbidden, "cannot identify the calling user (SO_PEERCRED)").response
+                }
+                return await operation.response(
+                    to: request, context, by: caller, mayReadMail: readers.contains(caller.uid))
+            }
+        }
         return router
     }
 }
@@ -130,9 +140,4 @@ extension AdminServer.Failure: CustomStringConvertible {
         case .stopped(let detail): "the admin socket is closed: \(detail)"
         }
     }
-}
-
-extension Logger {
-    /// What a library says of its clients' bad manners is nobody's business.
-    static var silent: Logger { Logger(label: "chappe.http", factory: { _ in SwiftLogNoOpLogHandler() }) }
 }

@@ -1,4 +1,5 @@
 package import AdminProtocol
+import HTTPServing
 import Hummingbird
 import HummingbirdCore
 import Logging

@@ -16,8 +16,7 @@ package final class ClusterViews: Service {
     /// How many messages wait for a review, and any `limit` of them.
     package typealias Held = @Sendable (_ limit: Int) -> (count: Int, ids: [QueueID])
 
-    /// `GET /v1/overview/traffic?span=`
-    struct Traffic: Encodable, Sendable {
+    struct Traffic: Codable, Sendable {
         var schema = AdminAPI.schema
         var start: Moment
         var stepSeconds: Int64
@@ -25,8 +24,7 @@ package final class ClusterViews: Service {
         var unanswered: [String: String]
     }
 
-    /// `GET /v1/overview/refusals`
-    struct Refusals: Encodable, Sendable {
+    struct Refusals: Codable, Sendable {
         var schema = AdminAPI.schema
         var reasons: [String: Int]
         var unanswered: [String: String]
@@ -84,18 +82,17 @@ package final class ClusterViews: Service {
 
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.get, "overview/traffic") { request in
-                guard let span = TrafficHistory.Span(rawValue: request.parameter("span") ?? "hour") else {
-                    throw AdminProblem(.badRequest, "`span` must be hour, day, month or year")
-                }
-                return .json(await self.traffic(in: span))
-            },
-            AdminOperation(.get, "overview/refusals") { _ in .json(await self.refusals()) },
-            AdminOperation(.get, "overview/queue") { _ in .json(await self.queue()) },
-            AdminOperation(.get, "overview/held") { _ in .json(await self.held()) },
-            AdminOperation(.get, MessageQuery.resource) {
-                .json(await self.search(try MessageQuery($0.parameter)))
-            },
+            Get<Traffic>("overview/traffic?span", role: .view, "Count the mail of all members over time.")
+                .answer { request in
+                    guard let span = TrafficHistory.Span(rawValue: request.parameter("span") ?? "hour") else {
+                        throw AdminProblem(.badRequest, "`span` must be hour, day, month or year")
+                    }
+                    return await self.traffic(in: span)
+                },
+            Get("overview/refusals", role: .view, "Count refusals.").answer { _ in await self.refusals() },
+            Get("overview/queue", role: .view, "Sum up all queues.").answer { _ in await self.queue() },
+            Get("overview/held", role: .view, "List mail held for review.").answer { _ in await self.held() },
+            Routes.messages.answer { await self.search(try MessageQuery($0.parameter)) },
         ]
     }
 

@@ -1,4 +1,5 @@
-import HTTPMessages
+import HTTPServing
+import Hummingbird
 import SmallFiles
 
 /// The files of the page, read once. A request can only name one of them, never a path.
@@ -13,18 +14,18 @@ struct PageFiles: Sendable {
         "login.html", "login.js", "digest.html", "digest.js", "dom.js", "style.css", "icon.svg",
     ]
 
-    private var files: [String: HTTPReply] = [:]
+    private var files: [String: Response] = [:]
 
     init(folder: String) {
         for name in (try? Folder(folder).names()) ?? [] {
             guard let type = name.split(separator: ".").last.flatMap({ Self.types[String($0)] }),
                 let octets = try? SmallFile("\(folder)/\(name)").read(limitOctets: Self.octetsLongest)
             else { continue }
-            files[name] = HTTPReply(type: type, body: octets)
+            files[name] = .octets(octets, type: type)
         }
     }
 
-    func file(at path: Substring, isLoggedIn: Bool) -> HTTPReply? {
+    func file(at path: String, isLoggedIn: Bool) -> Response? {
         let name =
             path == "/"
             ? (isLoggedIn ? "index.html" : "login.html")

@@ -1,147 +1,155 @@
 import AdminProtocol
+import AdminServer
 import Foundation
-import HTTPMessages
+import HTTPServing
+import HTTPTypes
+import Hummingbird
 import MailValues
+import NIOCore
 import NodeConfiguration
 import SMTPProtocol
+import SMTPTransport
 import Telemetry
 
 extension WebConsole {
-    private typealias User = (name: String, role: WebConfiguration.Role)
+    typealias Context = SessionContext<Visitor>
 
     private struct Credentials: Decodable {
         var name: String
         var password: String
     }
 
-    func answer(_ request: WebRequest, lane: any Lane) async -> HTTPReply {
-        let (head, user) = (request.head, user(of: request))
-        guard head.method == "GET" || head.method == "POST" else {
-            var reply = Self.problem(405, "the method must be GET or POST")
-            reply.fields.append("Allow: GET, HEAD, POST")
-            return reply
-        }
-        // Another site cannot set this field without the node's consent, so it cannot act with the user's login.
-        guard head.method == "GET" || head.fields["x-requested-with"] == "chappe" else {
-            return Self.problem(403, "the field `X-Requested-With: chappe` is missing")
-        }
-        switch (head.method, head.path) {
-        case ("POST", "/login"): return await logIn(request, lane: lane)
-        case ("POST", "/logout"):
-            if let token = request.token { logins.logOut(token) }
-            return Self.withCookie("", seconds: 0, request)
-        case ("POST", "/digest"): return await pass(AdminAPI.root + "/digest", request.body, as: "recipient")
-        case ("GET", let path):
-            if let file = files.file(at: path, isLoggedIn: user != nil) { return file }
-        default: break
-        }
-        guard let user else { return Self.problem(401, "log in first") }
-        if head.path == "/session" { return Self.json(["name": user.name, "role": user.role.rawValue]) }
-        guard head.target.hasPrefix(AdminAPI.root + "/") else {
-            return Self.problem(404, "there is no such page")
-        }
-        return await use(request, user)
+    /// The fields of a change that decide who may make it.
+    private struct Change: Decodable {
+        var reason: String?
+        var allowDangerous: Bool?
+        var by: String?
     }
 
-    /// The role is looked up for each request, so a reload applies at once.
-    private func user(of request: WebRequest) -> User? {
-        let settings = settings
-        let name =
-            request.token.flatMap { logins.name(for: $0, facts: request.facts, now: clock()) }
-            ?? request.facts.tls?.peerFingerprint.flatMap { settings.certificates[$0] }
-        return name.flatMap { name in settings.roles[name].map { (name, $0) } }
+    static func router(_ operations: [AdminOperation]) -> Router<Context> {
+        let router = Router(context: Context.self, options: .autoGenerateHeadEndpoints)
+        router.middlewares.add(NoRoute { missing(for: $1.client) })
+        router.post("login") { await $1.client.console.logIn($0, $1.client) }
+        router.post("logout") { _, context in
+            if let token = context.client.token { context.client.console.logins.logOut(token) }
+            return withCookie("", seconds: 0, context.client)
+        }
+        router.get("session") { _, context -> Response in
+            guard let user = context.client.user else { return missing(for: context.client) }
+            return .json(["name": user.name, "role": user.role.rawValue])
+        }
+        for operation in operations {
+            if let guest = operation.guest {
+                operation.add(to: router, below: "") {
+                    await operation.response(to: $0, $1, by: guest, mayReadMail: false)
+                }
+            } else if let role = operation.route.role {
+                operation.add(to: router) { await $1.client.console.use(operation, needing: role, $0, $1) }
+            }
+        }
+        return router
     }
 
-    private func logIn(_ request: WebRequest, lane: any Lane) async -> HTTPReply {
-        guard let given = try? JSONDecoder().decode(Credentials.self, from: Data(request.body)) else {
-            return Self.problem(400, "send a name and a password")
+    func answer(_ request: Request, on stream: any ClientStream) async throws -> Response {
+        let visitor = Visitor(request.headers, on: stream, of: self)
+        switch request.method {
+        case .get, .head:
+            if let file = files.file(at: request.uri.path, isLoggedIn: visitor.user != nil) { return file }
+        case .post:
+            // Another site cannot set this field without the node's consent, so it cannot act with the user's login.
+            guard request.headers["x-requested-with"] == "chappe" else {
+                return .problem(403, "the field `X-Requested-With: chappe` is missing")
+            }
+        default:
+            var response = Response.problem(405, "the method must be GET or POST")
+            response.headers[.allow] = "GET, HEAD, POST"
+            return response
+        }
+        guard request.uri.string.utf8.allSatisfy({ $0 < 0x7F && $0 != 0x23 }) else {
+            return Self.missing(for: visitor)
+        }
+        return try await routes.respond(to: request, context: Context(visitor))
+    }
+
+    /// Without a login, a visitor does not learn which paths exist.
+    private static func missing(for visitor: Visitor) -> Response {
+        visitor.user == nil ? .problem(401, "log in first") : .problem(404, "there is no such page")
+    }
+
+    private func logIn(_ request: Request, _ visitor: Visitor) async -> Response {
+        guard let given: Credentials = await request.json() else {
+            return .problem(400, "send a name and a password")
         }
         let (settings, now) = (settings, clock())
         let outcome = await logins.logIn(
-            given.name, password: given.password, from: request.facts, lane: lane,
+            given.name, password: given.password, from: visitor.facts, lane: visitor.lane,
             until: now + settings.sessionTime, now: now
         ) {
             settings.roles[$0] != nil
         }
         var event = Event(.admin, at: now)
         event.add("action", "web-login")
-        event.add("client", request.facts.client.description)
+        event.add("client", visitor.facts.client.description)
         event.add("account", given.name.printable(limit: 64))
         event.add("result", outcome == .wrong ? "wrong" : outcome == .later ? "limited" : "ok")
         events.write(event.encoded())
         switch outcome {
         case .session(let token, _):
-            return Self.withCookie(token, seconds: settings.sessionTime.components.seconds, request)
+            return Self.withCookie(token, seconds: settings.sessionTime.components.seconds, visitor)
         case .wrong:
-            return Self.problem(401, "The name or the password is wrong, or the account has no role.")
-        case .later: return Self.problem(429, "Too many logins have failed. Try again in some minutes.")
+            return .problem(401, "The name or the password is wrong, or the account has no role.")
+        case .later: return .problem(429, "Too many logins have failed. Try again in some minutes.")
         }
     }
 
-    private func use(_ request: WebRequest, _ user: User) async -> HTTPReply {
-        let (head, path) = (request.head, request.head.path.dropFirst(AdminAPI.root.count + 1))
-        let change =
-            head.method == "GET"
-            ? nil : try? JSONDecoder().decode(Permissions.Change.self, from: Data(request.body))
-        guard head.method == "GET" || change != nil else {
-            return Self.problem(400, "the body must be a JSON object")
+    private func use(
+        _ operation: AdminOperation, needing role: PageRole, _ request: Request, _ context: Context
+    ) async -> Response {
+        guard let user = context.client.user else { return Self.missing(for: context.client) }
+        let caller = Caller(login: user.name)
+        func respond(needing role: PageRole) async -> Response {
+            guard user.role >= role else { return .problem(403, "this needs the role \(role.rawValue)") }
+            return await operation.response(to: request, context, by: caller, mayReadMail: true)
         }
-        guard let needed = Permissions.role(for: path, change: change),
-            head.target.utf8.allSatisfy({ $0 < 0x7F && $0 != 0x23 })
-        else {
-            return Self.problem(404, "the page has no such request")
+        guard operation.route.method != .get else { return await respond(needing: role) }
+        guard let change: Change = await request.json() else {
+            return .problem(400, "the body must be a JSON object")
         }
-        let refusal = user.role < needed ? Self.problem(403, "this needs the role \(needed.rawValue)") : nil
-        guard let change else {
-            if let refusal { return refusal }
-            return await pass(head.target, nil, as: user.name)
-        }
+        // Releasing a virus, and undoing all lessons of one teacher.
+        let needed = change.allowDangerous == true || change.by != nil ? .administrator : role
         guard let reason = change.reason, reason.contains(where: { !$0.isWhitespace }) else {
-            return refusal ?? Self.problem(400, "a reason is missing")
+            return user.role < needed ? await respond(needing: needed) : .problem(400, "a reason is missing")
         }
-        let reply =
-            if let refusal { refusal } else {
-                await pass(head.target, Self.signed(request.body, path, by: user.name), as: user.name)
-            }
+        let response = await respond(needing: needed)
         var event = Event(.admin, at: clock())
         event.add("action", "web")
-        event.add("by", Caller(login: user.name).recordName)
-        event.add("client", request.facts.client.description)
-        event.add("request", path.printable(limit: 200))
+        event.add("by", caller.recordName)
+        event.add("client", context.client.facts.client.description)
+        event.add("request", operation.route.path { context.parameters.get($0) ?? "" }.printable(limit: 200))
         event.add("reason", String(reason.unicodeScalars.prefix(AdminAPI.reasonOctets)))
-        event.add("status", .number(Int64(reply.status)))
+        event.add("status", .number(Int64(response.status.code)))
         events.write(event.encoded())
-        return reply
+        return response
     }
 
-    /// An order to a single node names its author itself.
-    private static func signed(_ body: [UInt8], _ path: Substring, by name: String) -> [UInt8] {
-        guard path == "orders",
-            var order = try? JSONDecoder().decode(LocalOrderRequest.self, from: Data(body))
-        else { return body }
-        order.by = Caller(login: name).recordName
-        return json(order).body
+    private static func withCookie(_ token: String, seconds: Int64, _ visitor: Visitor) -> Response {
+        var response = Response.json([String: String]())
+        response.headers[.setCookie] =
+            "\(visitor.cookieName)=\(token); Max-Age=\(seconds); HttpOnly; SameSite=Strict"
+            + (visitor.isSecure ? "; Secure" : "")
+        return response
     }
+}
 
-    private func pass(_ target: String, _ body: [UInt8]?, as name: String) async -> HTTPReply {
-        // A change must not stop halfway because the browser has gone.
-        let (status, body) = await Task { [api] in await api(target, body, Caller(login: name)) }.value
-        return HTTPReply(status, body: body)
+extension Request {
+    /// The session has received the whole body, so a handler can read it again.
+    fileprivate func json<Value: Decodable>() async -> Value? {
+        try? JSONDecoder().decode(Value.self, from: Data(await body.collect(upTo: .max).readableBytesView))
     }
+}
 
-    private static func withCookie(_ token: String, seconds: Int64, _ request: WebRequest) -> HTTPReply {
-        var reply = json([String: String]())
-        reply.fields.append(
-            "Set-Cookie: \(request.cookieName)=\(token); Max-Age=\(seconds); HttpOnly; SameSite=Strict"
-                + (request.isSecure ? "; Secure" : ""))
-        return reply
-    }
-
-    static func problem(_ status: Int, _ message: String) -> HTTPReply {
-        json(["message": message], status: status)
-    }
-
-    private static func json(_ value: some Encodable, status: Int = 200) -> HTTPReply {
-        HTTPReply(status, body: Array((try? JSONEncoder().encode(value)) ?? Data()))
+extension Response {
+    static func problem(_ status: Int, _ message: String) -> Response {
+        json(["message": message], status: .init(code: status))
     }
 }

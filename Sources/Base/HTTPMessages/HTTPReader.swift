@@ -18,23 +18,6 @@ package struct HTTPHead: Sendable, Equatable {
         }
         return url.dropFirst(scheme.count).drop { $0 != "/" }
     }
-
-    /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
-    package var forwardedFor: Substring? {
-        guard let last = fields["x-forwarded-for"]?.split(whereSeparator: { $0 == "," || $0 == " " }).last
-        else {
-            return nil
-        }
-        // Some proxies add the port: 192.0.2.1:4000, [2001:db8::1]:4000.
-        if last.hasPrefix("[") { return last.dropFirst().prefix { $0 != "]" } }
-        return last.contains(".") && last.count { $0 == ":" } == 1 ? last.prefix { $0 != ":" } : last
-    }
-
-    package func cookie(_ name: String) -> String? {
-        fields["cookie"]?.split { $0 == ";" || $0 == " " }.first { $0.hasPrefix(name + "=") }.map {
-            String($0.dropFirst(name.count + 1))
-        }
-    }
 }
 
 /// Reads HTTP/1.1 requests from the octets of one connection (RFC 9112). After an error it must not be used again.
@@ -48,8 +31,6 @@ package struct HTTPReader: Sendable {
         case data(Int, isChunk: Bool)
         case chunkEnd, chunkSize, trailer, done
     }
-
-    private let headOctetsMost: Int
     private let bodyOctetsMost: Int
     private var input: ArraySlice<UInt8> = []
     /// Octets at the start of `input` that have no line end. A line that arrives in small pieces is searched only once.
@@ -60,10 +41,7 @@ package struct HTTPReader: Sendable {
     private var lineOctets = 0
     private var partialBody: [UInt8] = []
 
-    package init(headOctetsMost: Int = headOctetsLongest, bodyOctetsMost: Int) {
-        self.headOctetsMost = headOctetsMost
-        self.bodyOctetsMost = bodyOctetsMost
-    }
+    package init(bodyOctetsMost: Int) { self.bodyOctetsMost = bodyOctetsMost }
 
     /// No octet of the next request has arrived.
     package var isIdle: Bool { if case .head = place { input.isEmpty && lines.isEmpty } else { false } }
@@ -118,11 +96,11 @@ package struct HTTPReader: Sendable {
 
     /// Only CRLF ends a line, so that a proxy before the node cannot see other requests than the node does.
     private mutating func line() throws(RequestError) -> String? {
-        let room = headOctetsMost - lineOctets
+        let room = Self.headOctetsLongest - lineOctets
         guard let end = input.prefix(room).dropFirst(searchedOctets).firstIndex(of: 0x0A) else {
             searchedOctets = input.count
             guard input.count >= room else { return nil }
-            throw RequestError(431, "the HTTP header is longer than \(headOctetsMost) bytes")
+            throw RequestError(431, "the HTTP header is longer than \(Self.headOctetsLongest) bytes")
         }
         let line = input[...end]
         guard line.suffix(2).elementsEqual(Self.lineEnd),

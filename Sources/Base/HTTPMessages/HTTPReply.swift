@@ -20,10 +20,10 @@ package struct HTTPReply: Sendable, Equatable {
         self.body = body
     }
 
-    package func octets(isLast: Bool, withBody: Bool = true) -> [UInt8] {
+    package func octets(isLast: Bool) -> [UInt8] {
         let lines =
             ["HTTP/1.1 \(status) \(Self.reasons[status] ?? "")", "Content-Length: \(body.count)"] + fields
             + (isLast ? ["Connection: close"] : [])
-        return Array((lines.joined(separator: "\r\n") + "\r\n\r\n").utf8) + (withBody ? body : [])
+        return Array((lines.joined(separator: "\r\n") + "\r\n\r\n").utf8) + body
     }
 }

@@ -10,23 +10,25 @@ extension EtcdService {
     private static let problemQuiet = Duration.seconds(15)
 
     package var operations: [AdminOperation] {
-        let changes: [String: @Sendable (_ isForced: Bool) throws -> Void] = [
-            "add": { _ in try self.add() }, "remove": { try self.remove(isForced: $0) },
-            "reset": { try self.reset(isForced: $0) },
+        [
+            Routes.coordinators.answer { _ in self.list },
+            operation(Routes.addCoordinator, event: "etcd-add") { _ in try self.add() },
+            operation(Routes.removeCoordinator, event: "etcd-remove") { try self.remove(isForced: $0) },
+            operation(Routes.resetCoordinators, event: "etcd-reset") { try self.reset(isForced: $0) },
         ]
-        return [AdminOperation(.get, "coordinators") { _ in .json(self.list) }]
-            + changes.map { verb, change in
-                AdminOperation(.post, "coordinators/" + verb) { request in
-                    let isForced = try await request.body(CoordinatorRequest.self).force ?? false
-                    do {
-                        try await self.onDiskQueue { try change(isForced) }
-                    } catch let failure as EtcdFailure {
-                        throw AdminProblem(.refused, "\(failure)")
-                    }
-                    self.seams.log("etcd-" + verb, "by \(request.caller.recordName)")
-                    return .json(self.list)
-                }
-            }
+    }
+
+    private func operation(
+        _ route: AdminRoute<CoordinatorRequest, CoordinatorList>, event: String,
+        _ change: @escaping @Sendable (_ isForced: Bool) throws -> Void
+    ) -> AdminOperation {
+        route.answerBody { body, caller in
+            do {
+                try await self.onDiskQueue { try change(body.force ?? false) }
+            } catch let failure as EtcdFailure { throw AdminProblem(.refused, "\(failure)") }
+            self.seams.log(event, "by \(caller.recordName)")
+            return self.list
+        }
     }
 
     var list: CoordinatorList {

@@ -3,7 +3,9 @@ import FilterValues
 
 /// One list in the admin API.
 package struct ListRow: Codable, Sendable {
-    package enum State: String, Codable, Sendable { case off, untested, healthy, limited, failing }
+    package enum State: String, Codable, Sendable, CaseIterable {
+        case off, untested, healthy, limited, failing
+    }
 
     package var name: String
     /// `hosts`, `domains`, `addresses` or `local`.

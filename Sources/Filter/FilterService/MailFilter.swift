@@ -120,10 +120,8 @@ package final class MailFilter: Service {
 
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.get, RuleListing.resource) { _ in .json(self.listing) },
-            AdminOperation(.get, RuleOutcomes.resource) { _ in
-                .json(await self.statistics.outcomesOfCluster())
-            },
+            Routes.rules.answer { _ in self.listing },
+            Routes.ruleOutcomes.answer { _ in await self.statistics.outcomesOfCluster() },
         ]
             + parts.flatMap(\.operations)
     }

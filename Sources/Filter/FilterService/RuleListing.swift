@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 import BlockLists
 import FileInspection
 import FilterPolicy
@@ -31,8 +31,6 @@ package struct RuleListing: Codable, Sendable {
         package let shift: Double
         package let summary: String
     }
-
-    package static let resource = "filter/rules"
 
     package var schema = AdminAPI.schema
     package let mode: String
@@ -148,4 +146,10 @@ extension FilterConfiguration {
         }
         return groups
     }
+}
+
+extension Routes {
+    package static let rules = Get<RuleListing>("filter/rules", role: .view, "List the filter's rules.")
+    package static let ruleOutcomes = Get<RuleOutcomes>(
+        "filter/outcomes", role: .view, "Count the matches of each rule on all members.")
 }

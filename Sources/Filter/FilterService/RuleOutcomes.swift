@@ -14,8 +14,6 @@ package struct RuleOutcomes: Codable, Sendable, Equatable {
         package var good: Int { released + answered + allowed }
     }
 
-    package static let resource = "filter/outcomes"
-
     package var schema = AdminAPI.schema
     package var since: Moment
     package var messages = 0

@@ -3,7 +3,7 @@ package import MailValues
 
 /// One thing that a node or an operator decided about a sender. It is stored as JSON.
 package struct Ruling: Sendable, Equatable, Codable {
-    package enum Kind: String, Sendable, Codable {
+    package enum Kind: String, Sendable, Codable, CaseIterable {
         /// A node has found signs.
         case found
         case isolated, released, dropped

@@ -1,7 +1,7 @@
 package import AdminProtocol
 import ClusterSharing
 import FilterValues
-import HostProfiles
+package import HostProfiles
 import HostSystem
 import MailValues
 import NodeConfiguration
@@ -17,26 +17,26 @@ extension HostWatch {
     private static let (reportCall, settleCall) = ("hosts/report", "hosts/settle")
 
     package var operations: [AdminOperation] {
-        let changes: [(String, Ruling.Kind)] = [
-            ("release", .released), ("drop", .dropped), ("isolate", .isolated), ("lift", .lifted),
+        let changes: [(Routes.HostRoute, Ruling.Kind)] = [
+            (Routes.releaseHost, .released), (Routes.dropHost, .dropped), (Routes.isolateHost, .isolated),
+            (Routes.liftHost, .lifted),
         ]
         return [
-            AdminOperation(.get, "hosts") {
-                .json(
-                    self.list(limit: $0.parameter("limit").flatMap { Int($0) } ?? AdminAPI.pageLimitDefault))
+            Routes.hosts.answer {
+                self.list(limit: $0.parameter("limit").flatMap { Int($0) } ?? AdminAPI.pageLimitDefault)
             },
-            AdminOperation(.get, "hosts/profile") {
-                .json(self.row(of: try Self.sender($0.parameter("sender"))))
+            Routes.hostProfile.answer {
+                self.row(of: try Self.sender($0.parameter("sender")))
             },
-            AdminOperation(.get, "hosts/report") {
-                .json(try await self.report(on: Self.sender($0.parameter("sender"))))
+            Routes.hostReport.answer {
+                try await self.report(on: Self.sender($0.parameter("sender")))
             },
         ]
-            + changes.map { verb, kind in
-                AdminOperation(.post, "hosts/" + verb) { request in
-                    var change = try await request.body(HostChange.self)
-                    change.reason = try request.checkedReason(change.reason)
-                    return .json(try await self.decide(kind, change, by: request.caller.recordName))
+            + changes.map { route, kind in
+                route.answerBody { body, caller in
+                    var change = body
+                    change.reason = try Reason.checked(change.reason)
+                    return try await self.decide(kind, change, by: caller.recordName)
                 }
             }
     }
@@ -236,4 +236,17 @@ extension HostWatch {
         }
         return answer
     }
+}
+
+extension Routes {
+    package typealias HostRoute = AdminRoute<HostChange, HostChangeAnswer>
+
+    package static let hosts = Get<HostList>("hosts?limit", role: .view, "List our own senders.")
+    package static let hostProfile = Get<HostRow>("hosts/profile?sender", "Show the state of a sender.")
+    package static let hostReport = Get<HostReport>(
+        "hosts/report?sender", role: .view, "Show the evidence about a sender.")
+    package static let releaseHost = HostRoute("hosts/release", role: .administrator, "Release a sender.")
+    package static let dropHost = HostRoute("hosts/drop", role: .administrator, "Drop a sender's held mail.")
+    package static let isolateHost = HostRoute("hosts/isolate", role: .administrator, "Isolate a sender.")
+    package static let liftHost = HostRoute("hosts/lift", role: .administrator, "Lift a sender's limits.")
 }

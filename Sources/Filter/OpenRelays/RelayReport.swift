@@ -68,7 +68,9 @@ package struct RelayReport: Sendable, Equatable, Codable {
 package struct RelayOverview: Sendable, Codable {
     package struct Relay: Sendable, Codable {
         /// On the node that answers.
-        package enum State: String, Sendable, Codable { case blocked, reported, released, expired }
+        package enum State: String, Sendable, Codable, CaseIterable {
+            case blocked, reported, released, expired
+        }
 
         package var host: String
         package var state: State

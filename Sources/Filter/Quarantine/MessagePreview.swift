@@ -2,16 +2,16 @@ import AdminProtocol
 import FilterValues
 import MessageAnalysis
 
-/// `GET /v1/quarantine/<id>/preview`: a message as plain text, with its parts and links listed.
-struct MessagePreview: Encodable, Sendable {
-    struct Part: Encodable {
+/// A message as plain text, with its parts and links listed.
+struct MessagePreview: Codable, Sendable {
+    struct Part: Codable {
         var type: String
         var name: String?
         var sizeOctets: Int
         var depth: Int
     }
 
-    struct Link: Encodable {
+    struct Link: Codable {
         var shown: String
         var target: String
     }

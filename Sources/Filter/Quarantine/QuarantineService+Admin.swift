@@ -7,23 +7,22 @@ extension QuarantineService {
     private static let pieceOctetsLongest = 64 << 20
 
     package var operations: [AdminOperation] {
-        [
-            AdminOperation(.get, "quarantine") { .json(try await self.list($0)) },
-            AdminOperation(.post, "quarantine/release") { .json(try await self.change(.release, $0)) },
-            AdminOperation(.post, "quarantine/delete") { .json(try await self.change(.delete, $0)) },
-            AdminOperation(.get, "quarantine/:id") { .json(try await self.entry($0.parameter("id") ?? "")) },
-            AdminOperation(.post, "digest") {
-                .json(try await self.digestPage(try await $0.body(DigestRequest.self)))
-            },
-            AdminOperation(.get, "quarantine/:id/preview") {
+        var digest = AdminRoute<DigestRequest, DigestPage>("digest", "List or release the mail of a digest.")
+            .answerBody { body, _ in try await self.digestPage(body) }
+        digest.guest = Caller(login: "recipient")
+        return [
+            digest,
+            Routes.quarantine.answer { try await self.list($0) },
+            Routes.quarantineChange(.release).answerBody { try await self.change(.release, $0, by: $1) },
+            Routes.quarantineChange(.delete).answerBody { try await self.change(.delete, $0, by: $1) },
+            Routes.quarantineEntry.answer { try await self.entry($0.required("id")) },
+            Get<MessagePreview>("quarantine/:id/preview", role: .helpDesk, "Show a message as text.").answer {
                 try $0.requireRightToRead()
-                return .json(
-                    MessagePreview(
-                        try await self.content(of: $0.parameter("id") ?? "", by: $0.caller.recordName)))
+                return MessagePreview(try await self.content(of: $0.required("id"), by: $0.caller.recordName))
             },
-            AdminOperation(.get, "quarantine/:id/raw") {
+            Routes.quarantineRaw.answerRaw {
                 try $0.requireRightToRead()
-                return .message(try await self.raw($0.parameter("id") ?? "", by: $0.caller.recordName))
+                return .message(try await self.raw($0.required("id"), by: $0.caller.recordName))
             },
         ]
     }
@@ -48,15 +47,14 @@ extension QuarantineService {
     }
 
     private func change(
-        _ action: QuarantineAction, _ request: any AdminRequest
+        _ action: QuarantineAction, _ body: QuarantineChange, by caller: Caller
     ) async throws -> QuarantineChangeAnswer {
-        var change = try await request.body(QuarantineChange.self)
-        change.reason = try request.checkedReason(change.reason)
+        var change = body
+        change.reason = try Reason.checked(change.reason)
         guard change.ids.count <= action.idsMost, change.ids.allSatisfy({ QueueID($0) != nil }) else {
             throw AdminProblem(.badRequest, "`ids` must list at most \(action.idsMost) full ids")
         }
-        return await perform(
-            LocalQuarantine.Order(action: action, change: change, by: request.caller.recordName))
+        return await perform(LocalQuarantine.Order(action: action, change: change, by: caller.recordName))
     }
 
     private func entry(_ id: String) async throws(AdminProblem) -> QuarantineEntry {
@@ -104,5 +102,22 @@ extension QuarantineService {
             } catch { throw AdminProblem(.unavailable, "\(member.name): \(error)") }
             return piece.isEmpty ? nil : piece
         }
+    }
+}
+
+extension Routes {
+    package static let quarantine = Get<QuarantinePage>(
+        "quarantine?id&sender&recipient&olderThan&youngerThan&finding&signature&subject&limit&cursor",
+        role: .view, "List the quarantined mail of all members.")
+    package static let quarantineEntry = Get<QuarantineEntry>(
+        "quarantine/:id", role: .view, "Show a quarantined message.")
+    package static let quarantineRaw = Get<RawMessage>("quarantine/:id/raw", "Read a quarantined message.")
+
+    package static func quarantineChange(
+        _ action: QuarantineAction
+    ) -> AdminRoute<QuarantineChange, QuarantineChangeAnswer> {
+        AdminRoute(
+            "quarantine/\(action.rawValue)", role: action == .release ? .helpDesk : .administrator,
+            "Apply `\(action.rawValue)` to quarantined messages.")
     }
 }

@@ -2,9 +2,8 @@ package import AdminProtocol
 import MailValues
 import RoutingPolicy
 
-/// `GET /v1/configuration/relay-domains`: how much mail a node has queued for the relay domains that it has in force.
+/// How much mail a node has queued for the relay domains that it has in force.
 package struct RelayDomainQueue: Codable, Sendable {
-    package static let resource = "configuration/relay-domains"
     /// A subdomain pattern can cover very many domains.
     private static let findingsMost = 20
 
@@ -31,4 +30,9 @@ package struct RelayDomainQueue: Codable, Sendable {
         }
         return texts.map { ConfigurationReport.Finding(.warning, "`relay.domains`: \($0)") }
     }
+}
+
+extension Routes {
+    package static let relayDomains = Get<RelayDomainQueue>(
+        "configuration/relay-domains", "Count the queued mail of each relay domain.")
 }

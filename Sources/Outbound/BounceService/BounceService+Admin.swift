@@ -1,5 +1,5 @@
 package import AdminProtocol
-import Bounces
+package import Bounces
 import ClusterSharing
 import HostSystem
 import MailValues
@@ -16,39 +16,39 @@ extension BounceService {
 
     package var operations: [AdminOperation] {
         [
-            operation(.get, "suppressions") { request in
-                try self.page(
-                    matching: request.parameter("match"), reason: request.parameter("reason"),
-                    cursor: request.parameter("cursor"), limit: request.parameter("limit"))
+            Routes.suppressions.answer { request in
+                try await self.withList {
+                    try self.page(
+                        matching: request.parameter("match"), reason: request.parameter("reason"),
+                        cursor: request.parameter("cursor"), limit: request.parameter("limit"))
+                }
             },
-            operation(.get, "suppressions/entry") { try self.row(for: $0.parameter("address") ?? "") },
-            operation(.post, "suppressions/add") { try await self.change(.manual, $0) },
-            operation(.post, "suppressions/remove") { try await self.change(.removed, $0) },
+            Routes.suppression.answer { request in
+                try await self.withList { try self.row(for: request.parameter("address") ?? "") }
+            },
+            Routes.suppress.answerBody { try await self.change(.manual, $0, by: $1) },
+            Routes.unsuppress.answerBody { try await self.change(.removed, $0, by: $1) },
         ]
     }
 
-    private func operation(
-        _ method: AdminOperation.Method, _ path: String,
-        _ body: @escaping @Sendable (any AdminRequest) async throws -> any Encodable & Sendable
-    ) -> AdminOperation {
-        AdminOperation(method, path) { request in
-            guard self.suppresses else {
-                throw AdminProblem(
-                    .refused, "the suppression list is off",
-                    advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
-            }
-            let end = ContinuousClock.now + Self.loadWaitLongest
-            while !self.list.isLoaded, .now < end { try await Task.sleep(for: .milliseconds(50)) }
-            guard self.list.isLoaded else {
-                throw AdminProblem(
-                    .unavailable, "the node is still reading the suppression list", advice: "try again")
-            }
-            do {
-                return .json(
-                    try await withTaskExecutorPreference(DiskExecutor.shared) { try await body(request) })
-            } catch let error as StoreError {
-                throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`")
-            }
+    private func withList<Answer: Sendable>(
+        _ body: @Sendable () async throws -> Answer
+    ) async throws -> Answer {
+        guard self.suppresses else {
+            throw AdminProblem(
+                .refused, "the suppression list is off",
+                advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
+        }
+        let end = ContinuousClock.now + Self.loadWaitLongest
+        while !self.list.isLoaded, .now < end { try await Task.sleep(for: .milliseconds(50)) }
+        guard self.list.isLoaded else {
+            throw AdminProblem(
+                .unavailable, "the node is still reading the suppression list", advice: "try again")
+        }
+        do {
+            return try await withTaskExecutorPreference(DiskExecutor.shared) { try await body() }
+        } catch let error as StoreError {
+            throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`")
         }
     }
 
@@ -87,13 +87,13 @@ extension BounceService {
     }
 
     private func change(
-        _ reason: Suppression.Reason, _ request: any AdminRequest
-    ) async throws
-        -> SuppressionChangeAnswer
-    {
-        var change = try await request.body(SuppressionChange.self)
-        change.reason = try request.checkedReason(change.reason)
-        return try await perform(change, reason, by: request.caller.recordName)
+        _ reason: Suppression.Reason, _ body: SuppressionChange, by caller: Caller
+    ) async throws -> SuppressionChangeAnswer {
+        try await withList {
+            var change = body
+            change.reason = try Reason.checked(body.reason)
+            return try await perform(change, reason, by: caller.recordName)
+        }
     }
 
     /// An operator's entry replaces any other.
@@ -139,4 +139,14 @@ extension BounceService {
         event.add("by", who)
         context.events.write(event.encoded())
     }
+}
+
+extension Routes {
+    package static let suppressions = Get<SuppressionPage>(
+        "suppressions?match&reason&cursor&limit", "List suppressed addresses.")
+    package static let suppression = Get<SuppressionRow>("suppressions/entry?address", "Show a suppression.")
+    package static let suppress = AdminRoute<SuppressionChange, SuppressionChangeAnswer>(
+        "suppressions/add", "Suppress addresses.")
+    package static let unsuppress = AdminRoute<SuppressionChange, SuppressionChangeAnswer>(
+        "suppressions/remove", "Remove addresses from the suppression list.")
 }

@@ -1,3 +1,4 @@
+package import AdminProtocol
 package import MailValues
 
 /// One source address, or one tenant, at one provider. It is a line of `chappe dest ls`. Times are UTC.
@@ -83,4 +84,10 @@ extension Pacer {
         return "the limit of \(whole) open connections \(key.phrase), of which this node has \(own)"
             + (others.isEmpty ? "" : " (the others: \(others.joined(separator: ", ")))")
     }
+}
+
+extension Routes {
+    package static let destinations = Get<PaceOverview>("destinations?provider", "Show the limits in use.")
+    package static let resumeDestination = AdminRoute<NoBody, PaceOverview>(
+        "destinations/resume?provider", "End the rules that slow down mail to a provider.")
 }

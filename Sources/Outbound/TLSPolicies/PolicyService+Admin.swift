@@ -14,21 +14,20 @@ extension PolicyService {
         _ outbox: Outbox, check: @escaping @Sendable (Domain) async -> DomainSecurity
     ) -> [AdminOperation] {
         [
-            AdminOperation(.get, "tls/check") { request in
+            Routes.checkTLS.answer { request in
                 guard let domain = try Self.domain(in: request) else {
                     throw AdminProblem(.badRequest, "expected the parameter `domain`")
                 }
-                return .json(await check(Domain(domain)))
+                return await check(Domain(domain))
             },
-            AdminOperation(.get, "tls/policies") { _ in .json(TLSRows(self.policyRows)) },
-            AdminOperation(.get, "tls/reports") { request in
+            Routes.tlsPolicies.answer { _ in TLSRows(self.policyRows) },
+            Routes.tlsReports.answer { request in
                 let isMeant = try await self.selection(in: request)
-                return .json(
-                    Self.sorted(self.state.withLock { $0.tallies.all }.values.filter(isMeant).map(self.row)))
+                return Self.sorted(
+                    self.state.withLock { $0.tallies.all }.values.filter(isMeant).map(self.row))
             },
-            AdminOperation(.post, "tls/reports/send") { request in
-                .json(
-                    Self.sorted(await self.sendReports(outbox, where: try await self.selection(in: request))))
+            Routes.sendTLSReports.answer { request in
+                Self.sorted(await self.sendReports(outbox, where: try await self.selection(in: request)))
             },
         ]
     }
@@ -89,4 +88,12 @@ extension PolicyService {
     private static func sorted(_ rows: [ReportRow]) -> TLSRows<ReportRow> {
         TLSRows(rows.sorted { ($0.domain, $0.report.range.start) < ($1.domain, $1.report.range.start) })
     }
+}
+
+extension Routes {
+    package static let checkTLS = Get<DomainSecurity>("tls/check?domain", "Show a domain's TLS policy.")
+    package static let tlsPolicies = Get<TLSRows<CachedPolicyRow>>("tls/policies", "List MTA-STS policies.")
+    package static let tlsReports = Get<TLSRows<ReportRow>>("tls/reports?domain", "List unsent TLS reports.")
+    package static let sendTLSReports = AdminRoute<NoBody, TLSRows<ReportRow>>(
+        "tls/reports/send?domain", "Send the TLS reports now.")
 }

@@ -29,7 +29,7 @@ package struct STSLookup: Sendable, Equatable {
 /// Why a session did not meet a policy, or why a policy could not be found.
 package struct TLSFailure: Sendable, Hashable, Codable {
     /// RFC 8460 §4.3.
-    package enum Kind: String, Sendable, Codable {
+    package enum Kind: String, Sendable, Codable, CaseIterable {
         case noSTARTTLS = "starttls-not-supported"
         case hostMismatch = "certificate-host-mismatch"
         case expired = "certificate-expired"
@@ -57,7 +57,7 @@ package struct TLSFailure: Sendable, Hashable, Codable {
 /// One attempt to start TLS with a host, or a host that a policy has ruled out.
 package struct TLSSessionResult: Sendable, Equatable {
     /// The kind of policy that applied, with the names of RFC 8460 §4.4.
-    package enum Policy: String, Sendable, Codable {
+    package enum Policy: String, Sendable, Codable, CaseIterable {
         case tlsa, sts
         case none = "no-policy-found"
     }

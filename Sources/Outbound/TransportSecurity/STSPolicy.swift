@@ -3,7 +3,7 @@ import MailValues
 
 /// A domain's MTA-STS policy (RFC 8461 §3.2).
 package struct STSPolicy: Sendable, Hashable, Codable {
-    package enum Mode: String, Sendable, Codable { case enforce, testing, none }
+    package enum Mode: String, Sendable, Codable, CaseIterable { case enforce, testing, none }
 
     package struct Invalid: Error, Equatable, CustomStringConvertible {
         package let description: String

@@ -39,7 +39,7 @@ struct Chappe: ParsableCommand {
             ReputationCommand.self,
             OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self, StoreCommand.self,
             SelftestCommand.self, ImportCommand.self,
-            MetricsCommand.self, VersionCommand.self, VerdictCommand.self,
+            MetricsCommand.self, OpenAPICommand.self, VersionCommand.self, VerdictCommand.self,
         ])
 
     static func main() {

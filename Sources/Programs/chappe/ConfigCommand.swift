@@ -41,7 +41,7 @@ struct ConfigCheckCommand: ScreenCommand {
     private func removedDomains() -> [ConfigurationReport.Finding] {
         guard let configuration = try? Configuration.load(path: file),
             let queue: RelayDomainQueue = try? AdminClient.standard(path: configuration.admin.socket).quick
-                .get(RelayDomainQueue.resource)
+                .get(Routes.relayDomains)
         else { return [] }
         return queue.warnings(for: configuration)
     }
@@ -57,7 +57,7 @@ struct ReloadCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let report: ConfigurationReport = try client.send(EmptyBody(), to: "configuration/reload")
+        let report = try client.send(NoBody(), to: Routes.reload)
         try ReportPage.tell(report, form, on: screen)
         if form.isTable && !form.quiet {
             screen.say(report.isApplied ? "The configuration was reloaded." : "Nothing was changed.")
@@ -67,10 +67,6 @@ struct ReloadCommand: NodeCommand {
         }
         return report.isApplied ? .ok : .refused
     }
-}
-
-struct EmptyBody: Encodable {
-    var schema = AdminAPI.schema
 }
 
 /// Prints findings in the format of compilers, so that editors can jump to the line.

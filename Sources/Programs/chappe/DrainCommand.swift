@@ -18,7 +18,7 @@ struct DrainCommand: NodeCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let given = try other.give(.drain, "drains", reason: reason, client, form, on: screen)
         if let given { return given.outcome }
-        try DrainPage.tell(client.send(DrainRequest(reason: reason), to: "drain"), form, on: screen)
+        try DrainPage.tell(client.send(DrainRequest(reason: reason), to: Routes.drain), form, on: screen)
         return .ok
     }
 }
@@ -40,7 +40,7 @@ struct UndrainCommand: NodeCommand {
             .drain, "accepts mail again", isLifted: true, reason: reason, client, form, on: screen)
         if let given { return given.outcome }
         try DrainPage.tell(
-            client.send(DrainRequest(reason: reason), to: "drain", method: "DELETE"), form, on: screen)
+            client.send(DrainRequest(reason: reason), to: Routes.undrain), form, on: screen)
         return .ok
     }
 }

@@ -19,15 +19,15 @@ struct ExplainCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let isMessageID = id.utf8.contains(0x40) || id.utf8.first == 0x3C
-        let resource = "explain/\(try isMessageID ? AdminClient.escaped(id) : MessageID.checked(id))"
+        let octets = try client.octets(Routes.explain, isMessageID ? id : MessageID.checked(id))
         // Printed unchanged, to keep the fields of each event in their recorded order.
         if form.output == .json {
-            screen.put(try client.octets(resource) + [0x0A])
+            screen.put(octets + [0x0A])
             return .ok
         }
         var found =
             try isMessageID
-            ? client.get(resource) : Explanations(messageID: "", messages: [client.get(resource)])
+            ? client.decoded(octets) : Explanations(messageID: "", messages: [client.decoded(octets)])
         try addCopies(to: &found.messages, client, on: screen)
         try screen.answer(
             form, found, rows: found.messages.flatMap(\.events), page: page(found, now: screen.now))
@@ -44,7 +44,7 @@ struct ExplainCommand: NodeCommand {
             guard case .list(let ids) = event.fields["copies"] else { continue }
             for id in ids where seen.count < Explanations.longest && seen.insert(id).inserted {
                 do throws(any Error) {
-                    let copy: Explanation = try client.get("explain/\(AdminClient.escaped(id))")
+                    let copy = try client.get(Routes.explain, id)
                     messages.append(copy)
                     events += copy.events
                 } catch {

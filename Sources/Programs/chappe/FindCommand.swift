@@ -34,7 +34,7 @@ struct FindCommand: NodeCommand {
         var found = FoundMessages()
         let (progress, most) = (ProgressLine(on: screen), limit > 0 ? limit : .max)
         repeat {
-            let page: FoundMessages = try client.get(MessageQuery.resource, query: query.pairs)
+            let page = try client.get(Routes.messages, query: query.pairs)
             found.messages += page.messages
             found.unanswered.merge(page.unanswered) { $1 }
             query.cursor = page.next

@@ -12,7 +12,7 @@ struct StatusCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let status: NodeStatus = try client.quick.get("status")
+        let status = try client.quick.get(Routes.status)
         try screen.answer(form, status, page: Self.lines(status, wide: form.output == .wide))
         switch status.health {
         case .ok: return .ok

@@ -13,7 +13,7 @@ struct VersionCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         screen.say("chappe \(NodeVersion.text)")
-        let answer: VersionAnswer = try client.get("version")
+        let answer = try client.get(Routes.version)
         screen.say("node   \(answer.version) (\(answer.hostname))")
         return .ok
     }
@@ -27,7 +27,7 @@ struct MetricsCommand: NodeCommand {
     @OptionGroup var node: NodeOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        screen.put(try client.octets("metrics"))
+        screen.put(try client.octets(Routes.metrics))
         return .ok
     }
 }

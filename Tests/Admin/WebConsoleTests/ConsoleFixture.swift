@@ -21,6 +21,27 @@ struct ConsoleFixture {
 
     static let accounts = ["anna", "ben", "vera", "mailer"].map { account($0, password: "right") }
 
+    /// `PageRightsTests` checks the roles of a real node's routes.
+    private static let operations: [AdminOperation] = {
+        let routes: [(RouteOutline.Method, String, PageRole?)] = [
+            (.get, "status", .view), (.get, "overview/queue", .view), (.get, "quarantine/:id", .view),
+            (.get, "quarantine/:id/preview", .helpDesk), (.get, "quarantine/:id/raw", nil),
+            (.get, "queue", nil),
+            (.post, "quarantine/release", .helpDesk), (.post, "quarantine/delete", .administrator),
+            (.post, "learning", .helpDesk), (.post, "messages/:id/retry", .helpDesk),
+            (.post, "messages/:id/delete", .administrator), (.post, "hosts/isolate", .administrator),
+            (.post, "hosts/lift", .administrator), (.post, "cluster/orders", .administrator),
+            (.post, "cluster/leave", nil), (.post, "digest", nil),
+        ]
+        return routes.map { method, path, role in
+            var operation = AdminRoute<NoBody, [String]>(method: method, path, role: role, "A test.").answer {
+                ["\($0.caller.recordName) /v1/\(path)"]
+            }
+            if path == "digest" { operation.guest = Caller(login: "recipient") }
+            return operation
+        }
+    }()
+
     let clock = ManualClock()
     let events = EventCollector()
     let authenticator = Authenticator(
@@ -33,8 +54,7 @@ struct ConsoleFixture {
         console = WebConsole(
             folder: (root + ["ops/config/web"]).joined(separator: "/"), authenticator: authenticator,
             events: events, clock: { [clock] in clock.wallTime }, monotonicClock: { [clock] in clock.now },
-            api: { target, body, caller in (200, Array("\(caller.recordName) \(target) ".utf8) + (body ?? []))
-            })
+            operations: Self.operations)
         change { $0.roles = ["anna": .administrator, "ben": .helpDesk, "vera": .view] }
     }
 

@@ -23,6 +23,12 @@ struct WebConsoleTests {
         #expect(await web.send("/v1/quarantine/release", Self.reason).status == 401)
     }
 
+    @Test("a route for guests needs no login, and is not below /v1")
+    func guest() async {
+        #expect(await web.send("/digest", "{}").contains("web:recipient"))
+        #expect(await web.send("/v1/digest", Self.reason, fields: web.session("anna")).status == 404)
+    }
+
     @Test("every answer has the Content-Security-Policy, also an error")
     func policy() async {
         let large = "POST /login HTTP/1.1\r\nContent-Length: \(AdminAPI.requestOctets + 1)\r\n\r\n"
@@ -81,6 +87,7 @@ struct WebConsoleTests {
             ("quarantine/ID/preview", nil, [403, 200, 200]),
             ("quarantine/ID/raw", nil, [404, 404, 404]),
             ("quarantine/ID#/preview", nil, [404, 404, 404]),
+            ("/quarantine//ID/preview/", nil, [403, 200, 200]),
             ("filter/../queue", nil, [404, 404, 404]),
             ("quarantine/release", reason, [403, 200, 200]),
             ("quarantine/release", #"{"reason":"a","allowDangerous":true}"#, [403, 403, 200]),

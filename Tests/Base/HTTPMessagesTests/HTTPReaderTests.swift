@@ -53,16 +53,16 @@ struct HTTPReaderTests {
         #expect(error?.status == 431)
     }
 
-    @Test("a larger limit admits many repeated fields, and a long line in small pieces")
-    func largerHead() throws {
-        var reader = HTTPReader(headOctetsMost: 1 << 20, bodyOctetsMost: 0)
-        reader.take(Array(("POST / HTTP/1.1\r\n" + String(repeating: "A: b\r\n", count: 5000) + "C: ").utf8))
-        for _ in 0..<20_000 {
+    @Test("reads many repeated fields, and a long line in small pieces")
+    func largeHead() throws {
+        var reader = HTTPReader(bodyOctetsMost: 0)
+        reader.take(Array(("POST / HTTP/1.1\r\n" + String(repeating: "A: b\r\n", count: 1000) + "C: ").utf8))
+        for _ in 0..<10_000 {
             reader.take([0x64])
             _ = try reader.head()
         }
         reader.take(Array("\r\n\r\n".utf8))
-        #expect(try reader.head()?.fields.mapValues(\.utf8.count) == ["a": 5000 * 3 - 2, "c": 20_000])
+        #expect(try reader.head()?.fields.mapValues(\.utf8.count) == ["a": 1000 * 3 - 2, "c": 10_000])
     }
 
     @Test("only an HTTP/1.1 client gets 100 Continue", arguments: ["1.0", "1.1"])

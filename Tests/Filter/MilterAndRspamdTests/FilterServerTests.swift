@@ -54,6 +54,11 @@ struct FilterServerTests {
         "answers as rspamd",
         arguments: [
             ("GET /ping HTTP/1.1\r\n\r\n", "pong"),
+            ("POST /PING?a=b HTTP/1.0\r\nContent-Length: 0\r\n\r\n", "pong"),
+            (
+                "GET /ping HTTP/1.1\r\nConnection: keep-alive\r\n\r\nGET /stat HTTP/1.1\r\n\r\n",
+                "pong\r\nHTTP/1.1 404"
+            ),
             (
                 "POST /checkv2 HTTP/1.1\r\nIP: 192.0.2.1\r\nRcpt: <a@b.test>\r\nRcpt: c@b.test\r\n" + length
                     + message, "[\"192.0.2.1 2\"]"

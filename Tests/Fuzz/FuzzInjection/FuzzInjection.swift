@@ -10,7 +10,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     var reader = HTTPReader(bodyOctetsMost: 1000)
     reader.take(octets)
     while let head = try? reader.head(), (try? reader.body()) != nil {
-        _ = (try? head.login(), head.cookie("a"), head.forwardedFor)
+        _ = try? head.login()
     }
 
     guard let request = try? InjectRequest(octets, limits: SessionLimits()) else { return 0 }

@@ -18,7 +18,7 @@ struct ServiceListTests {
         let log: Log
 
         var problems: [NodeStatus.Problem] { [.init(.ok, name)] }
-        var operations: [AdminOperation] { [AdminOperation(.get, name) { _ in .json(true) }] }
+        var operations: [AdminOperation] { [Get(name, "A test.").answer { _ in true }] }
 
         func prepare() { log.add("prepare \(name)") }
 
@@ -47,7 +47,7 @@ struct ServiceListTests {
         list.prepare()
         #expect(log.take() == ["a gets 7", "b gets 7", "c gets 7", "prepare a", "prepare b", "prepare c"])
         #expect(list.problems.map(\.what) == ["a", "b", "c"])
-        #expect(list.operations.map(\.path) == ["a", "b", "c"])
+        #expect(list.operations.map(\.route.path) == ["a", "b", "c"])
     }
 
     @Test("a stage stops only its own services, each after the one before has ended")

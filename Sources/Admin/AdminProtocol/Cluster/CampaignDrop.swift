@@ -12,8 +12,6 @@ package struct CampaignDrop: Codable, Sendable {
         }
     }
 
-    package static let resource = "verdicts/drop"
-
     package var fingerprint: String
     package var reason: String
     /// Set by the node.

@@ -1,5 +1,5 @@
 /// What a member does for the etcd that the cluster runs itself.
-package enum CoordinatorRole: String, Sendable, Codable {
+package enum CoordinatorRole: String, Sendable, Codable, CaseIterable {
     case client, joining, voter, leaving
 }
 

@@ -1,101 +1,86 @@
 import AdminProtocol
-import Hummingbird
 import MailValues
 
-/// `GET /v1/queue`, `GET /v1/queue/summary`, `GET /v1/queue/<id>`, `POST /v1/queue/<action>`.
-struct QueueRoutes {
-    let backend: any AdminBackend
-
-    func add(to routes: RouterGroup<AdminContext>) {
-        let queue = routes.group("queue")
-        queue.get { request, _ in .json(try await page(request)) as Response }
-        queue.get("summary") { request, _ in .json(try await summary(request)) as Response }
-        queue.get(":id") { _, context in .json(try await entry(context)) as Response }
-        for action in QueueAction.allCases {
-            queue.post(RouterPath(action.rawValue)) { request, context in
-                .json(try await change(action, request, context)) as Response
-            }
-        }
+extension AdminBackend {
+    /// The handlers for queued messages, and for the history of a message.
+    func queueOperations(_ cluster: (any ClusterBackend)?) -> [AdminOperation] {
+        QueueAction.allCases.map { operation(for: $0) } + [
+            Routes.queue.answer { request in
+                var filter = try request.filter(besides: ["limit", "cursor"])
+                // A list of everything is no danger, so it need not be said.
+                filter.all = false
+                return try await self.queuePage(
+                    filter, limit: request.limit(), cursor: request.parameter("cursor"))
+            },
+            Routes.queueSummary.answer {
+                try await self.queueSummary(
+                    $0.filter(besides: ["by", "limit"]), by: $0.grouping(), limit: $0.limit())
+            },
+            Routes.queueEntry.answer { request in
+                QueueEntryAnswer(entry: try await request.queued { try await self.queueEntry($0) })
+            },
+            Routes.queueRaw.answerRaw { request in
+                try request.requireRightToRead()
+                return .message(
+                    try await request.queued { try await self.rawMessage($0, for: request.caller) })
+            },
+            Routes.explain.answerRaw { request in
+                let text = try request.required("id")
+                var search = HistorySearch(backend: self, cluster: cluster)
+                // An id has neither; a Message-ID without an @ is known by its brackets.
+                let isMessageID = text.utf8.contains(0x40) || text.utf8.first == 0x3C
+                let json =
+                    try await isMessageID ? search.explanations(text) : search.explanation(request.id())
+                return .text(json, type: "application/json")
+            },
+        ]
     }
 
-    private func page(_ request: Request) async throws -> QueuePage {
-        var (filter, others) = try split(request, others: ["limit", "cursor"])
-        // A list of everything is no danger, so it need not be said.
-        filter.all = false
-        let limit = try Self.number(
-            others["limit"], or: AdminAPI.pageLimitDefault, upTo: AdminAPI.pageLimitLongest)
-        return try await backend.queuePage(filter, limit: limit, cursor: others["cursor"])
-    }
-
-    private func summary(_ request: Request) async throws -> QueueSummary {
-        let (filter, others) = try split(request, others: ["by", "limit"])
-        let name = others["by"] ?? QueueSummary.Grouping.domain.rawValue
-        guard let grouping = QueueSummary.Grouping(rawValue: name) else {
-            let known = QueueSummary.Grouping.allCases.map(\.rawValue).joined(separator: ", ")
-            throw AdminProblem(.badRequest, "cannot group by \"\(name)\"", advice: "use one of: \(known)")
-        }
-        let limit = try Self.number(
-            others["limit"], or: AdminAPI.pageLimitDefault, upTo: AdminAPI.pageLimitLongest)
-        return try await backend.queueSummary(filter, by: grouping, limit: limit)
-    }
-
-    private func entry(_ context: AdminContext) async throws -> QueueEntryAnswer {
-        let id = try context.queueID
-        guard let entry = try await backend.queueEntry(id) else { throw AdminProblem.notQueued(id) }
-        return QueueEntryAnswer(entry: entry)
-    }
-
-    private func change(
-        _ action: QueueAction, _ request: Request, _ context: AdminContext
-    ) async throws
-        -> QueueChangeAnswer
-    {
-        var change = try await request.body(QueueChangeRequest.self)
-        guard !change.filter.isEmpty else {
-            throw AdminProblem(
-                .badRequest, "no message is selected",
-                advice: "give an id or a filter, or --all for every message")
-        }
-        if !change.dryRun || !change.reason.isEmpty { change.reason = try Reason.checked(change.reason) }
-        return try await backend.change(action, change, by: try context.knownCaller)
-    }
-
-    /// A filter, and the parameters that are none.
-    private func split(_ request: Request, others: Set<String>) throws -> (QueueFilter, [String: String]) {
-        let pairs = request.queryPairs
-        let filter = try QueueFilter(pairs: pairs.filter { !others.contains($0.name) })
-        let rest = pairs.filter { others.contains($0.name) }
-        return (filter, Dictionary(rest.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 }))
-    }
-
-    private static func number(
-        _ text: String?, or fallback: Int, upTo longest: Int
-    ) throws(AdminProblem) -> Int {
-        guard let text else { return fallback }
-        guard let number = Int(text), (1...longest).contains(number) else {
-            throw AdminProblem(.badRequest, "limit cannot be \"\(text)\"", advice: "from 1 to \(longest)")
-        }
-        return number
-    }
-}
-
-extension AdminContext {
-    /// `:id` of the path.
-    var queueID: QueueID {
-        get throws {
-            let text = parameters.get("id") ?? ""
-            guard let id = QueueID(text) else {
+    private func operation(for action: QueueAction) -> AdminOperation {
+        Routes.queueChange(action).answerBody { body, caller in
+            guard !body.filter.isEmpty else {
                 throw AdminProblem(
-                    .badRequest, "\"\(text)\" is not a queue id", advice: "an id has 26 letters and digits")
+                    .badRequest, "no message is selected",
+                    advice: "give an id or a filter, or --all for every message")
             }
-            return id
+            var change = body
+            if !body.dryRun || !body.reason.isEmpty { change.reason = try Reason.checked(body.reason) }
+            return try await self.change(action, change, by: caller)
         }
     }
 }
 
-extension AdminProblem {
-    static func notQueued(_ id: QueueID) -> AdminProblem {
-        AdminProblem(
+extension AdminRequest {
+    fileprivate func filter(besides others: Set<String>) throws -> QueueFilter {
+        try QueueFilter(pairs: query.filter { !others.contains($0.name) })
+    }
+
+    fileprivate func grouping() throws -> QueueSummary.Grouping {
+        guard let name = parameter("by") else { return .domain }
+        if let grouping = QueueSummary.Grouping(rawValue: name) { return grouping }
+        let known = QueueSummary.Grouping.allCases.map(\.rawValue).joined(separator: ", ")
+        throw AdminProblem(.badRequest, "cannot group by \"\(name)\"", advice: "use one of: \(known)")
+    }
+
+    fileprivate func limit() throws -> Int {
+        guard let text = parameter("limit") else { return AdminAPI.pageLimitDefault }
+        if let number = Int(text), (1...AdminAPI.pageLimitLongest).contains(number) { return number }
+        throw AdminProblem(
+            .badRequest, "limit cannot be \"\(text)\"", advice: "from 1 to \(AdminAPI.pageLimitLongest)")
+    }
+
+    fileprivate func id() throws -> QueueID {
+        let text = try required("id")
+        if let id = QueueID(text) { return id }
+        throw AdminProblem(
+            .badRequest, "\"\(text)\" is not a queue id", advice: "an id has 26 letters and digits")
+    }
+
+    /// What `find` returns for the id in the path.
+    fileprivate func queued<Value>(_ find: (QueueID) async throws -> Value?) async throws -> Value {
+        let id = try id()
+        if let value = try await find(id) { return value }
+        throw AdminProblem(
             .notFound, "\(id) is not in the queue", advice: "chappe explain \(id) shows its history")
     }
 }

@@ -4,7 +4,7 @@ import FilterPolicy
 import FilterValues
 import HostSystem
 import MailValues
-import SpamModel
+package import SpamModel
 
 /// `GET` and `POST /v1/learning`.
 extension MailFilter {
@@ -13,19 +13,16 @@ extension MailFilter {
 
     package func learningOperations(quarantined: @escaping QuarantineReader) -> [AdminOperation] {
         [
-            AdminOperation(.get, LearnRequest.resource) { request in
-                .json(
-                    self.lessonList(
-                        limit: request.parameter("limit").flatMap { Int($0) } ?? .max,
-                        withContent: request.parameter("content") == "true"))
+            Routes.lessons.answer { request in
+                self.lessonList(
+                    limit: request.parameter("limit").flatMap { Int($0) } ?? .max,
+                    withContent: request.parameter("content") == "true")
             },
-            AdminOperation(.post, LearnRequest.resource) { request in
-                let body = try await request.body(LearnRequest.self, octetsMost: LearnRequest.octetsMost)
+            Routes.learn.answerBody(octetsMost: LearnRequest.octetsMost) { body, caller in
                 // Reading a large batch must not occupy a thread that filters mail.
-                return .json(
-                    try await withTaskExecutorPreference(DiskExecutor.shared) {
-                        try await self.learn(body, by: request.caller.recordName, quarantined: quarantined)
-                    })
+                try await withTaskExecutorPreference(DiskExecutor.shared) {
+                    try await self.learn(body, by: caller.recordName, quarantined: quarantined)
+                }
             },
         ]
     }
@@ -155,4 +152,10 @@ extension MailFilter {
         }
         return list
     }
+}
+
+extension Routes {
+    package static let lessons = Get<LessonList>("learning?limit&content", role: .view, "List the lessons.")
+    package static let learn = AdminRoute<LearnRequest, LearnAnswer>(
+        "learning", role: .helpDesk, "Teach the filter, or undo lessons.")
 }

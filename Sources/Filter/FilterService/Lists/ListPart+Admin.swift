@@ -1,5 +1,5 @@
 package import AdminProtocol
-import BlockLists
+package import BlockLists
 import FilterValues
 import MessageAnalysis
 import NodeConfiguration
@@ -39,13 +39,13 @@ extension ListPart {
 
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.get, "lists") { _ in .json(ListOverview(self.rows)) },
-            AdminOperation(.get, "lists/check") { request in
+            Routes.lists.answer { _ in ListOverview(self.rows) },
+            Routes.checkLists.answer { request in
                 guard let subject = request.parameter("subject").flatMap({ ListSubject($0) }) else {
                     throw AdminProblem(
                         .badRequest, "expected an IP address, a domain, a URL, a mail address or a SHA-256")
                 }
-                return .json(ListOverview(await self.check(subject)))
+                return ListOverview(await self.check(subject))
             },
         ]
     }
@@ -103,4 +103,9 @@ extension ListPart {
                 return row
             }
     }
+}
+
+extension Routes {
+    package static let lists = Get<ListOverview>("lists", "Show the state of the block lists.")
+    package static let checkLists = Get<ListOverview>("lists/check?subject", "Ask all block lists.")
 }

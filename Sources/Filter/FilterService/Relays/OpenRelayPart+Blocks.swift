@@ -4,7 +4,7 @@ import FilterValues
 import MailValues
 import MessageAnalysis
 import NodeConfiguration
-import OpenRelays
+package import OpenRelays
 import Reputation
 import Synchronization
 import Telemetry
@@ -86,13 +86,13 @@ extension OpenRelayPart {
     // MARK: Reports
 
     package var operations: [AdminOperation] {
-        let list = AdminOperation(.get, "relays") { request in
+        let list = Routes.relays.answer { request in
             let text = request.parameter("host")
             let host = text.flatMap { Network($0)?.address }
             guard text == nil || host != nil else {
                 throw AdminProblem(.badRequest, "expected an IP address")
             }
-            return .json(RelayOverview(self.relays(host), contact: self.plan.contact))
+            return RelayOverview(self.relays(host), contact: self.plan.contact)
         }
         return [list]
     }
@@ -121,4 +121,8 @@ extension OpenRelayPart {
             return RelayOverview.Relay(host: "\(host)", state: state, reports: reports)
         }.sorted { $0.reports[0].blockedAt > $1.reports[0].blockedAt }
     }
+}
+
+extension Routes {
+    package static let relays = Get<RelayOverview>("relays?host", "List open relays.")
 }

@@ -2,7 +2,7 @@ package import AdminProtocol
 import FilterValues
 package import NodeConfiguration
 import VirusProtocols
-import VirusScanning
+package import VirusScanning
 
 /// Sends each message to the configured virus scanners.
 package final class VirusPart: FilterPart {
@@ -38,8 +38,14 @@ package final class VirusPart: FilterPart {
 
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.get, "av") { [antivirus] _ in .json(await antivirus.status()) },
-            AdminOperation(.post, "av/update") { [antivirus] _ in .json(try await antivirus.update()) },
+            Routes.antivirus.answer { [antivirus] _ in await antivirus.status() },
+            Routes.updateAntivirus.answer { [antivirus] _ in try await antivirus.update() },
         ]
     }
+}
+
+extension Routes {
+    package static let antivirus = Get<AntivirusStatus>("av", "Show the state of the virus scanners.")
+    package static let updateAntivirus = AdminRoute<NoBody, AntivirusUpdate>(
+        "av/update", "Update the virus database.")
 }

@@ -5,10 +5,14 @@ import FilterService
 import FilterValues
 import Foundation
 import HTTPMessages
+import HTTPServing
+import HTTPTypes
+import Hummingbird
 import MailValues
 import MessageAnalysis
 import MessageFormat
 import MilterAndSpamdProtocols
+import NIOCore
 import NodeConfiguration
 
 /// rspamd's HTTP protocol. The fields `File`, `Path` and `Shm` are ignored, because they would let a client read files.
@@ -17,40 +21,65 @@ extension FilterServer {
     static let headOctetsLongest = 1 << 20
 
     func serveHTTP(_ socket: PeerSocket, name: String) async throws(NeighbourFailure) {
-        var reader = HTTPReader(headOctetsMost: Self.headOctetsLongest, bodyOctetsMost: plan.messageOctets)
         let start = try await socket.within(Self.timeouts.request) { await Self.start(from: socket) }
         let isExim = start.starts(with: Self.eximLine)
-        reader.take(
-            isExim ? Array("POST /checkv2 HTTP/1.0".utf8) + start.dropFirst(Self.eximLine.count) : start)
-        var isLast = false
-        while !isLast {
-            isLast = try await socket.within(Self.timeouts.request) { () async throws(NeighbourFailure) in
-                let (reply, isLast): (HTTPReply, Bool)
-                do throws(RequestError) {
-                    guard let (head, body) = try await Self.request(from: socket, &reader) else {
-                        return true
-                    }
-                    guard !isExim else {
-                        let answer = await check(HandedMessage(body), head.fields, name: name)
-                        try? await socket.write(answer.forExim)
-                        return true
-                    }
-                    (reply, isLast) = (
-                        try await answer(head, body, name: name),
-                        head.isLast || head.fields["connection"]?.lowercased() != "keep-alive"
-                    )
-                } catch {
-                    guard !isExim else {
-                        try await socket.write(Array("RSPAMD/1.3 \(Exit.badProtocol) \(error)\r\n".utf8))
-                        return true
-                    }
-                    (reply, isLast) = (Self.json(["error": error.description], status: error.status), true)
-                }
-                try await socket.write(reply.octets(isLast: isLast))
-                return isLast
+        let first =
+            isExim ? Array("POST /checkv2 HTTP/1.0".utf8) + start.dropFirst(Self.eximLine.count) : start
+        await Session(server: self, socket: socket, name: name, isExim: isExim).serve(after: first)
+    }
+
+    private struct Session: HTTPSession {
+        let server: FilterServer
+        let socket: PeerSocket
+        let name: String
+        let isExim: Bool
+
+        var limits: Limits { (headOctetsLongest, server.plan.messageOctets, timeouts.request) }
+        var now: Timestamp { Timestamp(milliseconds: Int64(NIODeadline.now().uptimeNanoseconds / 1_000_000)) }
+
+        func read(timeout: Duration, isIdle: Bool) async -> [UInt8]? {
+            try? await socket.within(timeout) { await socket.read() }
+        }
+
+        func write(head: [UInt8], body: [UInt8]) async {
+            try? await socket.within(limits.time) { try? await socket.write(isExim ? body : head + body) }
+        }
+
+        func respond(to request: Request) async throws -> Response {
+            guard !isExim else {
+                let message = HandedMessage(Array(buffer: try await request.body.collect(upTo: .max)))
+                return .octets(
+                    await server.check(message, request.headers, name: name).forExim, type: "text/plain")
             }
+            var response = try await routes.respond(to: request, context: SessionContext(self))
+            if request.headers[.connection]?.lowercased() != "keep-alive" {
+                response.headers[.connection] = "close"
+            }
+            return response
+        }
+
+        func refusal(_ error: RequestError) -> Response {
+            isExim
+                ? .text("RSPAMD/1.3 \(Exit.badProtocol) \(error)\r\n")
+                : .json(["error": error.description], status: .init(code: error.status))
         }
     }
+
+    private static let routes: RouterResponder<SessionContext<Session>> = {
+        let router = Router(context: SessionContext<Session>.self, options: .caseInsensitive)
+        let unknown = RequestError(404, "the paths here are /checkv2, /learnspam, /learnham and /ping")
+        router.middlewares.add(NoRoute { $1.client.refusal(unknown) })
+        // Clients differ in the methods that they use.
+        for method in [HTTPRequest.Method.get, .head, .post, .put, .options] {
+            router.on("ping", method: method) { _, _ in Response.text("pong\r\n", type: "text/plain") }
+            for (path, isSpam) in [("checkv2", nil), ("learnspam", true), ("learnham", false)] {
+                router.on(RouterPath(path), method: method) {
+                    try await $1.client.server.answer($0, teaching: isSpam, name: $1.client.name)
+                }
+            }
+        }
+        return router.buildResponder()
+    }()
 
     /// With `variant=rspamd`, Exim sends this in place of HTTP's request line. The rest is as for `/checkv2`.
     private static let eximLine = Array("CHECK RSPAMC/1.3".utf8)
@@ -64,38 +93,18 @@ extension FilterServer {
         return start
     }
 
-    private static func request(
-        from socket: PeerSocket, _ reader: inout HTTPReader
-    ) async throws(RequestError) -> (HTTPHead, [UInt8])? {
-        var head: HTTPHead?
-        while true {  // ends: with the connection
-            if head == nil {
-                head = try reader.head()
-                if head?.expectsContinue == true { try? await socket.write(HTTPReply.continueOctets) }
-            }
-            if let head, let body = try reader.body() { return (head, body) }
-            guard let octets = await socket.read() else { return nil }
-            reader.take(octets)
-        }
-    }
-
-    private func answer(
-        _ head: HTTPHead, _ body: [UInt8], name: String
-    ) async throws(RequestError) -> HTTPReply {
-        let path = head.path.lowercased()
-        if path == "/ping" { return HTTPReply(type: "text/plain", body: Array("pong\r\n".utf8)) }
-        guard ["/checkv2", "/learnspam", "/learnham"].contains(path) else {
-            throw RequestError(404, "the paths here are /checkv2, /learnspam, /learnham and /ping")
-        }
+    /// Checks the message if `isSpam` is nil.
+    private func answer(_ request: Request, teaching isSpam: Bool?, name: String) async throws -> Response {
+        let fields = request.headers
         // A page in a browser on this machine must not be able to teach the filter.
-        guard head.fields["origin"] == nil else {
+        guard fields["origin"] == nil else {
             throw RequestError(403, "requests from web pages are refused")
         }
-        var message = body
-        switch (head.fields["compression"] ?? head.fields["content-encoding"] ?? "identity").lowercased() {
+        var message = Array(buffer: try await request.body.collect(upTo: .max))
+        switch (fields["compression"] ?? fields["content-encoding"] ?? "identity").lowercased() {
         case "identity": break
         case "zstd":
-            do { message = try Decompression.zstd(body, octetsMost: plan.messageOctets) } catch {
+            do { message = try Decompression.zstd(message, octetsMost: plan.messageOctets) } catch {
                 throw RequestError(400, error.description)
             }
         default: throw RequestError(415, "send the message as it is, or compressed with zstd")
@@ -103,25 +112,21 @@ extension FilterServer {
         guard !message.isEmpty else {
             throw RequestError(400, "send the message as the body; File, Path and Shm are ignored")
         }
-        guard path != "/checkv2" else {
-            return Self.json(await check(HandedMessage(message), head.fields, name: name))
-        }
+        guard let isSpam else { return .json(await check(HandedMessage(message), fields, name: name)) }
         if let password = plan.settings.password,
             !isEqualInConstantTime(
-                SHA256.digest(of: password), SHA256.digest(of: Array((head.fields["password"] ?? "").utf8)))
+                SHA256.digest(of: password), SHA256.digest(of: Array((fields["password"] ?? "").utf8)))
         {
             throw RequestError(403, "the password is wrong")
         }
         do throws(AdminProblem) {
-            let by = name + (head.fields["deliver-to"].map { " for \($0)" } ?? "")
-            try await filter.teach([try filter.lesson(from: message, isSpam: path == "/learnspam", by: by)])
+            let by = name + (fields["deliver-to"].map { " for \($0)" } ?? "")
+            try await filter.teach([try filter.lesson(from: message, isSpam: isSpam, by: by)])
         } catch { throw RequestError(error.code == .badRequest ? 400 : 503, error.description) }
-        return Self.json(["success": true])
+        return .json(["success": true])
     }
 
-    private func check(
-        _ message: HandedMessage, _ fields: [String: String], name: String
-    ) async -> CheckAnswer {
+    private func check(_ message: HandedMessage, _ fields: HTTPFields, name: String) async -> CheckAnswer {
         let recipients = Self.addresses(in: fields["rcpt"] ?? fields["deliver-to"] ?? "")
         var context = context(
             client: fields["ip"].flatMap { IPAddress($0) },
@@ -145,12 +150,6 @@ extension FilterServer {
         var names = rules.removesSpamFields ? HeaderRules.spamFields : []
         if header.isTooLong { names.append("authentication-results") }
         return Dictionary(names.map { ($0, 0) } + header.forgeries.map { ($0.name, $0.number) }) { _, _ in 0 }
-    }
-
-    private static func json(_ value: some Encodable, status: Int = 200) -> HTTPReply {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return HTTPReply(status, body: Array((try? encoder.encode(value)) ?? Data()))
     }
 }
 

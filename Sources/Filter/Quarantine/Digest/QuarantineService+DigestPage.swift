@@ -3,15 +3,15 @@ import MessageAnalysis
 import Synchronization
 
 /// The body of `POST /v1/digest`. The token from the digest's link is the recipient's only proof.
-struct DigestRequest: Decodable {
+struct DigestRequest: Codable {
     var token: String
     /// The id of a message to release.
     var release: String?
 }
 
 /// The messages of one digest that are still in quarantine.
-struct DigestPage: Encodable, Sendable {
-    struct Row: Encodable {
+struct DigestPage: Codable, Sendable {
+    struct Row: Codable {
         var id: String
         var receivedAt: Moment
         var expires: Moment

@@ -44,15 +44,9 @@ package final class DroppedMail: Service {
 
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.post, "dropped/list") {
-                .json(await self.page(try await $0.body(DroppedRequest.self)))
-            },
-            AdminOperation(.post, "dropped/recover") {
-                .json(await self.recover(try await Self.checked($0)))
-            },
-            AdminOperation(.post, "dropped/purge") {
-                .json(try await self.purge(try await Self.checked($0)))
-            },
+            Routes.dropped.answerBody { body, _ in await self.page(body) },
+            Routes.recoverDropped.answerBody { await self.recover(try Self.checked($0, by: $1)) },
+            Routes.purgeDropped.answerBody { try await self.purge(Self.checked($0, by: $1)) },
         ]
     }
 
@@ -127,14 +121,12 @@ package final class DroppedMail: Service {
         }
     }
 
-    private static func checked(_ admin: any AdminRequest) async throws -> DroppedRequest {
-        var request = try await admin.body(DroppedRequest.self)
+    private static func checked(_ body: DroppedRequest, by caller: Caller) throws -> DroppedRequest {
+        var request = body
         guard !request.selection.isEmpty else {
             throw AdminProblem(.badRequest, "no message is selected: give ids, a condition, or `all`")
         }
-        (request.reason, request.by) = (
-            try admin.checkedReason(request.reason ?? ""), admin.caller.recordName
-        )
+        (request.reason, request.by) = (try Reason.checked(body.reason ?? ""), caller.recordName)
         return request
     }
 
@@ -177,4 +169,12 @@ package final class DroppedMail: Service {
         }
         return entries
     }
+}
+
+extension Routes {
+    package static let dropped = AdminRoute<DroppedRequest, DroppedPage>("dropped/list", "List dropped mail.")
+    package static let recoverDropped = AdminRoute<DroppedRequest, DroppedChange>(
+        "dropped/recover", "Put dropped mail back into the queue.")
+    package static let purgeDropped = AdminRoute<DroppedRequest, DroppedChange>(
+        "dropped/purge", "Delete dropped mail for good.")
 }

@@ -4,7 +4,6 @@ package import AdminProtocol
 package struct LearnRequest: Codable, Sendable {
     package enum Action: String, Codable, Sendable, CaseIterable { case spam, ham, undo }
 
-    package static let resource = "learning"
     /// One message of the largest usual size fits, in Base64.
     package static let octetsMost = 96 << 20
 

@@ -1,19 +1,11 @@
+package import AdminProtocol
 import Cryptography
 import DNSRecords
 package import MailValues
 
 /// The web page of a node.
 package struct WebConfiguration: Sendable, Equatable {
-    /// Each may do what the ones before it may.
-    package enum Role: String, Sendable, CaseIterable, Comparable {
-        case view
-        case helpDesk = "help-desk"
-        case administrator
-
-        package static func < (left: Self, right: Self) -> Bool {
-            allCases.firstIndex(of: left) ?? 0 < allCases.firstIndex(of: right) ?? 0
-        }
-    }
+    package typealias Role = PageRole
 
     package var address: SocketEndpoint?
     private var tls: Bool?

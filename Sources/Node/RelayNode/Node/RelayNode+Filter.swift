@@ -8,14 +8,13 @@ import SMTPTransport
 /// The filter's operations that need other parts of the node.
 extension RelayNode {
     var filterOperations: [AdminOperation] {
-        let reports = AdminOperation(.get, "verdicts/reports") { [self] _ in
-            .json(try await verdicts(nil, countsHeld: false))
+        let reports = Routes.campaignReports.answer { [self] _ in
+            try await verdicts(nil, countsHeld: false)
         }
-        let drop = AdminOperation(.post, CampaignDrop.resource) { [campaignWatch] request in
-            var drop = try await request.body(CampaignDrop.self)
-            drop.reason = try request.checkedReason(drop.reason)
-            drop.by = request.caller.recordName
-            return .json(try await campaignWatch.drop(drop))
+        let drop = Routes.dropCampaign.answerBody { [campaignWatch] body, caller in
+            var drop = body
+            (drop.reason, drop.by) = (try Reason.checked(body.reason), caller.recordName)
+            return try await campaignWatch.drop(drop)
         }
         return [reports, drop]
             + filter.learningOperations { [quarantine] in try? await quarantine.content(of: $0, by: $1) }

@@ -27,9 +27,7 @@ extension RelayNode {
     }
 
     var removedDomainService: NodeJob {
-        let listing = AdminOperation(.get, RelayDomainQueue.resource) { [self] _ in
-            .json(removedDomains.queue(of: dispatcher))
-        }
+        let listing = Routes.relayDomains.answer { [self] _ in removedDomains.queue(of: dispatcher) }
         return NodeJob(operations: [listing]) { [self] in
             await removedDomains.run(dispatcher)
         } status: { [dispatcher] in

@@ -27,7 +27,7 @@ extension RelayNode {
         let tls: TLSServerContextStore?
     }
 
-    private struct MessageChange: Codable, Sendable {
+    struct MessageChange: Codable, Sendable {
         var id: String?
         var action: QueueAction?
         var reason: String
@@ -35,7 +35,7 @@ extension RelayNode {
         var by: String?
     }
 
-    private struct Destinations: Encodable, Sendable {
+    struct Destinations: Codable, Sendable {
         var schema = AdminAPI.schema
         var members: [String: PaceOverview]
         var warmUpPlan: [Int]
@@ -43,7 +43,7 @@ extension RelayNode {
         var unanswered: [String: String]
     }
 
-    private struct Changed: Encodable, Sendable {
+    struct Changed: Codable, Sendable {
         var schema = AdminAPI.schema
         var changed: Int
         var unanswered: [String: String]
@@ -70,34 +70,37 @@ extension RelayNode {
     }
 
     var viewOperations: [AdminOperation] {
-        [
-            AdminOperation(.get, "overview/destinations") { [self] _ in
+        QueueAction.allCases.map { messageOperation($0) } + [
+            Get<Destinations>("overview/destinations", role: .view, "Show the limits of all members.").answer
+            { [self] _ in
                 let all = await cluster.sharing.askAll(
                     Self.destinationsCall, true, for: PaceOverview.self, timeout: .seconds(2))
                 let pace = inForce.withLock { $0.plan.delivery.pace }
-                return .json(
-                    Destinations(
-                        members: Dictionary(all.answers.map { ($0.member, $0.answer) }) { $1 },
-                        warmUpPlan: pace.warmUpPlan,
-                        warmUpAddresses: pace.warmUpAddresses.map(\.description).sorted(),
-                        unanswered: all.unanswered))
-            },
-            AdminOperation(.post, "messages/:id/:action") { [self] request in
-                guard let id = request.parameter("id").flatMap({ QueueID($0) }),
-                    let action = request.parameter("action").flatMap(QueueAction.init)
-                else {
-                    throw AdminProblem(
-                        .badRequest, "expected a whole queue id, and hold, release, retry, bounce or delete")
-                }
-                let reason = try request.checkedReason(try await request.body(MessageChange.self).reason)
-                let change = MessageChange(
-                    id: id.description, action: action, reason: reason,
-                    by: request.caller.login ?? request.caller.recordName)
-                let all = await cluster.sharing.askAll(
-                    Self.changeCall, change, for: Bool.self, timeout: .seconds(20))
-                return .json(Changed(changed: all.answers.count { $0.answer }, unanswered: all.unanswered))
-            },
+                return Destinations(
+                    members: Dictionary(all.answers.map { ($0.member, $0.answer) }) { $1 },
+                    warmUpPlan: pace.warmUpPlan,
+                    warmUpAddresses: pace.warmUpAddresses.map(\.description).sorted(),
+                    unanswered: all.unanswered)
+            }
         ]
+    }
+
+    private func messageOperation(_ action: QueueAction) -> AdminOperation {
+        AdminRoute<MessageChange, Changed>(
+            "messages/:id/\(action.rawValue)", role: action == .retry ? .helpDesk : .administrator,
+            "Apply `\(action.rawValue)` to a message on any member."
+        ).answer { [self] request in
+            guard let id = QueueID(try request.required("id")) else {
+                throw AdminProblem(.badRequest, "expected a whole queue id")
+            }
+            let body = try await request.body(MessageChange.self, octetsMost: AdminAPI.requestOctets)
+            let change = MessageChange(
+                id: id.description, action: action, reason: try Reason.checked(body.reason),
+                by: request.caller.login ?? request.caller.recordName)
+            let all = await cluster.sharing.askAll(
+                Self.changeCall, change, for: Bool.self, timeout: .seconds(20))
+            return Changed(changed: all.answers.count { $0.answer }, unanswered: all.unanswered)
+        }
     }
 
     func answerViewCalls() {
@@ -132,7 +135,7 @@ extension RelayNode {
         let console = WebConsole(
             folder: ShippedFiles.folder + "/web", authenticator: authenticator, events: events,
             clock: { WallClock.now() }, monotonicClock: Self.monotonicClock,
-            api: adminServer().insideResponder)
+            operations: adminServer().operations)
         console.adopt(plan.configuration.admin.web)
         let page = Page(console: console, tls: plan.webTLS.map(TLSServerContextStore.init))
         self.page.withLock { $0 = page }

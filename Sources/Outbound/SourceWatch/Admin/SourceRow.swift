@@ -3,7 +3,7 @@ package import SourceAddresses
 
 /// One source address in the admin API.
 package struct SourceRow: Codable, Sendable {
-    package enum State: String, Codable, Sendable {
+    package enum State: String, Codable, Sendable, CaseIterable {
         case active, returning, listed, suspended, forced
         /// The node's host does not have the address.
         case missing
@@ -97,7 +97,7 @@ package struct SourceOverview: Codable, Sendable {
 /// The answer to `GET sources/check`.
 package struct SourceCheck: Codable, Sendable {
     package struct Line: Codable, Sendable {
-        package enum Result: String, Codable, Sendable { case ok, problem, unknown }
+        package enum Result: String, Codable, Sendable, CaseIterable { case ok, problem, unknown }
 
         /// The name of a list, or `reverse DNS`.
         package let check: String

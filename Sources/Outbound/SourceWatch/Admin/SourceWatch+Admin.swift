@@ -12,12 +12,12 @@ import Timers
 extension SourceWatch {
     package var operations: [AdminOperation] {
         [
-            AdminOperation(.get, "sources") { _ in .json(self.overview) },
-            AdminOperation(.get, "sources/check") { request in
+            Routes.sources.answer { _ in self.overview },
+            Routes.checkSource.answer { request in
                 guard let address = request.parameter("address").flatMap({ IPAddress($0) }) else {
                     throw AdminProblem(.badRequest, "expected an IP address")
                 }
-                return .json(await self.check(address))
+                return await self.check(address)
             },
         ]
     }
@@ -154,4 +154,9 @@ extension SourceKnowledge {
             return SourceRow.Day(date: String(date), recipients: sum)
         }
     }
+}
+
+extension Routes {
+    package static let sources = Get<SourceOverview>("sources", role: .view, "List the source addresses.")
+    package static let checkSource = Get<SourceCheck>("sources/check?address", "Check a source address.")
 }

@@ -86,7 +86,7 @@ struct AwaitCommand: NodeCommand {
 
     /// The conditions that are not met yet.
     private func look(_ client: AdminClient) throws(AdminClient.Failure) -> [String] {
-        let status: NodeStatus = try client.get("status")
+        let status = try client.get(Routes.status)
         let members = status.cluster?.members ?? []
         switch goal {
         case .healthy:

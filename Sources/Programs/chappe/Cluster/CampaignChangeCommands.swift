@@ -103,7 +103,7 @@ struct CampaignAddCommand: NodeCommand {
     }
 
     private func shape(_ client: AdminClient) throws -> MessageFile.Shape {
-        let mode = (try? client.quick.get(RuleListing.resource) as RuleListing)?.campaigns
+        let mode = (try? client.quick.get(Routes.rules))?.campaigns
         guard mode != "off" || !(similar || links || structure) else {
             throw Complaint(
                 "the node does not compute these fingerprints; set `filter.mode` and `filter.campaigns.mode` to on"
@@ -112,7 +112,7 @@ struct CampaignAddCommand: NodeCommand {
         let wanted: [(Fingerprint.Kind, Bool)] = [
             (.similar, similar || mode == "on"), (.links, links), (.structure, structure),
         ]
-        let ownDomains = links ? (try client.get("selftest") as SelftestFacts).relayDomains : []
+        let ownDomains = links ? (try client.get(Routes.selftest)).relayDomains : []
         return MessageFile.Shape(
             kinds: Set(wanted.filter(\.1).map(\.0)), ownDomains: DomainTable(patterns: ownDomains))
     }
@@ -177,7 +177,7 @@ struct CampaignRevokeCommand: NodeCommand {
         let orders = try OrderSender(key, client, now: screen.now)
         try orders.check(lifetime)
         if let origin {
-            let mark: OriginMark = try client.get("cluster/mark", query: [("node", origin)])
+            let mark = try client.get(Routes.mark, query: [("node", origin)])
             let node = try Self.node(mark.node)
             let version = Version(incarnation: mark.incarnation, counter: mark.counter)
             let answer = try orders.revoke(
@@ -239,8 +239,7 @@ struct CampaignDropCommand: NodeCommand {
         else {
             throw Complaint("unknown fingerprint: see `chappe campaign ls`", .notFound)
         }
-        let answer: CampaignDrop.Answer = try client.send(
-            CampaignDrop(fingerprint: name, reason: reason), to: CampaignDrop.resource)
+        let answer = try client.send(CampaignDrop(fingerprint: name, reason: reason), to: Routes.dropCampaign)
         let count = answer.deleted.values.reduce(0, &+)
         try screen.answer(
             form, answer, brief: ["\(count)"],

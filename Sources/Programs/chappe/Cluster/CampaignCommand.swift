@@ -41,7 +41,7 @@ struct CampaignListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let list: VerdictList = try client.get("verdicts")
+        let list = try client.get(Routes.campaigns)
         try screen.answer(
             form, list, rows: list.verdicts, brief: list.verdicts.map(\.fingerprint),
             page: form.lines(CampaignPage.table(list.verdicts, wide: form.output == .wide, now: screen.now))
@@ -75,12 +75,13 @@ enum CampaignSearch {
     static func row(_ text: String, _ client: AdminClient, countsHeld: Bool = true) throws -> VerdictRow? {
         let wanted = text.lowercased()
         // An older node lacks the quick route.
-        let quick: VerdictList? = countsHeld ? nil : try? client.get("verdicts/reports")
+        let quick: VerdictList? = countsHeld ? nil : try? client.get(Routes.campaignReports)
         if Fingerprint(wanted) != nil {
-            let list: VerdictList = try quick ?? client.get("verdicts", query: [("fingerprint", wanted)])
+            let list: VerdictList =
+                try quick ?? client.get(Routes.campaigns, query: [("fingerprint", wanted)])
             return list.verdicts.first { $0.fingerprint == wanted }
         }
-        let rows = try (quick ?? client.get("verdicts")).verdicts.filter {
+        let rows = try (quick ?? client.get(Routes.campaigns)).verdicts.filter {
             $0.fingerprint.hasPrefix(wanted)
                 || $0.fingerprint.drop { $0 != ":" }.dropFirst().hasPrefix(wanted)
         }

@@ -16,7 +16,7 @@ struct CanStopCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        try CheckupPage.tell(client.get("cluster/can-stop"), nothing: "the node can stop", form, on: screen)
+        try CheckupPage.tell(client.get(Routes.canStop), nothing: "the node can stop", form, on: screen)
     }
 }
 
@@ -30,7 +30,7 @@ struct DoctorCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        try CheckupPage.tell(client.get("cluster/doctor"), nothing: "nothing is wrong", form, on: screen)
+        try CheckupPage.tell(client.get(Routes.doctor), nothing: "nothing is wrong", form, on: screen)
     }
 }
 

@@ -22,7 +22,7 @@ struct CoordinatorCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let list: CoordinatorList = try client.get("coordinators")
+            let list = try client.get(Routes.coordinators)
             if let doubt = list.doubt {
                 throw Complaint("the coordinators are not known: \(Table.harmless(doubt))")
             }
@@ -62,8 +62,7 @@ struct CoordinatorCommand: ParsableCommand {
         }
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let begun: CoordinatorList = try client.send(
-                CoordinatorRequest(force: force), to: "coordinators/remove")
+            let begun = try client.send(CoordinatorRequest(force: force), to: Routes.removeCoordinator)
             let list = try begun.follow(client, on: screen) { $0.own?.role != .leaving }
             try list.tell(form, on: screen)
             guard let own = list.own else { return .ok }
@@ -89,8 +88,7 @@ struct CoordinatorCommand: ParsableCommand {
         @Flag(help: "Reset even if etcd answers or a member is down.") var force = false
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let list: CoordinatorList = try client.send(
-                CoordinatorRequest(force: force), to: "coordinators/reset")
+            let list = try client.send(CoordinatorRequest(force: force), to: Routes.resetCoordinators)
             try screen.answer(
                 form, list,
                 page: [
@@ -108,7 +106,7 @@ struct CoordinatorOption: ParsableArguments {
 
     /// Call it before the node enters the cluster.
     func check(_ client: AdminClient) throws {
-        guard coordinator, let obstacle = try (client.get("coordinators") as CoordinatorList).obstacle else {
+        guard coordinator, let obstacle = try client.get(Routes.coordinators).obstacle else {
             return
         }
         throw Complaint("--coordinator: \(Table.harmless(obstacle))", .refused)
@@ -134,7 +132,7 @@ extension CoordinatorList {
     fileprivate var isOwnWorking: Bool { own?.role == .voter && own?.problem == nil }
 
     fileprivate static func add(_ client: AdminClient, on screen: Screen) throws -> Self {
-        let begun: Self = try client.send(CoordinatorRequest(), to: "coordinators/add")
+        let begun = try client.send(CoordinatorRequest(), to: Routes.addCoordinator)
         return try begun.follow(client, on: screen, until: \.isOwnWorking)
     }
 
@@ -146,7 +144,7 @@ extension CoordinatorList {
         var list = self
         while !isDone(list), let now = screen.pause(.milliseconds(250)), now - screen.now < Self.patience {
             progress.show(Table.harmless(String((list.own?.problem ?? "waiting for etcd").prefix(79))))
-            list = try client.get("coordinators")
+            list = try client.get(Routes.coordinators)
         }
         return list
     }

@@ -6,9 +6,8 @@ enum Departure {
     static func perform(
         _ reason: String, _ client: AdminClient, _ form: OutputOptions, on screen: Screen
     ) throws -> Outcome {
-        let list: MemberList = try client.get("cluster/members")
-        let answer: DepartureAnswer = try client.send(
-            LeaveRequest(reason: reason), to: "cluster/departure")
+        let list = try client.get(Routes.members)
+        let answer = try client.send(LeaveRequest(reason: reason), to: Routes.depart)
         let name = list.members.first { $0.isSelf }?.name ?? "this node"
         try screen.answer(
             form, answer, page: lines(name, answer, hasOthers: list.members.count > 1).map(Table.harmless))

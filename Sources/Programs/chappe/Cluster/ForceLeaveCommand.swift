@@ -30,7 +30,7 @@ struct ForceLeaveCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
-        let list: MemberList = try client.quick.get("cluster/members")
+        let list = try client.quick.get(Routes.members)
         let row = try list.member(member)
         guard !row.isSelf else {
             throw Complaint(

@@ -3,6 +3,7 @@ import AdminProtocol
 import ArgumentParser
 import Cryptography
 import HostProfiles
+import HostWatch
 import MailValues
 import Membership
 import Reputation
@@ -69,9 +70,9 @@ struct HostListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let list: BlockList = try client.get("blocks")
+        let list = try client.get(Routes.blocks)
         // An older node has no such list.
-        let own = (try? client.get("hosts") as HostList)?.hosts.filter { $0.restriction >= .slow } ?? []
+        let own = (try? client.get(Routes.hosts))?.hosts.filter { $0.restriction >= .slow } ?? []
         let more = own.isEmpty || form.noHeaders ? [] : [""] + form.lines(HostTopCommand.table(own))
         try screen.answer(
             form, list, rows: list.blocks, brief: list.blocks.map(\.subject),
@@ -194,7 +195,7 @@ struct HostReleaseCommand: NodeCommand {
                 continue
             }
             if try release(sender, isRepeated: isRepeated, client, on: screen) != .ok { outcome = .partial }
-            let list: BlockList = try client.get("blocks")
+            let list = try client.get(Routes.blocks)
             if list.blocks.contains(where: { InsideSender($0.subject) == sender && $0.consequence != .none })
             {
                 blocked.append(text)
@@ -215,19 +216,19 @@ struct HostReleaseCommand: NodeCommand {
             return nil
         }
         guard !drop else { return (sender, false) }
-        guard let row = try? client.get("hosts/profile", query: [("sender", sender.description)]) as HostRow
+        guard let row = try? client.get(Routes.hostProfile, query: [("sender", sender.description)])
         else { return nil }
         if row.restriction >= .slow || row.restrictedParts != nil { return (sender, false) }
         guard row.decidedAt != nil else { return nil }
-        return try (client.get("blocks") as BlockList).concerns(subject) ? nil : (sender, true)
+        return try client.get(Routes.blocks).concerns(subject) ? nil : (sender, true)
     }
 
     /// A subject that nothing stops is often a typing error.
     private func warnIfNotBlocked(_ subjects: [BlockSubject], _ client: AdminClient, on screen: Screen) {
-        guard let list = try? client.get("blocks") as BlockList else { return }
+        guard let list = try? client.get(Routes.blocks) else { return }
         let free = subjects.filter { !list.concerns($0) }
         guard !free.isEmpty else { return }
-        let own = (try? client.get("hosts") as HostList)?.hosts.filter { $0.restriction >= .slow } ?? []
+        let own = (try? client.get(Routes.hosts))?.hosts.filter { $0.restriction >= .slow } ?? []
         let names = own.prefix(Self.sendersShown).map(\.sender) + (own.count > Self.sendersShown ? ["…"] : [])
         let hint = own.isEmpty ? "" : ". Restricted senders: \(names.joined(separator: ", "))"
         for subject in free {
@@ -245,11 +246,11 @@ struct HostReleaseCommand: NodeCommand {
         _ sender: InsideSender, isRepeated: Bool, _ client: AdminClient, on screen: Screen
     ) throws -> Outcome {
         if let lifetime {
-            let _: HostChangeAnswer = try client.send(
-                HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
+            _ = try client.send(
+                HostChange(sender, reason: reason, seconds: lifetime.seconds), to: Routes.liftHost)
         }
-        let answer: HostChangeAnswer = try client.send(
-            HostChange(sender, reason: decisionReason), to: drop ? "hosts/drop" : "hosts/release")
+        let answer = try client.send(
+            HostChange(sender, reason: decisionReason), to: drop ? Routes.dropHost : Routes.releaseHost)
         let sentence = "\(sender) \(isRepeated ? "was already" : "is") released"
         return try answer.tell(sentence, drop ? "deleted" : "released", form, on: screen)
     }
@@ -282,7 +283,7 @@ struct HostReleaseCommand: NodeCommand {
         guard case .network(let whole) = subject, whole.prefixLength < whole.address.bitWidth else {
             return []
         }
-        let list: BlockList = try client.get("blocks")
+        let list = try client.get(Routes.blocks)
         return list.blocks.compactMap { row in
             guard row.consequence != .none, let order = row.order, !order.isLifted,
                 let network = Network(row.subject), network.prefixLength > whole.prefixLength,
@@ -332,7 +333,7 @@ enum OrderAuthor {
 extension AdminClient {
     /// Only a warning, because the account may exist on another member. An older node cannot answer.
     func warnIfUnknown(account name: String, _ effect: String, on screen: Screen) {
-        let answer: AccountAnswer? = try? get("configuration/account", query: [("name", name)])
+        let answer = try? get(Routes.account, query: [("name", name)])
         guard answer?.exists == false else { return }
         screen.warn(
             Table.harmless(

@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import HostProfiles
+import HostWatch
 import MailValues
 import Reputation
 
@@ -33,7 +34,7 @@ struct InsideSenderOptions: ParsableArguments {
             return nil
         }
         let address = SenderPart.address(localPart: String(names[0]), domain: String(names[1]))
-        let list: HostList = try client.get("hosts")
+        let list = try client.get(Routes.hosts)
         let found = list.hosts.compactMap { InsideSender($0.sender) }.filter { $0.part?.address == address }
         guard found.count != 1 else { return found[0] }
         let advice =
@@ -55,7 +56,7 @@ struct HostTopCommand: NodeCommand {
     @Option(help: "List at most this many.") var limit = 30
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let list: HostList = try client.get("hosts", query: [("limit", "\(limit)")])
+        let list = try client.get(Routes.hosts, query: [("limit", "\(limit)")])
         if list.mode != "on" {
             screen.warn(
                 "chappe: nobody is restricted automatically; that needs `filter.mode` and `filter.hosts.mode` to be on"
@@ -99,8 +100,7 @@ struct HostShowCommand: NodeCommand {
     @OptionGroup var who: InsideSenderOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let report: HostReport = try client.get(
-            "hosts/report", query: [("sender", who.sender(client).description)])
+        let report = try client.get(Routes.hostReport, query: [("sender", who.sender(client).description)])
         try screen.answer(
             form, report, brief: [report.host.restriction.rawValue], page: report.lines.map(Table.harmless))
         return report.unanswered.isEmpty ? .ok : .partial
@@ -122,8 +122,7 @@ struct HostIsolateCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let sender = try who.sender(client)
-        let answer: HostChangeAnswer = try client.send(
-            HostChange(sender, reason: reason), to: "hosts/isolate")
+        let answer = try client.send(HostChange(sender, reason: reason), to: Routes.isolateHost)
         return try answer.tell("\(sender) is isolated", "held", form, on: screen)
     }
 }
@@ -144,8 +143,8 @@ struct HostLiftCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let sender = try who.sender(client)
-        let answer: HostChangeAnswer = try client.send(
-            HostChange(sender, reason: reason, seconds: lifetime.seconds), to: "hosts/lift")
+        let answer = try client.send(
+            HostChange(sender, reason: reason, seconds: lifetime.seconds), to: Routes.liftHost)
         if case .account(let name) = sender, lifetime.seconds > 0 {
             client.warnIfUnknown(account: name, "its limits were lifted", on: screen)
         }

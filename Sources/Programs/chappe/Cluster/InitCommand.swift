@@ -34,7 +34,7 @@ struct InitCommand: NodeCommand {
     }
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let facts: ClusterFacts = try client.get("cluster")
+        let facts = try client.get(Routes.cluster)
         if let cluster = facts.cluster {
             throw Complaint(
                 "this node is in a cluster already (\(Table.harmless(cluster))): see `chappe members`")
@@ -47,9 +47,9 @@ struct InitCommand: NodeCommand {
             cluster: cluster, operator: key, sponsor: try facts.identity, linkKey: try facts.link,
             number: UInt64(clamping: screen.now.milliseconds), expires: screen.now + Self.permitLifetime,
             using: &random)
-        let list: MemberList = try client.send(
+        let list = try client.send(
             FoundRequest(token: token.text, name: identity.name, address: identity.address),
-            to: "cluster/init")
+            to: Routes.found)
         let answer = Answer(
             cluster: list.cluster ?? "\(cluster)", operatorKey: key.node.hex, operatorKeyFile: self.key.path,
             isNewKey: isNew, members: list.members)

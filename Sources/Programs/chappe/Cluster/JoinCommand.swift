@@ -33,7 +33,7 @@ struct JoinCommand: NodeCommand {
         try etcd.check(client)
         let joined = try join(client)
         let (lines, outcome) = try etcd.perform(client, on: screen)
-        let list: MemberList = etcd.coordinator ? try client.get("cluster/members") : joined
+        let list: MemberList = etcd.coordinator ? try client.get(Routes.members) : joined
         try screen.answer(
             form, list, rows: list.members, brief: list.cluster.map { [$0] } ?? [],
             page: [Table.harmless(Self.sentence(list))]
@@ -49,7 +49,7 @@ struct JoinCommand: NodeCommand {
                 return try client.send(
                     JoinRequestBody(
                         host: address, port: joinPort.port, token: token, name: identity.name,
-                        address: identity.address), to: "cluster/join")
+                        address: identity.address), to: Routes.join)
             } catch {
                 failure = Complaint(error)
                 guard case .problem(let problem) = error, problem.code == .unavailable else { break }

@@ -30,8 +30,7 @@ struct JoinLineCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let keyHolder = try Operator(key, client, now: screen.now)
-        let joinPort: JoinPortAnswer = try client.send(
-            JoinPortRequest(seconds: expires.seconds), to: "cluster/door")
+        let joinPort = try client.send(JoinPortRequest(seconds: expires.seconds), to: Routes.joinPort)
         var random = SecureRandom()
         let until = screen.now + .seconds(expires.seconds)
         let token = Token(

@@ -56,11 +56,11 @@ struct LeaveCommand: NodeCommand {
         if let ordered { return stay ? .ok : noWait ? .partial : try watch(ordered, client, on: screen) }
         let request = LeaveRequest(reason: reason)
         if stay {
-            let progress: LeaveProgress = try client.send(request, to: "leave", method: "DELETE")
+            let progress = try client.send(request, to: Routes.stay)
             try screen.answer(form, progress, page: LeavePage.lines(progress))
             return progress.phase == .staying ? .ok : .partial
         }
-        let progress = try follow(client.send(request, to: "leave"), client, on: screen)
+        let progress = try follow(client.send(request, to: Routes.leave), client, on: screen)
         try screen.answer(form, progress, page: LeavePage.lines(progress))
         return progress.phase == .left && progress.waiting == 0 ? .ok : .partial
     }
@@ -82,7 +82,7 @@ struct LeaveCommand: NodeCommand {
             progressLine.show(Table.harmless(LeavePage.brief(progress)))
             guard screen.pause(Self.pause) != nil else { break }
             do throws(AdminClient.Failure) {
-                progress = try client.get("leave")
+                progress = try client.get(Routes.leaveProgress)
             } catch {
                 progressLine.clear()
                 // It was evicted meanwhile, for instance.
@@ -101,7 +101,7 @@ struct LeaveCommand: NodeCommand {
         let progressLine = ProgressLine(on: screen)
         defer { progressLine.clear() }
         while screen.pause(Self.pause) != nil {
-            let list: MemberList = try client.get("cluster/members")
+            let list = try client.get(Routes.members)
             guard let now = list.members.first(where: { $0.node == row.node }), now.state != .left else {
                 progressLine.clear()
                 if form.isTable && !form.quiet { screen.say(Table.harmless("\(row.name) has left")) }

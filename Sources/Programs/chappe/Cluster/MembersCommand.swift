@@ -26,7 +26,7 @@ struct MembersCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard watch else {
-            try tell(client.quick.get("cluster/members"), on: screen)
+            try tell(client.quick.get(Routes.members), on: screen)
             return .ok
         }
         if screen.isTerminal && form.isTable { return redraw(client, on: screen) }
@@ -45,7 +45,7 @@ struct MembersCommand: NodeCommand {
             var lines: [String]
             do throws(AdminClient.Failure) {
                 lines = form.lines(
-                    MembersPage.table(try client.get("cluster/members"), wide: form.output == .wide))
+                    MembersPage.table(try client.get(Routes.members), wide: form.output == .wide))
             } catch {
                 lines = ["chappe: \(Complaint(error).message)"]
             }
@@ -65,7 +65,7 @@ struct MembersCommand: NodeCommand {
         var known: [String: String] = [:]
         var now: Timestamp? = screen.now
         while let time = now {
-            let list: MemberList = try client.get("cluster/members")
+            let list = try client.get(Routes.members)
             for row in list.members {
                 let words = row.note.isEmpty ? row.letters : "\(row.letters)  \(row.note)"
                 guard known.updateValue(words, forKey: row.node) != words else { continue }

@@ -31,7 +31,7 @@ struct OperatorListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let list: OperatorList = try client.get("cluster/operators")
+        let list = try client.get(Routes.operators)
         var table = Table([("KEY", .left), ("STATE", .left), ("BY", .left), ("REASON", .left)])
         for row in list.keys {
             table.add([
@@ -134,7 +134,7 @@ struct OperatorReplaceCommand: NodeCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard old.octets != new.octets else { throw Complaint("the two keys are the same", .usage) }
         let keyHolder = try Operator(key, client, now: screen.now)
-        let list: OperatorList = try client.get("cluster/operators")
+        let list = try client.get(Routes.operators)
         if !list.keys.contains(where: { $0.key == new.hex && $0.isObeyed }) {
             _ = try keyHolder.add(new, reason: reason)
         }
@@ -157,7 +157,7 @@ extension Operator {
     }
 
     fileprivate func remove(_ other: PublicKey, reason: String) throws -> OrderAnswer {
-        let list: OperatorList = try client.get("cluster/operators")
+        let list = try client.get(Routes.operators)
         guard let row = list.keys.first(where: { $0.key == other.hex }), row.isObeyed else {
             throw Complaint("that key is not authorized: see `chappe operator list`")
         }

@@ -28,7 +28,7 @@ struct OtherMemberOptions: ParsableArguments {
     ) throws -> (member: MemberRow, outcome: Outcome)? {
         guard let member else { return nil }
         let keyHolder = try Operator(key, client, now: screen.now)
-        let row = try (client.get("cluster/members") as MemberList).member(member)
+        let row = try client.get(Routes.members).member(member)
         let answer = try keyHolder.order(
             Order.Subject(kind, try row.id.octets), isLifted: isLifted, reason: reason, expires: nil)
         try OrderPage.tell("\(row.name) \(does)", answer, form, on: screen)

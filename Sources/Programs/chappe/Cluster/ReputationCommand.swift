@@ -29,8 +29,7 @@ struct ReputationShowCommand: NodeCommand {
     var words: [String]
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let report: ReputationReport = try client.get(
-            "reputation", query: [("subject", words.joined(separator: " "))])
+        let report = try client.get(Routes.reputation, query: [("subject", words.joined(separator: " "))])
         try screen.answer(
             form, report, rows: report.rows, brief: report.rows.map(\.consequence.rawValue),
             page: page(report))

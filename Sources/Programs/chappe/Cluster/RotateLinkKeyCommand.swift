@@ -16,7 +16,7 @@ struct RotateLinkKeyCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let answer: RotationAnswer = try client.send(EmptyBody(), to: "cluster/link-key")
+        let answer = try client.send(NoBody(), to: Routes.linkKey)
         let waiting =
             answer.waiting.isEmpty
             ? "every member has confirmed it"

@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import FilterService
 import FilterValues
 import VirusProtocols
 import VirusScanning
@@ -21,7 +22,7 @@ struct AntivirusCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let status: AntivirusStatus = try client.get("av")
+            let status = try client.get(Routes.antivirus)
             let titles = [
                 "NODE", "ENGINE", "MODE", "SERVER", "STATE", "VERSION", "DATABASE", "AGE", "SCANS", "FAILED",
             ]
@@ -64,7 +65,7 @@ struct AntivirusCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let update: AntivirusUpdate = try client.longRunning.send([String: String](), to: "av/update")
+            let update = try client.longRunning.send(NoBody(), to: Routes.updateAntivirus)
             let lines = update.members.map {
                 "\($0.name): \($0.isUpdated ? "" : "not updated: ")\($0.detail)"
             }

@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import FilterService
 import Glibc
 import MailValues
 import SpamModel
@@ -51,8 +52,7 @@ struct LearnCommand: ParsableCommand {
         @Option(help: "List at most this many; 0 lists all.") var limit = 100
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let list: LessonList = try client.get(
-                LearnRequest.resource, query: limit > 0 ? [("limit", "\(limit)")] : [])
+            let list = try client.get(Routes.lessons, query: limit > 0 ? [("limit", "\(limit)")] : [])
             var table = Table([
                 ("LESSON", .left), ("AGE", .right), ("CLASS", .left), ("BY", .left), ("SUBJECT", .left),
             ])
@@ -107,7 +107,7 @@ struct LessonOptions: ParsableArguments {
         var rows: [Row] = []
         let progress = ProgressLine(on: screen)
         func send(_ request: LearnRequest, names: [String]) throws {
-            let answer: LearnAnswer = try client.longRunning.send(request, to: LearnRequest.resource)
+            let answer = try client.longRunning.send(request, to: Routes.learn)
             rows += answer.results.enumerated().map { index, item in
                 Row(
                     source: index < names.count ? names[index] : item.subject ?? "", lesson: item.lesson,
@@ -176,7 +176,7 @@ struct LessonOptions: ParsableArguments {
 extension LearnedModel {
     /// The classifier that a node has.
     init(of client: AdminClient) throws {
-        let list: LessonList = try client.get(LearnRequest.resource, query: [("content", "true")])
+        let list = try client.get(Routes.lessons, query: [("content", "true")])
         func lessons(where isChosen: (LessonList.Row) -> Bool) -> [UInt64: Lesson] {
             list.lessons.filter(isChosen).reduce(into: [:]) { all, row in
                 guard let identity = UInt64(row.lesson, radix: 16) else { return }

@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import BlockLists
+import FilterService
 
 /// `chappe lists …`
 struct ListsCommand: ParsableCommand {
@@ -24,7 +25,7 @@ struct ListsListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let overview: ListOverview = try client.get("lists")
+        let overview = try client.get(Routes.lists)
         let titles =
             ["NAME", "TYPE", "MODE", "STATE", "USE", "UPDATED", "PROBLEM"]
             + (form.output == .wide ? ["SOURCE", "TERMS"] : [])
@@ -64,7 +65,7 @@ struct ListsCheckCommand: NodeCommand {
     @Argument(help: "An IP address, a domain, a mail address, or the SHA-256 of a file.") var subject: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let overview: ListOverview = try client.get("lists/check", query: [("subject", subject)])
+        let overview = try client.get(Routes.checkLists, query: [("subject", subject)])
         var table = Table([("LIST", .left), ("RESULT", .left), ("FINDING", .left), ("DETAIL", .left)])
         for row in overview.lists {
             for match in row.matches ?? [] { table.add([row.name, "listed", match.finding, match.meaning]) }

@@ -34,7 +34,7 @@ struct QuarantineCommand: ParsableCommand {
         @Argument(help: "Id of the message, or its beginning.") var id: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let entry: QuarantineEntry = try client.get("quarantine/\(AdminClient.escaped(id))")
+            let entry = try client.get(Routes.quarantineEntry, id)
             let rows: KeyValuePairs<String, String> = [
                 "id": entry.id, "node": entry.node, "received": "\(entry.receivedAt)",
                 "expires": "\(entry.expires)",
@@ -63,7 +63,7 @@ struct QuarantineCommand: ParsableCommand {
         @Argument(help: "Id of the message, or its beginning.") var id: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let octets = try client.octets("quarantine/\(AdminClient.escaped(id))/raw")
+            let octets = try client.octets(Routes.quarantineRaw, id)
             guard screen.isTerminal else {
                 screen.put(octets)
                 return .ok

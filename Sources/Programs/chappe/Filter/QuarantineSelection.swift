@@ -1,4 +1,5 @@
 import AdminClient
+import AdminProtocol
 import ArgumentParser
 import Quarantine
 
@@ -42,7 +43,7 @@ struct QuarantineSelection: ParsableArguments {
                 let more = [("id", id), ("cursor", found.next), ("limit", "\(limit)")]
                 found.append(
                     try client.get(
-                        "quarantine",
+                        Routes.quarantine,
                         query: query + more.compactMap { name, value in value.map { (name, $0) } }))
             } while found.next != nil && found.entries.count < limit
             if let id, needsUniqueIDs, Set(found.entries.map(\.id)).count > 1 {
@@ -96,7 +97,7 @@ struct QuarantineChangeOptions: ParsableArguments {
             let change = QuarantineChange(
                 ids: batch, recipient: selection.to, reason: reason ?? "\(verb) by an operator",
                 allowDangerous: allowDangerous)
-            answer.append(try client.send(change, to: "quarantine/\(action.rawValue)"))
+            answer.append(try client.send(change, to: Routes.quarantineChange(action)))
         }
         for member in answer.unanswered where !page.unanswered.map(\.node).contains(member.node) {
             screen.warn(member, "check with `chappe quarantine ls`")

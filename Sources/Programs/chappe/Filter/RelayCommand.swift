@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import FilterService
 import OpenRelays
 
 /// `chappe relay …`
@@ -23,7 +24,7 @@ struct RelayListCommand: NodeCommand {
     @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let overview: RelayOverview = try client.get("relays")
+        let overview = try client.get(Routes.relays)
         var table = Table(["HOST", "STATE", "BY", "SINCE", "UNTIL", "EVIDENCE"].map { ($0, .left) })
         for relay in overview.relays {
             guard let first = relay.reports.first else { continue }
@@ -54,7 +55,7 @@ struct RelayReportCommand: NodeCommand {
     @Argument(help: "The IP address of the host.") var host: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let overview: RelayOverview = try client.get("relays", query: [("host", host)])
+        let overview = try client.get(Routes.relays, query: [("host", host)])
         guard let relay = overview.relays.first else {
             throw Complaint(
                 "\(Table.harmless(host)) was not blocked as an open relay in the last 7 days", .notFound)

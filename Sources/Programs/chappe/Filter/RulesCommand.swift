@@ -46,7 +46,7 @@ struct RulesListCommand: NodeCommand {
     private func running(_ client: AdminClient, on screen: Screen) throws -> RuleListing? {
         guard source.config == nil else { return nil }
         do {
-            return try client.get(RuleListing.resource) as RuleListing
+            return try client.get(Routes.rules)
         } catch {
             guard case .unreachable(let path, let reason) = error, node.socket == nil else { throw error }
             screen.warn(
@@ -93,7 +93,7 @@ struct RulesTopCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let (outcomes, listing): (RuleOutcomes, RuleListing) = try (
-            client.get(RuleOutcomes.resource), client.get(RuleListing.resource)
+            client.get(Routes.ruleOutcomes), client.get(Routes.rules)
         )
         let weights = Dictionary(listing.rules.map { ($0.name, $0.weight) }) { $1 }
         func rank(_ row: Row) -> Int { by == .hits ? row.hits : row.weight ?? 0 > 0 ? row.good : 0 }

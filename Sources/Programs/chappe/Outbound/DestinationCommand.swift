@@ -1,4 +1,5 @@
 import AdminClient
+import AdminProtocol
 import ArgumentParser
 import Pacing
 
@@ -21,7 +22,7 @@ struct DestinationCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview: PaceOverview = try client.get("destinations")
+            let overview = try client.get(Routes.destinations)
             var table = Table([
                 ("PROVIDER", .left), ("SOURCE", .left), ("CONNECTIONS", .right), ("READY", .right),
                 ("MESSAGES", .left),
@@ -50,7 +51,7 @@ struct DestinationCommand: ParsableCommand {
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview: PaceOverview = try client.get("destinations", query: [("provider", provider)])
+            let overview = try client.get(Routes.destinations, query: [("provider", provider)])
             guard !overview.rows.isEmpty else {
                 throw Complaint(
                     "no connection to \(provider) is open, and no limit is in use; see `chappe dest ls`",
@@ -88,8 +89,8 @@ struct DestinationCommand: ParsableCommand {
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview: PaceOverview = try client.send(
-                [String: String](), to: "destinations/resume?provider=" + AdminClient.escaped(provider))
+            let overview = try client.send(
+                NoBody(), to: Routes.resumeDestination, query: [("provider", provider)])
             guard let count = overview.endedRules, count > 0 else {
                 throw Complaint("no rule is in force for \(provider); see `chappe dest ls`", .notFound)
             }

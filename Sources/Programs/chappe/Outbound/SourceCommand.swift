@@ -21,7 +21,7 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview: SourceOverview = try client.get("sources")
+            let overview = try client.get(Routes.sources)
             try screen.answer(
                 form, overview, rows: overview.addresses, brief: overview.addresses.map(\.address),
                 page: SourcePage.list(overview, form, now: screen.now))
@@ -55,8 +55,7 @@ struct SourceCommand: ParsableCommand {
         @Argument(help: "Any IP address; it need not be configured yet.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let check: SourceCheck = try client.get(
-                "sources/check", query: [("address", address.description)])
+            let check = try client.get(Routes.checkSource, query: [("address", address.description)])
             var table = Table([("CHECK", .left), ("RESULT", .left), ("DETAIL", .left)])
             for line in check.lines { table.add([line.check, line.result.rawValue, line.detail]) }
             try screen.answer(form, check, rows: check.lines, page: form.lines(table))
@@ -88,7 +87,7 @@ struct SourceCommand: ParsableCommand {
                 }
                 return order.description
             }
-            if let provider, let inUse = try? (client.get("destinations") as PaceOverview).rows,
+            if let provider, let inUse = try? client.get(Routes.destinations).rows,
                 !inUse.contains(where: { $0.provider == provider.lowercased() })
             {
                 screen.warn(
@@ -169,7 +168,7 @@ extension IPAddress: ExpressibleByArgument {
 
 extension AdminClient {
     fileprivate func source(_ address: IPAddress) throws -> SourceRow {
-        let overview: SourceOverview = try get("sources")
+        let overview = try get(Routes.sources)
         guard let row = overview.addresses.first(where: { $0.address == address.description }) else {
             throw Complaint("\(address) is not in `outbound.addresses`; see `chappe ip ls`", .notFound)
         }

@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import BounceService
 import Bounces
 import SmallFiles
 
@@ -32,8 +33,8 @@ struct SuppressCommand: ParsableCommand {
                     ("match", pattern), ("cursor", found.next ?? "0"),
                     ("limit", "\(limit - found.rows.count)"),
                 ]
-                let page: SuppressionPage = try client.get(
-                    "suppressions", query: query + (reason.map { [("reason", $0.rawValue)] } ?? []))
+                let page = try client.get(
+                    Routes.suppressions, query: query + (reason.map { [("reason", $0.rawValue)] } ?? []))
                 found.rows += page.rows
                 found.next = page.next
             } while found.next != nil && found.rows.count < limit
@@ -64,7 +65,7 @@ struct SuppressCommand: ParsableCommand {
         @Argument(help: "A mail address.") var address: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let row: SuppressionRow = try client.get("suppressions/entry", query: [("address", address)])
+            let row = try client.get(Routes.suppression, query: [("address", address)])
             let lines = [
                 "address  \(row.address)", "reason   \(row.reason.rawValue): \(row.note)",
                 "since    \(row.since)",
@@ -89,7 +90,8 @@ struct SuppressCommand: ParsableCommand {
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let change = SuppressionChange(addresses: [], reason: reason, seconds: lifetime?.seconds)
-            return try addresses.send(change, to: "add", "Suppressed", form, with: client, on: screen)
+            return try addresses.send(
+                change, to: Routes.suppress, "Suppressed", form, with: client, on: screen)
         }
     }
 
@@ -104,7 +106,8 @@ struct SuppressCommand: ParsableCommand {
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let change = SuppressionChange(addresses: [], reason: reason)
-            return try addresses.send(change, to: "remove", "Removed", form, with: client, on: screen)
+            return try addresses.send(
+                change, to: Routes.unsuppress, "Removed", form, with: client, on: screen)
         }
     }
 }
@@ -118,14 +121,15 @@ struct SuppressedAddresses: ParsableArguments {
     }
 
     func send(
-        _ change: SuppressionChange, to action: String, _ verb: String, _ form: OutputOptions,
+        _ change: SuppressionChange, to route: AdminRoute<SuppressionChange, SuppressionChangeAnswer>,
+        _ verb: String, _ form: OutputOptions,
         with client: AdminClient, on screen: Screen
     ) throws -> Outcome {
         let (batches, isComplete) = try batches(on: screen)
         var (change, total) = (change, SuppressionChangeAnswer())
         for batch in batches {
             change.addresses = batch
-            let answer: SuppressionChangeAnswer = try client.send(change, to: "suppressions/\(action)")
+            let answer = try client.send(change, to: route)
             total.changed += answer.changed
             total.unchanged += answer.unchanged
             total.unconfirmed = Set(total.unconfirmed + answer.unconfirmed).sorted()

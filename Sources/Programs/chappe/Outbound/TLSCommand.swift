@@ -1,5 +1,7 @@
 import AdminClient
+import AdminProtocol
 import ArgumentParser
+import TLSPolicies
 import TransportSecurity
 
 /// `chappe tls …`
@@ -22,7 +24,7 @@ struct TLSCommand: ParsableCommand {
         @Argument(help: "A recipient domain or address.") var domain: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let security: DomainSecurity = try client.get("tls/check", query: [("domain", domain)])
+            let security = try client.get(Routes.checkTLS, query: [("domain", domain)])
             try screen.answer(
                 form, security, rows: security.hosts, brief: security.hosts.map(\.name), page: page(security))
             guard security.obstacle == nil else { return .refused }
@@ -54,7 +56,7 @@ struct TLSCommand: ParsableCommand {
         @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let list: TLSRows<CachedPolicyRow> = try client.get("tls/policies")
+            let list = try client.get(Routes.tlsPolicies)
             var table = Table([
                 ("DOMAIN", .left), ("MODE", .left), ("EXPIRES", .left), ("MX", .left), ("PROBLEM", .left),
             ])
@@ -82,11 +84,11 @@ struct TLSCommand: ParsableCommand {
         @Flag(help: "Send them now. Later sessions begin a new report.") var send = false
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let query = domain.map { "?domain=" + AdminClient.escaped($0) } ?? ""
+            let query = domain.map { [("domain", $0)] } ?? []
             let list: TLSRows<ReportRow> =
                 try send
-                ? client.longRunning.send([String: String](), to: "tls/reports/send" + query)
-                : client.get("tls/reports" + query)
+                ? client.longRunning.send(NoBody(), to: Routes.sendTLSReports, query: query)
+                : client.get(Routes.tlsReports, query: query)
             try screen.answer(
                 form, list, rows: list.rows, brief: list.rows.map(\.domain),
                 page: list.rows.isEmpty ? ["No report is waiting."] : form.lines(table(list.rows)))

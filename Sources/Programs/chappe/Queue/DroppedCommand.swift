@@ -46,15 +46,16 @@ struct DroppedCommand: ParsableCommand {
         @Option(help: "Reason, recorded in the event log.") var reason: String?
 
         func perform(
-            _ action: String, _ past: String, _ client: AdminClient, on screen: Screen
+            _ route: AdminRoute<DroppedRequest, DroppedChange>, _ past: String, _ client: AdminClient,
+            on screen: Screen
         ) throws -> Outcome {
             var chosen = selection.value
             chosen.all = all
             guard !chosen.isEmpty else {
                 throw Complaint("no message is selected: give ids, a filter, or --all", .usage)
             }
-            let answer: DroppedChange = try client.longRunning.send(
-                DroppedRequest(chosen, reason: reason ?? "\(past) by an operator"), to: "dropped/\(action)")
+            let answer = try client.longRunning.send(
+                DroppedRequest(chosen, reason: reason ?? "\(past) by an operator"), to: route)
             let count = answer.changed.values.reduce(0, &+)
             try screen.answer(
                 form, answer, brief: ["\(count)"], page: ["\(Wording.count(count, "message")) \(past)"])
@@ -76,8 +77,8 @@ struct DroppedCommand: ParsableCommand {
             let most = limit > 0 ? limit : .max
             var all = DroppedPage()
             repeat {  // ends: each page has lower ids than the one before
-                let page: DroppedPage = try client.send(
-                    DroppedRequest(selection.value, cursor: all.next), to: "dropped/list")
+                let page = try client.send(
+                    DroppedRequest(selection.value, cursor: all.next), to: Routes.dropped)
                 all.entries += page.entries
                 all.unanswered.merge(page.unanswered) { $1 }
                 all.next = page.next
@@ -118,7 +119,7 @@ struct DroppedCommand: ParsableCommand {
         @OptionGroup var change: Change
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            try change.perform("recover", "recovered", client, on: screen)
+            try change.perform(Routes.recoverDropped, "recovered", client, on: screen)
         }
     }
 
@@ -130,7 +131,7 @@ struct DroppedCommand: ParsableCommand {
         @OptionGroup var change: Change
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            try change.perform("purge", "purged", client, on: screen)
+            try change.perform(Routes.purgeDropped, "purged", client, on: screen)
         }
     }
 }

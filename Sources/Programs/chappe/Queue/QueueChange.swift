@@ -112,7 +112,7 @@ extension QueueChangeCommand {
     ) throws -> QueueChangeAnswer {
         let request = QueueChangeRequest(
             filter: filter, reason: change.reason ?? Self.usualReason ?? "", dryRun: dryRun)
-        return try client.longRunning.send(request, to: "queue/\(Self.action.rawValue)")
+        return try client.longRunning.send(request, to: Routes.queueChange(Self.action))
     }
 
     private func tell(_ answer: QueueChangeAnswer, on screen: Screen) throws {

@@ -47,7 +47,7 @@ struct QueueListCommand: NodeCommand {
             var query = filter.pairs
             query.append(("limit", "\(min(left, 1000))"))
             if let cursor { query.append(("cursor", cursor)) }
-            let page: QueuePage = try client.longRunning.get("queue", query: query)
+            let page = try client.longRunning.get(Routes.queue, query: query)
             for entry in page.entries { try body(entry) }
             left -= page.entries.count
             cursor = page.next

@@ -1,4 +1,5 @@
 import AdminClient
+import AdminProtocol
 import ArgumentParser
 
 /// `chappe queue raw ID`
@@ -11,7 +12,7 @@ struct QueueRawCommand: NodeCommand {
     @Argument(help: "Full queue id of the message.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        screen.put(try client.octets("queue/\(try MessageID.checked(id))/raw"))
+        screen.put(try client.octets(Routes.queueRaw, MessageID.checked(id)))
         return .ok
     }
 }

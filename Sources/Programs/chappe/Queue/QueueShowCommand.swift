@@ -13,7 +13,7 @@ struct QueueShowCommand: NodeCommand {
     @Argument(help: "Full queue id of the message.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let answer: QueueEntryAnswer = try client.get("queue/\(try MessageID.checked(id))")
+        let answer = try client.get(Routes.queueEntry, MessageID.checked(id))
         let now = screen.now
         try screen.answer(
             form, answer, brief: [answer.entry.state.rawValue],

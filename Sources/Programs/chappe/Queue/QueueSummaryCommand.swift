@@ -26,7 +26,7 @@ struct QueueSummaryCommand: NodeCommand {
         let filters = try filter.filters
         guard filters.count == 1 else { throw Complaint("give at most one id prefix for a summary", .usage) }
         let query = filters[0].pairs + [("by", grouping.rawValue), ("limit", "\(limit)")]
-        let summary: QueueSummary = try client.longRunning.get("queue/summary", query: query)
+        let summary = try client.longRunning.get(Routes.queueSummary, query: query)
         try screen.answer(
             form, summary, rows: summary.rows, brief: ["\(summary.total.messages)"],
             page: form.lines(Self.table(summary, now: screen.now)))

@@ -90,7 +90,7 @@ struct OpenRelayCommand: ScreenCommand {
     /// Nil if the local node does not answer. That is no error, because the tested node may be on another machine.
     private func nodeFacts(on screen: Screen) -> SelftestFacts? {
         do throws(AdminClient.Failure) {
-            return try node.client.with(timeout: .seconds(timeout)).get("selftest") as SelftestFacts
+            return try node.client.with(timeout: .seconds(timeout)).get(Routes.selftest)
         } catch {
             if case .frozen = error { screen.warn("chappe: \(Complaint(error).message)") }
             return nil

@@ -33,7 +33,7 @@ struct StoreBackupCommand: NodeCommand {
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try StorePage.tell(
-            client.longRunning.send(StoreTaskRequest(directory: directory), to: "store/backup"), form,
+            client.longRunning.send(StoreTaskRequest(directory: directory), to: Routes.store(.backup)), form,
             on: screen)
     }
 }
@@ -56,7 +56,7 @@ struct StoreUpgradeCommand: NodeCommand {
                 "nothing was changed: an upgrade cannot be undone. To confirm it, add --yes", .refused)
         }
         return try StorePage.tell(
-            client.longRunning.send(StoreTaskRequest(), to: "store/upgrade"), form, on: screen)
+            client.longRunning.send(StoreTaskRequest(), to: Routes.store(.upgrade)), form, on: screen)
     }
 }
 

@@ -20,7 +20,7 @@ struct StoreVerifyCommand: NodeCommand {
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         guard let directory else {
             return try StorePage.tell(
-                client.longRunning.send(StoreTaskRequest(), to: "store/verify"), form, on: screen)
+                client.longRunning.send(StoreTaskRequest(), to: Routes.store(.verify)), form, on: screen)
         }
         let progressLine = ProgressLine(on: screen)
         let verification: StoreVerification

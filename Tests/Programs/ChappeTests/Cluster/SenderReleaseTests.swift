@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import AdminSupport
 import HostProfiles
+import HostWatch
 import MailValues
 import Synchronization
 import Testing
@@ -17,15 +18,15 @@ struct SenderReleaseTests {
     {
         let changes = Mutex<[String]>([])
         let reading = [
-            AdminOperation(.get, "hosts") { _ in
-                .json(HostList(mode: "on", hosts: [row("10.0.0.40"), row(part)]))
+            Routes.hosts.answer { _ in
+                HostList(mode: "on", hosts: [row("10.0.0.40"), row(part)])
             },
-            AdminOperation(.get, "hosts/profile") { .json(row($0.parameter("sender") ?? "")) },
+            Routes.hostProfile.answer { row($0.parameter("sender") ?? "") },
         ]
-        let changing = ["lift", "release"].map { verb in
-            AdminOperation(.post, "hosts/" + verb) { _ in
+        let changing = [("lift", Routes.liftHost), ("release", Routes.releaseHost)].map { verb, route in
+            route.answer { _ in
                 changes.withLock { $0.append(verb) }
-                return .json(HostChangeAnswer())
+                return HostChangeAnswer()
             }
         }
         let arguments = ["host", "release"] + words + ["--operator-key", two.keyFile, "--socket"]

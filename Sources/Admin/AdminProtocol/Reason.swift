@@ -1,8 +1,6 @@
-import AdminProtocol
-
 /// Validates an operator's reason: not empty, of bounded length, on one line.
-enum Reason {
-    static func checked(_ reason: String) throws(AdminProblem) -> String {
+package enum Reason {
+    package static func checked(_ reason: String) throws(AdminProblem) -> String {
         let words = reason.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         guard !words.isEmpty else {
             throw AdminProblem(

@@ -1,0 +1,56 @@
+import AdminProtocol
+import Foundation
+
+/// Describes routes as an OpenAPI 3.1 document. `x-role` is the lowest role that may use a route on the page.
+struct OpenAPI {
+    private let schemas = Schemas()
+
+    static func document(_ routes: [RouteOutline], version: String) throws -> String {
+        let writer = OpenAPI()
+        var paths: [String: JSONObject] = [:]
+        for route in routes {
+            let path = AdminAPI.root + "/" + route.path { "{\($0)}" }
+            paths[path, default: [:]][route.method.rawValue.lowercased()] = try writer.operation(route)
+        }
+        let document: JSONObject = [
+            "openapi": "3.1.0", "info": ["title": "Chappe admin API", "version": version], "paths": paths,
+            "components": ["schemas": writer.schemas.named],
+        ]
+        let options: JSONSerialization.WritingOptions = [
+            .prettyPrinted, .sortedKeys, .withoutEscapingSlashes,
+        ]
+        return String(
+            decoding: try JSONSerialization.data(withJSONObject: document, options: options), as: UTF8.self)
+    }
+
+    private func operation(_ route: RouteOutline) throws -> JSONObject {
+        let inPath = route.path.split(separator: "/").filter { $0.first == ":" }.map {
+            String($0.dropFirst())
+        }
+        let parameters = (inPath.map { ($0, "path") } + route.query.map { ($0, "query") }).map {
+            ["name": $0, "in": $1, "required": $1 == "path", "schema": ["type": "string"]] as JSONObject
+        }
+        let responses: [String: JSONObject] = [
+            "200": ["description": "The answer.", "content": try content(route.answers)],
+            "default": [
+                "description": "Why the request failed.", "content": try content([AdminProblem.self]),
+            ],
+        ]
+        var operation: JSONObject = [
+            "summary": route.summary, "parameters": parameters, "responses": responses,
+        ]
+        if let role = route.role { operation["x-role"] = role.rawValue }
+        if let body = route.body {
+            operation["requestBody"] = ["required": true, "content": try content([body])] as JSONObject
+        }
+        return operation
+    }
+
+    private func content(_ types: [Any.Type]) throws -> [String: JSONObject] {
+        if types[0] == String.self { return ["text/plain": [:]] }
+        if types[0] == RawMessage.self { return ["message/rfc822": [:]] }
+        let all = try types.map { try schemas.describe($0).schema }
+        let schema: JSONObject = all.count == 1 ? all[0] : ["oneOf": all]
+        return ["application/json": ["schema": schema]]
+    }
+}

@@ -1,0 +1,50 @@
+import AdminProtocol
+import HTTPServing
+import HTTPTypes
+import MailValues
+import NodeConfiguration
+import SMTPProtocol
+import SMTPTransport
+
+/// The sender of one request, with what a proxy says about it.
+struct Visitor {
+    let console: WebConsole
+    let lane: any Lane
+    let isSecure: Bool
+    private(set) var facts: ConnectionFacts
+    private(set) var token: String?
+    /// The role is looked up for each request, so a reload applies at once.
+    private(set) var user: (name: String, role: PageRole)?
+
+    init(_ fields: HTTPFields, on stream: any ClientStream, of console: WebConsole) {
+        (self.console, lane, facts) = (console, stream.lane, stream.facts)
+        let settings = console.settings
+        let isProxy = settings.proxies.contains(facts.client)
+        isSecure = facts.tls != nil || isProxy && fields["x-forwarded-proto"] != "http"
+        if isProxy {
+            facts.client = fields["x-forwarded-for"].flatMap(Self.client) ?? ConnectionFacts.unknownClient
+            // The proxy's certificate is not the user's.
+            facts.tls?.forgetPeer()
+        }
+        let cookie = fields[.cookie]?.split { $0 == ";" || $0 == " " }.first {
+            $0.hasPrefix(cookieName + "=")
+        }
+        token = cookie.map { String($0.dropFirst(cookieName.count + 1)) }
+        let name =
+            token.flatMap { console.logins.name(for: $0, facts: facts, now: console.clock()) }
+            ?? facts.tls?.peerFingerprint.flatMap { settings.certificates[$0] }
+        user = name.flatMap { name in settings.roles[name].map { (name, $0) } }
+    }
+
+    /// Browsers share cookies between the ports of one host.
+    var cookieName: String { "chappe-\(facts.localPort)" }
+
+    /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
+    private static func client(in list: String) -> IPAddress? {
+        guard let last = list.split(whereSeparator: { $0 == "," || $0 == " " }).last else { return nil }
+        // Some proxies add the port: 192.0.2.1:4000, [2001:db8::1]:4000.
+        if last.hasPrefix("[") { return IPAddress(last.dropFirst().prefix { $0 != "]" }) }
+        return IPAddress(
+            last.contains(".") && last.count { $0 == ":" } == 1 ? last.prefix { $0 != ":" } : last)
+    }
+}
