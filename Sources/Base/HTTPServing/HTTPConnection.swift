@@ -115,7 +115,8 @@ actor HTTPConnection {
     ) async throws {
         let body = try await Collector.octets(of: response.body)
         var head = response.head
-        head.headerFields[.contentLength] = "\(body.count)"
+        // For HEAD, a router has already dropped the body and kept its length.
+        if withBody { head.headerFields[.contentLength] = "\(body.count)" }
         if isLast { head.headerFields[.connection] = "close" }
         try channel.writeOutbound(HTTPServerResponsePart.head(HTTPResponseHead(head)))
         let encoded = try channel.readOutbound(as: ByteBuffer.self) ?? ByteBuffer()

@@ -49,6 +49,9 @@ struct WebConsoleTests {
     func head() async {
         let (head, whole) = await (web.send(raw: "HEAD / HTTP/1.1\r\n\r\n"), web.send("/"))
         #expect(head.status == 200 && head.hasSuffix("\r\n\r\n") && whole.hasPrefix(head + "<!doctype"))
+        let cookie = await web.session("vera").joined()
+        let route = await web.send(raw: "HEAD /session HTTP/1.1\r\n\(cookie)\r\n\r\n")
+        #expect(await web.send("/session", fields: [cookie]).hasPrefix(route + "{"))
     }
 
     @Test("a client that waits for 100 Continue gets it, unless its body is too large")
