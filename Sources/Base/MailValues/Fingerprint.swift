@@ -87,19 +87,8 @@ extension Fingerprint: CustomStringConvertible, LosslessStringConvertible {
     package init?(_ description: String) {
         let parts = description.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count == 2, let kind = Kind.allCases.first(where: { $0.name == parts[0] }),
-            parts[1].utf8.count == 2 * Self.digestOctets
+            parts[1].utf8.count == 2 * Self.digestOctets, let digest = [UInt8](hexDigits: parts[1])
         else { return nil }
-        var digest: [UInt8] = []
-        var rest = parts[1][...]
-        while !rest.isEmpty {
-            let pair = rest.prefix(2)
-            guard pair.utf8.allSatisfy({ $0 != 0x2B && $0 != 0x2D }), let octet = UInt8(pair, radix: 16)
-            else {
-                return nil
-            }
-            digest.append(octet)
-            rest = rest.dropFirst(2)
-        }
         self.init(kind, digest: digest)
     }
 }

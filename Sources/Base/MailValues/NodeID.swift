@@ -43,39 +43,14 @@ package struct NodeID: Hashable, Comparable, Sendable {
 
 extension NodeID: CustomStringConvertible {
     /// The whole key in 64 lower-case hexadecimal digits.
-    package var hex: String {
-        Self.digits(words.0) + Self.digits(words.1) + Self.digits(words.2) + Self.digits(words.3)
-    }
+    package var hex: String { octets.hexDigits }
 
     /// Sixteen digits: enough to tell nodes apart.
-    package var description: String { Self.digits(words.0) }
+    package var description: String { words.0.bigEndianOctets.hexDigits }
 
     /// Nil unless there are 64 hexadecimal digits, of either case.
     package init?(hex: some StringProtocol) {
-        let letters = Array(hex.utf8)
-        guard letters.count == 2 * Self.sizeOctets else { return nil }
-        var octets: [UInt8] = []
-        for index in stride(from: 0, to: letters.count, by: 2) {
-            guard let high = Self.value(letters[index]), let low = Self.value(letters[index + 1]) else {
-                return nil
-            }
-            octets.append(high << 4 | low)
-        }
-        self.init(octets: octets)
-    }
-
-    private static func digits(_ word: UInt64) -> String {
-        let text = String(word, radix: 16)
-        return String(repeating: "0", count: 16 - text.count) + text
-    }
-
-    private static func value(_ letter: UInt8) -> UInt8? {
-        switch letter {
-        case 0x30...0x39: letter - 0x30
-        case 0x41...0x46: letter - 0x37
-        case 0x61...0x66: letter - 0x57
-        default: nil
-        }
+        self.init(octets: [UInt8](hexDigits: hex) ?? [])
     }
 }
 

@@ -17,7 +17,7 @@ package struct TextSketch: Hashable, Sendable {
         guard hashes.count >= Self.wordsLeast else { return nil }
         var smallest = [UInt64](repeating: .max, count: Self.binCount)
         for index in 1..<hashes.count {
-            let hash = Self.mixed(UInt64(hashes[index - 1]) << 32 | UInt64(hashes[index]))
+            let hash = SplitMix.mixed(UInt64(hashes[index - 1]) << 32 | UInt64(hashes[index]))
             smallest[Int(hash >> 58)] = min(smallest[Int(hash >> 58)], hash & (.max >> 6))
         }
         var packed = SIMD4<UInt64>.zero
@@ -25,7 +25,7 @@ package struct TextSketch: Hashable, Sendable {
             // An empty bin borrows from the next one that is filled.
             var distance = 0
             while smallest[(bin + distance) % Self.binCount] == .max { distance += 1 }
-            let bits = Self.mixed(smallest[(bin + distance) % Self.binCount] &+ UInt64(distance)) >> 60
+            let bits = SplitMix.mixed(smallest[(bin + distance) % Self.binCount] &+ UInt64(distance)) >> 60
             packed[bin / 16] |= bits << UInt64(bin % 16 * 4)
         }
         (words, moreWords) = (packed.lowHalf, packed.highHalf)
@@ -69,13 +69,6 @@ package struct TextSketch: Hashable, Sendable {
     package func band(_ number: Int) -> UInt16 {
         UInt16(
             truncatingIfNeeded: (number < 4 ? words : moreWords)[number / 2 % 2] >> UInt64(number % 2 * 32))
-    }
-
-    /// The final step of SplitMix64.
-    private static func mixed(_ value: UInt64) -> UInt64 {
-        var value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
-        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-        return value ^ value >> 31
     }
 }
 

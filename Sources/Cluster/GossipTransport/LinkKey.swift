@@ -15,11 +15,10 @@ package struct LinkKey: Hashable, Sendable {
 
     /// Nil unless there are 64 hexadecimal digits.
     package init?(hex: some StringProtocol) {
-        guard let parsed = NodeID(hex: hex) else { return nil }  // of the same size and shape
-        octets = parsed.octets
+        self.init(octets: [UInt8](hexDigits: hex) ?? [])
     }
 
-    package var hex: String { NodeID(octets: octets)?.hex ?? "" }
+    package var hex: String { octets.hexDigits }
 }
 
 /// Both halves. They are made on the node, and the secret one never leaves it.

@@ -21,23 +21,10 @@ package struct ClusterID: Hashable, Sendable, CustomStringConvertible {
     package var octets: [UInt8] { high.bigEndianOctets + low.bigEndianOctets }
 
     /// 32 lower-case hexadecimal digits.
-    package var description: String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(
-            decoding: octets.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
-    }
+    package var description: String { octets.hexDigits }
 
     package init?(_ text: some StringProtocol) {
-        let values = text.utf8.compactMap { Self.value($0) }
-        guard text.utf8.count == 32, values.count == 32 else { return nil }
-        self.init(octets: stride(from: 0, to: 32, by: 2).map { values[$0] << 4 | values[$0 + 1] })
-    }
-
-    private static func value(_ letter: UInt8) -> UInt8? {
-        switch letter {
-        case 0x30...0x39: letter - 0x30
-        case 0x61...0x66: letter - 0x57
-        default: nil
-        }
+        guard let octets = [UInt8](hexDigits: text), octets.hexDigits == text else { return nil }
+        self.init(octets: octets)
     }
 }

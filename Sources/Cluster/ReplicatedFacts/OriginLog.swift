@@ -222,13 +222,7 @@ package struct OriginLog: Sendable {
 
     /// The first place whose counter is above `counter`.
     static func index(after counter: UInt64, in places: [Place]) -> Int {
-        var low = 0
-        var high = places.count
-        while low < high {
-            let middle = (low + high) / 2
-            if places[middle].counter <= counter { low = middle + 1 } else { high = middle }
-        }
-        return low
+        places.partitionPoint { $0.counter > counter }
     }
 
     // MARK: The origin's own side

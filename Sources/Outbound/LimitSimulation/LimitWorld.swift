@@ -26,7 +26,7 @@ package final class LimitWorld {
     let coordinator: Coordinator
     let limits: PaceLimits
     let etcd = SimulatedEtcd()
-    var random: SeededRandom
+    var random: SplitMix
     private(set) var now = start
     /// The admitted members, as the operator has set them.
     private(set) var admitted: Set<NodeID> = []
@@ -37,7 +37,7 @@ package final class LimitWorld {
     /// Every other seed has the limit of two connections.
     package init(_ coordinator: Coordinator, nodeCount: Int, seed: UInt64) {
         self.coordinator = coordinator
-        random = SeededRandom(state: seed)
+        random = SplitMix(seed: seed)
         limits = PaceLimits(
             connections: [2, 3, 2, 7][Int(seed % 4)],
             rates: [Rate([40, 9, 5][Int(seed % 3)], milliseconds: 2000)])
@@ -111,17 +111,4 @@ package final class LimitWorld {
     }
 
     private func newID() -> NodeID { NodeID(octets: (0..<NodeID.sizeOctets).map { _ in random.next() })! }
-}
-
-/// SplitMix64.
-struct SeededRandom: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var value = state
-        value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
-        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-        return value ^ value >> 31
-    }
 }

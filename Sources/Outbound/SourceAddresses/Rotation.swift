@@ -21,11 +21,6 @@ package final class Rotation: Sendable {
     package func next(_ turn: inout UInt32) -> IPAddress {
         turn &+= 0x9E37_79B9
         let point = (UInt64(turn) << 32).multipliedFullWidth(by: ends[ends.count - 1]).high
-        var (low, high) = (0, ends.count - 1)
-        while low < high {
-            let middle = (low + high) / 2
-            if ends[middle] > point { high = middle } else { low = middle + 1 }
-        }
-        return addresses[low]
+        return addresses[ends.partitionPoint { $0 > point }]
     }
 }

@@ -32,9 +32,9 @@ package struct RangeSummary: Sendable, Hashable {
 
     package init(_ receipt: Receipt) {
         count = 1
-        let seed = mixed(receipt.id.high ^ mixed(receipt.epoch &+ 0x9E37_79B9_7F4A_7C15))
-        high = mixed(seed ^ receipt.id.low)
-        low = mixed(high &+ receipt.id.low &* 0xD6E8_FEB8_6659_FD93 &+ seed)
+        let seed = SplitMix.mixed(receipt.id.high ^ SplitMix.mixed(receipt.epoch &+ 0x9E37_79B9_7F4A_7C15))
+        high = SplitMix.mixed(seed ^ receipt.id.low)
+        low = SplitMix.mixed(high &+ receipt.id.low &* 0xD6E8_FEB8_6659_FD93 &+ seed)
     }
 
     static func &+ (left: RangeSummary, right: RangeSummary) -> RangeSummary {
@@ -81,8 +81,8 @@ package struct ReceiptTable: Sendable {
 
     /// The indices of the receipts in a range.
     package func places(from first: QueueID, through last: QueueID) -> Range<Int> {
-        let start = place { $0.id >= first }
-        return start..<max(start, place { $0.id > last })
+        let start = receipts.partitionPoint { $0.id >= first }
+        return start..<max(start, receipts.partitionPoint { $0.id > last })
     }
 
     /// Compares a range with this table.
@@ -92,23 +92,4 @@ package struct ReceiptTable: Sendable {
         if places.count <= limit { return .receipts(Array(receipts[places])) }
         return .differs
     }
-
-    /// Binary search for the first receipt that meets the condition. All later ones must meet it too.
-    private func place(_ isBehind: (Receipt) -> Bool) -> Int {
-        var low = 0
-        var high = receipts.count
-        while low < high {
-            let middle = (low + high) / 2
-            if isBehind(receipts[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
-    }
-}
-
-/// The last step of SplitMix64 (Steele, Lea, Flood 2014): every bit of the argument reaches every bit of the result.
-private func mixed(_ value: UInt64) -> UInt64 {
-    var value = value
-    value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
-    value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-    return value ^ value >> 31
 }

@@ -1,3 +1,5 @@
+import MailValues
+
 /// The statements of one kind in order of their ids, so that any range of ids is found and summed at once.
 struct StatementIndex: Sendable {
     private let ids: [UInt64]
@@ -43,13 +45,5 @@ struct StatementIndex: Sendable {
     }
 
     /// The first place whose id is not below this one.
-    private func place(of id: UInt64) -> Int {
-        var low = 0
-        var high = ids.count
-        while low < high {
-            let middle = (low + high) / 2
-            if ids[middle] < id { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func place(of id: UInt64) -> Int { ids.partitionPoint { $0 >= id } }
 }

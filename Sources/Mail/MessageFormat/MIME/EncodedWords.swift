@@ -53,8 +53,8 @@ package enum EncodedWords {
         var index = text.startIndex
         while index < text.endIndex {
             if text[index] == escape, index + 2 < text.endIndex,
-                let high = TransferDecoder.digit(text[index + 1]),
-                let low = TransferDecoder.digit(text[index + 2])
+                let high = text[index + 1].hexadecimalValue,
+                let low = text[index + 2].hexadecimalValue
             {
                 octets.append(high << 4 | low)
                 index += 3

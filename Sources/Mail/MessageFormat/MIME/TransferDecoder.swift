@@ -1,3 +1,5 @@
+import MailValues
+
 /// Takes a transfer encoding off octets that come in pieces (RFC 2045 §6), leniently: what is no code of it is passed
 /// over in base64 (§6.8) and stands for itself in quoted-printable (§6.7).
 struct TransferDecoder: Sendable {
@@ -162,8 +164,8 @@ struct TransferDecoder: Sendable {
                     index += length
                     continue
                 }
-                if index + 2 < octets.count, let high = Self.digit(octets[index + 1]),
-                    let low = Self.digit(octets[index + 2])
+                if index + 2 < octets.count, let high = octets[index + 1].hexadecimalValue,
+                    let low = octets[index + 2].hexadecimalValue
                 {
                     append(high << 4 | low, out)
                     index += 3
@@ -189,14 +191,14 @@ struct TransferDecoder: Sendable {
                 escape = .lineEnd
                 return true
             }
-            if Self.digit(octet) != nil {
+            if octet.hexadecimalValue != nil {
                 escape = .half(octet)
                 return true
             }
             append(0x3D, out)
             return false
         case .half(let high):
-            if let first = Self.digit(high), let second = Self.digit(octet) {
+            if let first = high.hexadecimalValue, let second = octet.hexadecimalValue {
                 append(first << 4 | second, out)
                 return true
             }
@@ -205,15 +207,6 @@ struct TransferDecoder: Sendable {
             return false
         case .lineEnd:
             return octet == 0x0A
-        }
-    }
-
-    static func digit(_ octet: UInt8) -> UInt8? {
-        switch octet {
-        case 0x30...0x39: octet - 0x30
-        case 0x41...0x46: octet - 0x37
-        case 0x61...0x66: octet - 0x57
-        default: nil
         }
     }
 }

@@ -41,14 +41,6 @@ extension [UInt8] {
 
 /// Text out of quoted-printable, leniently: what is no code stays as it is.
 func decodedQuotedPrintable(_ text: ArraySlice<UInt8>) -> [UInt8] {
-    func value(_ octet: UInt8) -> UInt8? {
-        switch octet {
-        case 0x30...0x39: octet - 0x30
-        case 0x41...0x46: octet - 0x37
-        case 0x61...0x66: octet - 0x57
-        default: nil
-        }
-    }
     var result: [UInt8] = []
     result.reserveCapacity(text.count)
     var position = text.startIndex
@@ -58,7 +50,7 @@ func decodedQuotedPrintable(_ text: ArraySlice<UInt8>) -> [UInt8] {
                 position += 3
                 continue
             }
-            if let high = value(text[position + 1]), let low = value(text[position + 2]) {
+            if let high = text[position + 1].hexadecimalValue, let low = text[position + 2].hexadecimalValue {
                 result.append(high << 4 | low)
                 position += 3
                 continue

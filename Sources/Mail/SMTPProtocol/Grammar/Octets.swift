@@ -64,10 +64,4 @@ extension UInt8 {
     @inline(__always) var isDigit: Bool { self &- 0x30 < 10 }
     @inline(__always) var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
     @inline(__always) var isLetterOrDigit: Bool { isDigit || isLetter }
-
-    var hexadecimalValue: UInt8? {
-        if isDigit { return self - 0x30 }
-        let lower = self | 0x20
-        return lower &- 0x61 < 6 ? lower - 0x61 + 10 : nil
-    }
 }

@@ -1,3 +1,5 @@
+import MailValues
+
 /// `xtext`: printable ASCII in which `+HH` stands for an octet (RFC 3461 §4).
 enum Xtext {
     /// The octets meant, or nil where the form is broken.

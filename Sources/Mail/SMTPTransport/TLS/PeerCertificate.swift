@@ -24,9 +24,7 @@ struct PeerCertificate: ~Copyable {
         var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
         var count: UInt32 = 0
         guard X509_digest(raw, EVP_sha256(), &digest, &count) == 1 else { return "" }
-        let letters = Array("0123456789abcdef".utf8)
-        let text = digest[..<Int(count)].flatMap { [letters[Int($0 >> 4)], letters[Int($0 & 15)]] }
-        return String(decoding: text, as: UTF8.self)
+        return Array(digest[..<Int(count)]).hexDigits
     }
 
     /// DNS and e-mail names of the subject alternative name, in lower case.

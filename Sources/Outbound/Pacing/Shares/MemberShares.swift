@@ -68,9 +68,6 @@ package struct MemberShares: Sendable, Equatable {
     }
 
     private static func weight(_ node: NodeID, _ seed: UInt64) -> UInt64 {
-        var value = node.word ^ seed
-        value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
-        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-        return value ^ value >> 31
+        SplitMix.mixed(node.word ^ seed)
     }
 }
