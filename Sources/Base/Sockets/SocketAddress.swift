@@ -1,19 +1,18 @@
-internal import CLibevent
-import Glibc
-import MailValues
+package import Glibc
+package import MailValues
 
 /// An IP address and a port, convertible to and from the C structures.
-struct SocketAddress: Equatable {
-    var address: IPAddress
-    var port: UInt16
+package struct SocketAddress: Equatable {
+    package var address: IPAddress
+    package var port: UInt16
 
-    init(_ address: IPAddress, port: UInt16) {
+    package init(_ address: IPAddress, port: UInt16) {
         self.address = address
         self.port = port
     }
 
     /// The address that a call such as accept(2) writes. Nil if the call returns a negative number.
-    init?(from call: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> CInt) {
+    package init?(from call: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> CInt) {
         var raw = sockaddr_in6()
         var size = socklen_t(MemoryLayout<sockaddr_in6>.size)
         let result = withUnsafeMutableBytes(of: &raw) {
@@ -29,16 +28,16 @@ struct SocketAddress: Equatable {
         }
     }
 
-    init?(localOf descriptor: CInt) { self.init { getsockname(descriptor, $0, $1) } }
+    package init?(localOf descriptor: CInt) { self.init { getsockname(descriptor, $0, $1) } }
 
     /// A non-blocking TCP socket of this address's family, or -1.
-    func makeSocket() -> CInt {
+    package func makeSocket() -> CInt {
         let type = CInt(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
         return socket(address.isV4 ? AF_INET : AF_INET6, type, 0)
     }
 
     /// Passes the address to a call such as bind(2). Returns 0, or the call's `errno`.
-    func pass(to call: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
+    package func pass(to call: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
         func pass(_ raw: UnsafeRawBufferPointer) -> CInt {
             call(raw.baseAddress!.assumingMemoryBound(to: sockaddr.self), socklen_t(raw.count)) == 0
                 ? 0 : errno

@@ -2,6 +2,7 @@ import Glibc
 package import LocalSubmission
 package import MailValues
 import SmallFiles
+import Sockets
 
 /// Finds the node's `inside` listener and connects to it.
 package enum InsideSocket {
@@ -39,11 +40,10 @@ package enum InsideSocket {
 
     /// A connected socket that does not block.
     package static func connect(to address: InsideAddress) throws(Failure) -> Int32 {
-        let family = address.address.isV4 ? AF_INET : AF_INET6
-        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
-        let handle = socket(family, type, 0)
+        let target = SocketAddress(address.address, port: address.port)
+        let handle = target.makeSocket()
         guard handle >= 0 else { throw failure(address, errno) }
-        var code: Int32 = begin(handle, address) == 0 ? 0 : errno
+        var code = target.pass { Glibc.connect(handle, $0, $1) }
         if code == EINPROGRESS {
             code = ETIMEDOUT
             if wait(handle, for: POLLOUT, until: SystemMoment.now + connectTimeout) {
@@ -63,30 +63,6 @@ package enum InsideSocket {
             message:
                 "the node does not answer at \(address): \(String(cString: strerror(code))). It may be stopped or drained. Run: chappe status"
         )
-    }
-
-    private static func begin(_ handle: Int32, _ address: InsideAddress) -> Int32 {
-        let octets = address.address.octets
-        if address.address.isV4 {
-            var name = sockaddr_in()
-            name.sin_family = sa_family_t(AF_INET)
-            name.sin_port = address.port.bigEndian
-            withUnsafeMutableBytes(of: &name.sin_addr) { $0.copyBytes(from: octets) }
-            return start(handle, name)
-        }
-        var name = sockaddr_in6()
-        name.sin6_family = sa_family_t(AF_INET6)
-        name.sin6_port = address.port.bigEndian
-        withUnsafeMutableBytes(of: &name.sin6_addr) { $0.copyBytes(from: octets) }
-        return start(handle, name)
-    }
-
-    private static func start<Name>(_ handle: Int32, _ name: Name) -> Int32 {
-        withUnsafePointer(to: name) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                Glibc.connect(handle, $0, socklen_t(MemoryLayout<Name>.size))
-            }
-        }
     }
 
     /// Returns false if the socket is not ready by the deadline.

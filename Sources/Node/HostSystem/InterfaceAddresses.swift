@@ -1,5 +1,6 @@
 import Glibc
 package import MailValues
+import Sockets
 
 /// The addresses of this machine's interfaces, as they are now.
 package enum InterfaceAddresses {
@@ -22,48 +23,24 @@ package enum InterfaceAddresses {
 
     /// The address from which this machine reaches another; nil if there is no way to it. Nothing is sent.
     package static func own(towards host: IPAddress) -> IPAddress? {
-        withSocket(for: host, port: 9) { descriptor, name, length in
-            var size = socklen_t(MemoryLayout<sockaddr_storage>.size)
-            guard connect(descriptor, name, length) == 0, getsockname(descriptor, name, &size) == 0 else {
-                return nil
-            }
-            return address(name)
+        withSocket(for: host) { descriptor in
+            let code = SocketAddress(host, port: 9).pass { connect(descriptor, $0, $1) }
+            return code == 0 ? SocketAddress(localOf: descriptor)?.address : nil
         }
     }
 
     /// Whether connections can come from this address. A lack of file descriptors does not make it false.
     package static func canBind(_ address: IPAddress) -> Bool {
-        withSocket(for: address, port: 0) { bind($0, $1, $2) == 0 || errno != EADDRNOTAVAIL }
-            ?? (errno != EAFNOSUPPORT)
+        withSocket(for: address) { descriptor in
+            SocketAddress(address, port: 0).pass { bind(descriptor, $0, $1) } != EADDRNOTAVAIL
+        } ?? (errno != EAFNOSUPPORT)
     }
 
-    private static func withSocket<Value>(
-        for host: IPAddress, port: UInt16, _ body: (CInt, UnsafeMutablePointer<sockaddr>, socklen_t) -> Value?
-    ) -> Value? {
+    private static func withSocket<Value>(for host: IPAddress, _ body: (CInt) -> Value?) -> Value? {
         let descriptor = socket(host.isV4 ? AF_INET : AF_INET6, Int32(SOCK_DGRAM.rawValue), 0)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
-        var storage = sockaddr_storage()
-        let octets = host.octets
-        let length: socklen_t = withUnsafeMutableBytes(of: &storage) { raw in
-            if host.isV4 {
-                var name = sockaddr_in()
-                name.sin_family = sa_family_t(AF_INET)
-                name.sin_port = port.bigEndian
-                withUnsafeMutableBytes(of: &name.sin_addr) { $0.copyBytes(from: octets) }
-                raw.storeBytes(of: name, as: sockaddr_in.self)
-                return socklen_t(MemoryLayout<sockaddr_in>.size)
-            }
-            var name = sockaddr_in6()
-            name.sin6_family = sa_family_t(AF_INET6)
-            name.sin6_port = port.bigEndian
-            withUnsafeMutableBytes(of: &name.sin6_addr) { $0.copyBytes(from: octets) }
-            raw.storeBytes(of: name, as: sockaddr_in6.self)
-            return socklen_t(MemoryLayout<sockaddr_in6>.size)
-        }
-        return withUnsafeMutablePointer(to: &storage) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { body(descriptor, $0, length) }
-        }
+        return body(descriptor)
     }
 
     /// What the interfaces are called by, as netlink tells; nil where a process may not ask it.

@@ -1,6 +1,7 @@
 import Dispatch
 import MailValues
 import SMTPProtocol
+import Sockets
 import Synchronization
 
 /// What `SMTPClientConnection.send` waits for.

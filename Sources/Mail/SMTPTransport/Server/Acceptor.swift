@@ -1,6 +1,7 @@
 internal import CLibevent
 import Glibc
 import MailValues
+import Sockets
 
 /// Accepts connections on one listening socket until it is closed.
 ///

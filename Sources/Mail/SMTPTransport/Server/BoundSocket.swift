@@ -1,5 +1,6 @@
 import Glibc
 package import MailValues
+import Sockets
 
 /// A listening socket that is bound while the node is still root, and served once the store is open.
 ///

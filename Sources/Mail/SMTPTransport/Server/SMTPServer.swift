@@ -1,6 +1,7 @@
 import Glibc
 package import MailValues
 import SMTPProtocol
+import Sockets
 
 /// Serves listening sockets, and tracks their sessions.
 package final class SMTPServer: Sendable {

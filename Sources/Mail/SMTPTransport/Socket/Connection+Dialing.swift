@@ -1,5 +1,6 @@
 import Glibc
 import MailValues
+import Sockets
 
 extension Connection {
     /// Begins to connect. After `start`, the handler gets `connected` or `closed`.

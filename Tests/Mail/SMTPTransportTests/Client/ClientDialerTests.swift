@@ -2,6 +2,7 @@ import Cryptography
 import Glibc
 import MailValues
 import SMTPProtocol
+import Sockets
 import TestSupport
 import Testing
 

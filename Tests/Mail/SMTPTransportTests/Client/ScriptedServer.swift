@@ -1,5 +1,6 @@
 import Cryptography
 import MailValues
+import Sockets
 import Synchronization
 
 @testable import SMTPTransport

@@ -1,5 +1,6 @@
 import MailValues
 import SMTPProtocol
+import Sockets
 import Synchronization
 
 @testable import SMTPTransport

@@ -1,5 +1,6 @@
 import Glibc
 import MailValues
+import Sockets
 import Testing
 
 @testable import SMTPTransport
