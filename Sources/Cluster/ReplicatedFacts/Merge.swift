@@ -26,17 +26,6 @@ package enum Merge {
         (0..<steps).reduce(Float(1)) { power, _ in power * 1.5 }
     }
 
-    package static func earliest<Moment: Comparable>(_ moments: some Sequence<Moment>) -> Moment? {
-        moments.min()
-    }
-
-    /// What more than half of the voices say; nil if nothing has so many.
-    package static func majority<Answer: Hashable>(_ answers: some Collection<Answer>) -> Answer? {
-        var votes: [Answer: Int] = [:]
-        for answer in answers { votes[answer, default: 0] += 1 }
-        return votes.first { 2 * $0.value > answers.count }?.key
-    }
-
     /// The one with the highest number; of two with the same the one whose octets sort last, so that nodes agree
     /// even about what should not be.
     package static func highest<Value>(

@@ -75,7 +75,7 @@ package struct CampaignFact: Fact {
             view.bandHighest = max(view.bandHighest, one.value.band)
             view.isCertain = view.isCertain || one.value.isCertain
         }
-        view.first = Merge.earliest(said.map { min($0.value.first, $0.stamp) })
+        view.first = said.map { min($0.value.first, $0.stamp) }.min()
         return view
     }
 }

@@ -22,10 +22,6 @@ package struct DeliveryCounters: Sendable, Equatable {
     package var sitesFailed = 0
     package var reports = 0
     package var doubleBounces = 0
-    /// Outcomes that the store refused; they are tried again until it takes them.
-    package var recordsRefused = 0
-    /// Outcomes that it had not taken when a stop's time was over: those messages go out again.
-    package var recordsGivenUp = 0
     package init() {}
 }
 
@@ -47,7 +43,6 @@ package struct DeliveryStatus: Sendable, Equatable {
     package var connectionsIdle = 0
     package var sites = 0
     package var sitesResting = 0
-    package var freshOctets = 0
     /// Hosts that refuse the login of a route, as of the last try at each.
     package var refusedLogins: [RefusedLogin] = []
     package init() {}

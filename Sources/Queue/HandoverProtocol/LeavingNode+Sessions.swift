@@ -173,7 +173,6 @@ extension LeavingNode {
                 guard isOver(open, state, now: now), let peer = peer(for: receiver, after: nil) else {
                     continue
                 }
-                if !state.outstanding.isEmpty { counters.sessionsRenewed += 1 }
                 receivers[receiver]?.closeSession()
                 self.open(receiver, peer: peer, now: now, &actions)
             }

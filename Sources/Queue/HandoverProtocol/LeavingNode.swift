@@ -255,8 +255,6 @@ package struct HandoverCounters: Sendable, Equatable {
     /// Offers that receivers accepted.
     package var taken = 0
     package var refused = 0
-    /// Sessions replaced after `answerTimeout`.
-    package var sessionsRenewed = 0
     /// Messages taken back from evicted receivers, which may have delivered them.
     package var possibleDuplicates = 0
     package init() {}

@@ -24,7 +24,6 @@ package struct ReceiverState: Sendable {
     var markingOctets = 0
     package private(set) var takenCount = 0
     private(set) var unknownCount = 0
-    private(set) var movingCount = 0
     /// A comparison has found a receipt for every current mark.
     var isConfirmed = false
     /// No pass begins earlier, because the last one was refused or not answered.
@@ -127,7 +126,7 @@ package struct ReceiverState: Sendable {
             outstanding[count] = id
             openOctets += marks[id]?.octets ?? 0
         case .taken: takenCount += 1
-        case .moving, .removing: movingCount += 1
+        case .moving, .removing: break
         }
     }
 
@@ -177,8 +176,7 @@ package struct ReceiverState: Sendable {
         switch status {
         case .unknown: unknownCount -= 1
         case .taken: takenCount -= 1
-        case .moving, .removing: movingCount -= 1
-        case .free, .offered: break
+        case .free, .offered, .moving, .removing: break
         }
     }
 

@@ -9,8 +9,6 @@ struct EnvelopeReader {
     private var current: DecodedEnvelope?
     /// What could not be read, if anything: then the walk was ended.
     private(set) var damage: String?
-    /// Progress whose message is gone, by a process that died between two versions of a clock; harmless.
-    private(set) var strayCount = 0
 
     init(epoch: Epoch) { self.epoch = epoch }
 
@@ -26,7 +24,7 @@ struct EnvelopeReader {
                 return goesOn
             }
             guard current?.envelope.id == id, let number = Key.number(key) else {
-                strayCount += 1
+                // Progress whose message is gone. A crash can leave it behind, and it is harmless.
                 return true
             }
             if number == Key.amendment {

@@ -38,7 +38,6 @@ final class Examiner: Sendable {
                 return self.keepPace(read, since: begun)
             }.run()
             guard !isClosing.load(ordering: .acquiring) else { return }
-            health.examined()
             wake.wait(atMost: pause)
         }
     }

@@ -69,14 +69,10 @@ final class StoreHealth: Sendable {
         }
     }
 
-    /// A whole examination has ended.
-    func examined() { state.withLock { $0.statistics.examinations += 1 } }
-
     func recover() {
         state.withLock { state in
             state.refusal = nil
             state.statistics.sickness = nil
-            state.statistics.reopenings += 1
         }
         well.store(true, ordering: .relaxed)
         log("the store is open again")

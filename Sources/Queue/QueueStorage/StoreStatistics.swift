@@ -10,12 +10,9 @@ package struct StoreStatistics: Sendable, Equatable {
     package var batchOctets = 0
     package var largestBatchCommits = 0
     package var failedBatches = 0
-    /// Times the store was closed and opened again to get over an error.
-    package var reopenings = 0
     /// Time of a write with its sync: batches that took less than 2^n microseconds, n being the index, and
     /// not less than 2^(n−1).
     package var syncMicroseconds: [Int] = Array(repeating: 0, count: 24)
-    package var syncTotal: Duration = .zero
     package var tableFiles = 0
     package var tableOctets = 0
     package var blobOctets = 0
@@ -29,15 +26,12 @@ package struct StoreStatistics: Sendable, Equatable {
     package var damageCount = 0
     /// … and the first few of them in words: file, place, message.
     package var damages: [String] = []
-    /// How often all files were read and compared.
-    package var examinations = 0
     /// Why the store cannot write, for the log; nil while it can.
     package var sickness: String?
 
     package init() {}
 
     mutating func recordSync(_ duration: Duration) {
-        syncTotal += duration
         let (seconds, attoseconds) = duration.components
         let microseconds = UInt64(clamping: seconds * 1_000_000 + attoseconds / 1_000_000_000_000)
         syncMicroseconds[min(64 - microseconds.leadingZeroBitCount, syncMicroseconds.count - 1)] += 1

@@ -83,12 +83,8 @@ struct LawTests {
         #expect(Merge.cappedSum(counts) == sum)
     }
 
-    @Test("a majority is more than half; the highest number wins; two nodes are two witnesses")
+    @Test("the highest number wins; two nodes are two witnesses")
     func others() {
-        #expect(Merge.majority([1, 2, 1]) == 1)
-        #expect(Merge.majority([1, 2]) == nil)
-        #expect(Merge.majority([Int]()) == nil)
-        #expect(Merge.earliest([3, 1, 2]) == 1)
         let values: [(UInt64, [UInt8])] = [(1, [9]), (2, [1]), (2, [2])]
         for order in [values, values.reversed()] {
             #expect(Merge.highest(order, number: { $0.0 }, octets: { $0.1 })?.1 == [2])

@@ -105,7 +105,7 @@ package struct BlockFact: Fact {
         View(
             origins: Set(said.map(\.origin)),
             // No node has seen anything later than it says so: a wrong clock is cut with the stamp.
-            since: Merge.earliest(said.map { min($0.value.since, $0.stamp) }),
+            since: said.map { min($0.value.since, $0.stamp) }.min(),
             evidence: said.sorted { $0.origin < $1.origin }.flatMap(\.value.evidence))
     }
 }

@@ -56,8 +56,6 @@ package struct ReplyParser: Sendable {
     package private(set) var text: [UInt8] = []
     /// The first line of the reply bears no code.
     package private(set) var beginsWithoutCode = false
-    /// Some line ended with LF alone.
-    package private(set) var sawBareLineFeed = false
 
     package init(limits: ReplyLimits = ReplyLimits()) { self.limits = limits }
 
@@ -85,7 +83,6 @@ package struct ReplyParser: Sendable {
                 lastWasCR = octet == 0x0D
                 continue
             }
-            if !lastWasCR { sawBareLineFeed = true }
             let ending = lastWasCR ? 2 : 1
             lastWasCR = false
             try count(index - start)

@@ -142,9 +142,6 @@ package struct ServerSession: Sendable {
 
     package var isClosed: Bool { if case .closed = state { true } else { false } }
 
-    /// `startTLS` was asked for: what comes from now on belongs to the handshake.
-    package var isHandshaking: Bool { if case .handshaking = state { true } else { false } }
-
     // MARK: What the shell says
 
     /// Takes octets from the peer. All are consumed: what must wait is copied.

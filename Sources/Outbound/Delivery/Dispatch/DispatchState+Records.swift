@@ -47,7 +47,6 @@ extension DispatchState {
     mutating func takeUnrecorded(now: Timestamp, _ effects: inout Effects) -> [Record] {
         guard !unrecorded.isEmpty else { return [] }
         if let abortAt, now >= abortAt {
-            counters.recordsGivenUp += unrecorded.count
             for record in unrecorded {
                 if let worker = record.worker { recordingEnded(worker, now: now, &effects) }
             }

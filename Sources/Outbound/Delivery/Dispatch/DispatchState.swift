@@ -261,7 +261,6 @@ struct DispatchState: ~Copyable, Sendable {
             status.connectionsIdle += sites[number].idle.count
             if case .dead = sites[number].concurrency.health { status.sitesResting += 1 }
         }
-        status.freshOctets = fresh.octets
         status.refusedLogins = refusedLogins
         return status
     }

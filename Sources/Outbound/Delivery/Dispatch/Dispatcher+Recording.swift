@@ -279,7 +279,6 @@ extension Dispatcher {
             var kept = record
             kept.done = nil
             state.unrecorded.append(kept)
-            state.counters.recordsRefused += 1
         }
         record.done?()
     }
