@@ -62,7 +62,7 @@ final class GrantKeeper: Sendable {
     }
 
     private func work() {
-        // † A copy of this node must not revoke the lease of the original. It never gets the right to deliver.
+        // † A clone of this node must not revoke the lease of the original. It never gets the right to deliver.
         while !seams.dispatcher.mayDeliver {
             guard pause() else { return }
         }

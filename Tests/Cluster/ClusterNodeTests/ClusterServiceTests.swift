@@ -36,7 +36,7 @@ struct ClusterServiceTests {
         func allowDelivery(_ isAllowed: Bool) { note(isAllowed ? "deliver" : "do not deliver") }
         func refuseMail(because obstacle: String?) { note(obstacle == nil ? "accept mail" : "refuse mail") }
         func holdQueueAtNextStart() -> String? { "this host has no queue" }
-        func exitAsCopy(message: String) { note("exit") }
+        func exitAsClone(message: String) { note("exit") }
         func obey(_ orders: [Order]) -> Int { 0 }
         func setDraining(_ isOn: Bool, by order: Order) { note("drain \(isOn)") }
         func setLeaving(_ isOn: Bool, by order: Order) { note("leave \(isOn)") }
@@ -45,8 +45,8 @@ struct ClusterServiceTests {
         func member(_ node: NodeID, is availability: MemberAvailability) { note("member \(availability)") }
     }
 
-    @Test("a node that turns out to be a copy stops delivery and intake before it exits")
-    func copy() async throws {
+    @Test("a node that turns out to be a clone stops delivery and intake before it exits")
+    func clone() async throws {
         let host = RecordingHost()
         let service = ClusterService(
             .init(folder: "/nonexistent", address: nil, port: 0, name: "n1"),

@@ -116,28 +116,28 @@ struct DecisionTests {
         }
     }
 
-    @Test("a copy is logged once, announced with its address, and forgotten after it stops")
-    func copies() throws {
+    @Test("a clone is logged once, announced with its address, and forgotten after it stops")
+    func clones() throws {
         let address = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
-        let events: [String: CopyWatch.Event] = [
-            "copy of n2": .seen(n2, at: nil), "copy of n2, with address": .seen(n2, at: address),
-            "copy of this node": .ownCopySeen, "n3 sees a copy of n2": .reported([n2: address], by: n3),
+        let events: [String: CloneWatch.Event] = [
+            "clone of n2": .seen(n2, at: nil), "clone of n2, with address": .seen(n2, at: address),
+            "clone of this node": .ownCopySeen, "n3 sees a clone of n2": .reported([n2: address], by: n3),
             "n3 evicted": .evicted(n3), "tick": .tick,
         ]
-        func line(_ action: CopyWatch.Action) -> String {
+        func line(_ action: CloneWatch.Action) -> String {
             switch action {
-            case .logCopy(let node, _): "log copy of \(name(node))"
-            case .logOwnCopy(let isRunning): isRunning ? "log own copy" : "log own copy gone"
+            case .logClone(let node, _): "log clone of \(name(node))"
+            case .logOwnClone(let isRunning): isRunning ? "log own clone" : "log own clone gone"
             case .announce: "announce"
             }
         }
-        func state(_ watch: CopyWatch) -> String {
+        func state(_ watch: CloneWatch) -> String {
             list(
                 watch.all(me: n1).map { node, addresses in
                     name(node) + addresses.map { " at \($0.address)" }.joined()
                 })
         }
-        try Script.run("Copies", CopyWatch(), state: state) { machine, text, seconds in
+        try Script.run("Clones", CloneWatch(), state: state) { machine, text, seconds in
             events[text].map { machine.handle($0, now: .start + .seconds(seconds)).map(line) }
         }
     }

@@ -139,8 +139,8 @@ import Testing
         #expect(seat.handle(.tick, at: 61_000).contains(.started(incarnation: 4, storeIsOld: false)))
     }
 
-    @Test("a copy that asks while the member speaks is told of with its place, as long as it asks")
-    func tellsOfCopies() {
+    @Test("a clone that asks while the member speaks is told of with its place, as long as it asks")
+    func tellsOfClones() {
         let place = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
         var seat = Seat(of: 3)
         _ = seat.handle(.tick, at: 6_000)
@@ -195,7 +195,7 @@ import Testing
     }
 
     @Test(
-        "a member is believed to be elsewhere only while it is not where it was: a copy draws no links to itself"
+        "a member is believed to be elsewhere only while it is not where it was: a clone draws no links to itself"
     )
     func moves() {
         let place = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
@@ -228,8 +228,8 @@ import Testing
     }
 
     @Test(
-        "a copy that asked while the member spoke is not believed when the member is away, another start is")
-    func copyStaysOut() {
+        "a clone that asked while the member spoke is not believed when the member is away, another start is")
+    func cloneStaysOut() {
         let place = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
         var seat = Seat(of: 3)
         _ = seat.handle(.tick, at: 6_000)

@@ -65,7 +65,7 @@ import Testing
     }
 
     @Test(
-        "who reaches members and hears none of them does not begin: it may be a copy, and their answers go to the original"
+        "who reaches members and hears none of them does not begin: it may be a clone, and their answers go to the original"
     )
     func deaf() {
         var inquiry = StartInquiry(stored: 4, others: [node(2), node(3)], now: at(0))
@@ -102,8 +102,8 @@ import Testing
         #expect(inquiry.isKnown == isKnown)
     }
 
-    @Test("a copy that asks while the original speaks is told of to the original, which two must say")
-    func copyAsks() {
+    @Test("a clone that asks while the original speaks is told of to the original, which two must say")
+    func cloneAsks() {
         var bench = Bench(of: 3)
         var told: [[ProbeMessage]] = []
         for time in stride(from: Int64(1_000), through: 4_000, by: 500) {
@@ -118,7 +118,7 @@ import Testing
         #expect(bench.hear(.cloned(nonce: 99), from: 3) == [.cloneSeen])
     }
 
-    @Test("a restart that asks is no copy")
+    @Test("a restart that asks is no clone")
     func restartAsks() {
         var bench = Bench(of: 3)
         bench.now = at(1_000)
@@ -131,8 +131,8 @@ import Testing
         }
     }
 
-    @Test("a restart that asks soon after a copy did is no copy")
-    func restartAsksAfterCopy() {
+    @Test("a restart that asks soon after a clone did is no clone")
+    func restartAsksAfterClone() {
         var bench = Bench(of: 3)
         for time in stride(from: Int64(1_000), through: 4_000, by: 500) {
             bench.now = at(time)
@@ -143,7 +143,7 @@ import Testing
             bench.now = at(time)
             #expect(bench.hear(.askLastSeen, from: 2, nonce: nonce).sent(to: 2).count == 1)
         }
-        // The copy is still known as one.
+        // The clone is still known as one.
         bench.now = at(5_400)
         #expect(bench.hear(.askLastSeen, from: 2, nonce: 99).sent(to: 2).contains(.cloned(nonce: 99)))
     }
@@ -205,11 +205,11 @@ import Testing
         #expect(!told.contains(.cloned(nonce: 2)))
     }
 
-    @Test("a node that outlives its copy goes on above the copy's number, and holds nothing")
-    func outlivesCopy() {
+    @Test("a node that outlives its clone goes on above the clone's number, and holds nothing")
+    func outlivesClone() {
         var bench = Bench(of: 3)
         _ = bench.run(until: 5_000, answering: [2, 3])
-        // Cut off meanwhile, it did not hear how the copy came and went.
+        // Cut off meanwhile, it did not hear how the clone came and went.
         bench.now = at(60_000)
         #expect(bench.hear(.lastSeen(seen(4, heardAgo: .seconds(20))), from: 2) == [])
         let actions = bench.hear(.lastSeen(seen(4, heardAgo: .seconds(21))), from: 3)

@@ -22,7 +22,7 @@ package protocol ClusterHost: AnyObject, Sendable {
     /// Holds all queued mail from the next start on. Waits for the disk. Returns the error, if any.
     func holdQueueAtNextStart() -> String?
     /// Ends the process, because another one with this node's key started first.
-    func exitAsCopy(message: String)
+    func exitAsClone(message: String)
 
     // MARK: Orders
 

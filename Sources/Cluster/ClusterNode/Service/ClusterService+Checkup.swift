@@ -44,7 +44,7 @@ extension ClusterService {
             problems.append(
                 .init(.critical, "not in the cluster any more: \(end)", advice: "restart the node"))
         }
-        problems += copyProblems
+        problems += cloneProblems
         if let deaf = member.unboundEndpoint {
             problems.append(
                 .init(

@@ -5,14 +5,14 @@ import Membership
 import ReplicatedFacts
 
 extension ClusterService {
-    func handle(copies event: CopyWatch.Event) {
-        for action in member?.copies.handle(event, now: clock().uptime) ?? [] {
+    func handle(copies event: CloneWatch.Event) {
+        for action in member?.clones.handle(event, now: clock().uptime) ?? [] {
             switch action {
-            case .logCopy(let node, let address):
+            case .logClone(let node, let address):
                 recordLimited(
                     "copy-seen", of: node,
                     fields: [("at", address.map(Self.place) ?? "an unknown address")])
-            case .logOwnCopy(let isRunning): record(isRunning ? "clone-seen" : "clone-gone")
+            case .logOwnClone(let isRunning): record(isRunning ? "clone-seen" : "clone-gone")
             case .announce: introduce()
             }
         }
@@ -25,9 +25,9 @@ extension ClusterService {
         _ = await store.formerPlace(nil)
     }
 
-    var copyProblems: [NodeStatus.Problem] {
+    var cloneProblems: [NodeStatus.Problem] {
         guard let member else { return [] }
-        return member.copies.all(me: member.me).sorted { $0.key < $1.key }.map { node, places in
+        return member.clones.all(me: member.me).sorted { $0.key < $1.key }.map { node, places in
             let own = member.directory.introduction(of: node)?.contact.map(Self.place) ?? "an unknown address"
             let others = places.map(Self.place).sorted().joined(separator: ", ")
             let other = others.isEmpty ? "an unknown address" : others
@@ -41,17 +41,17 @@ extension ClusterService {
     }
 
     /// Where this process is, and where the members know the node, if these differ.
-    var placesOfCopy: String {
+    var placesOfClone: String {
         guard let member, let former = member.formerPlace,
             let own = member.directory.introduction(of: member.me)?.contact
         else { return "" }
         return "; it listens at \(Self.place(own)), and the members know it at \(Self.place(former))"
     }
 
-    /// The last message of a copy. The service manager does not restart it, so the text must give the whole
+    /// The last message of a clone. The service manager does not restart it, so the text must give the whole
     /// remedy.
     var exitMessage: String {
-        "another process with this node's key runs already\(placesOfCopy). This process ended with status 77 and is not started again. "
+        "another process with this node's key runs already\(placesOfClone). This process ended with status 77 and is not started again. "
             + "If this machine is the copy: remove node.key and link.key from its data directory, start it, and `chappe join` it as a "
             + "new node. If the other one is the copy: stop that one, then start this node"
     }

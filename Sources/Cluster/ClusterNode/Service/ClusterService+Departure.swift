@@ -27,7 +27,7 @@ extension ClusterService {
         let stored = member == nil ? (try? store.load()) : nil
         let orders = member.map { Array($0.orders.known) } ?? stored?.orders ?? []
         let cluster = member?.book.cluster ?? stored?.book.cluster
-        let mayBeCopy = condition == .starting || member?.isCloneSeen == true
+        let mayBeClone = condition == .starting || member?.isCloneSeen == true
         // Do not announce `left`, which implies a handover.
         await stop()
         // Copy the orders first: a duplicate is harmless, a lost one is not.
@@ -38,7 +38,7 @@ extension ClusterService {
                 .unavailable, "the cluster membership could not be deleted: \(failure)",
                 advice: "restart the node, then try again")
         }
-        if mayBeCopy {
+        if mayBeClone {
             // With the same keys, it could join again in place of the original node.
             do { try keys.removeAll() } catch { throw AdminProblem(.unavailable, "\(error)") }
         } else if let cluster {

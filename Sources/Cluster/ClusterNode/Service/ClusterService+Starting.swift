@@ -21,7 +21,7 @@ extension ClusterService {
             return .init(
                 .critical,
                 "can connect to other members but gets no replies: it neither delivers nor accepts mail"
-                    + placesOfCopy,
+                    + placesOfClone,
                 advice:
                     "check that they can reach the address that their `chappe members` shows for this node. If this is a copied machine, "
                     + "remove node.key and link.key, and join it as a new node; the copied mail is then held"

@@ -44,7 +44,7 @@ package actor ClusterService {
         var orderEffects: OrderEffects
         var history: MemberHistory
         var rotation: KeyRotation
-        var copies = CopyWatch()
+        var clones = CloneWatch()
         var announcements = Announcements()
         var introductions = UpdateThrottle<MemberFact>()
         /// The newest link key that this node listens with. The join port uses it.
@@ -75,7 +75,7 @@ package actor ClusterService {
         var unknownPeersLogged = (count: UInt64(0), at: ContinuousClock.now - .seconds(60))
 
         var me: NodeID { identity.node }
-        var isCloneSeen: Bool { copies.isOwnCopySeen }
+        var isCloneSeen: Bool { clones.isOwnCloneSeen }
         /// Members that have left. Their names are free.
         var gone: Set<NodeID> { Set(availability.filter { $0.value == .left }.keys) }
         /// The other members that have not left.
@@ -318,7 +318,7 @@ package actor ClusterService {
             case .mayDeliver(let isAllowed): host?.allowDelivery(isAllowed)
             case .intake(let obstacle): host?.refuseMail(because: obstacle)
             case .record(let condition): record("condition", fields: [("condition", "\(condition)")])
-            case .exit: host?.exitAsCopy(message: exitMessage)
+            case .exit: host?.exitAsClone(message: exitMessage)
             }
         }
     }
@@ -367,7 +367,7 @@ package actor ClusterService {
         }
         var fact = MemberFact(own, confirmed: confirmed, oldestSerial: member.rotation.oldestSerial)
         fact.abilities = .ours
-        fact.copies = member.copies.seenHere
+        fact.copies = member.clones.seenHere
         member.driver.publish(fact, about: MemberLoad.Myself())
     }
 

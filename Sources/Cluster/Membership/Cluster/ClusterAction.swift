@@ -17,7 +17,7 @@ package enum ClusterAction: Sendable, Equatable {
     case started(incarnation: UInt64, storeIsOld: Bool)
     /// A restore was detected after the start: the data is older than incarnation `seen` left it.
     case storeIsOld(seen: UInt64)
-    /// A copy of this node had replaced it in the cluster, and has stopped. The node has a new incarnation.
+    /// A clone of this node had replaced it in the cluster, and has stopped. The node has a new incarnation.
     case overtaken(seen: UInt64)
     /// Another process with this node's key started first. This one must exit.
     case stopCloned

@@ -53,7 +53,7 @@ package struct ClusterMachine: Sendable {
     private var revoked: [NodeID: Version] = [:]
     private var admitted: [NodeID: UInt64]
     private var linked: Set<NodeID> = []
-    /// The last address of a possible copy of each member.
+    /// The last address of a possible clone of each member.
     private var otherPlaces: [NodeID: (nonce: UInt64, contact: LinkContact)] = [:]
     private var turnedAwayBy: Set<NodeID> = []
     /// Since when enough members refuse this node's key to suggest an eviction.
@@ -234,7 +234,7 @@ package struct ClusterMachine: Sendable {
         if case .askLastSeen = message { returnMarks(to: peer, &actions) }
         guard detector == nil else {
             run(.received(message, from: frame.sender, age: age), now, &random, &actions)
-            if case .askLastSeen = message { noteCopy(frame.sender, &actions) }
+            if case .askLastSeen = message { noteClone(frame.sender, &actions) }
             return
         }
         switch message {
@@ -249,13 +249,13 @@ package struct ClusterMachine: Sendable {
     }
 
     /// Whether to accept a new address. It is refused while the member runs at the old one, and always from a
-    /// known copy, so that a copy cannot take over the member's links.
+    /// known clone, so that a clone cannot take over the member's links.
     private func mayHaveMoved(_ sender: Sender) -> Bool {
         !linked.contains(sender.node) && state(of: sender.node)?.isPresent != true
-            && detector?.isCopy(sender) != true
+            && detector?.isClone(sender) != true
     }
 
-    /// Repeats this node's address if no replies arrive: the members may still send to a copy that has
+    /// Repeats this node's address if no replies arrive: the members may still send to a clone that has
     /// stopped. Only a process that was acknowledged before does this.
     private mutating func sayWhere(_ now: Uptime, _ actions: inout [ClusterAction]) {
         guard let contact, now >= nextContact else { return }
@@ -272,14 +272,14 @@ package struct ClusterMachine: Sendable {
     private static let unheardLongest: Duration = .seconds(15)
     private static let contactInterval: Duration = .seconds(2)
 
-    private func noteCopy(_ sender: Sender, _ actions: inout [ClusterAction]) {
-        guard detector?.isCopy(sender) == true, state(of: sender.node)?.isPresent == true else { return }
+    private func noteClone(_ sender: Sender, _ actions: inout [ClusterAction]) {
+        guard detector?.isClone(sender) == true, state(of: sender.node)?.isPresent == true else { return }
         let place = otherPlaces[sender.node]
         actions.append(
             .copyAsks(sender.node, at: place?.nonce == sender.nonce ? place?.contact : nil))
     }
 
-    /// How long a starting node sends its address. One without replies for so long may be a copy, and must
+    /// How long a starting node sends its address. One without replies for so long may be a clone, and must
     /// not take over when the member restarts.
     package static let contactLongest: Duration = .seconds(60)
 

@@ -77,7 +77,7 @@ extension Detector {
             hearElder(sender, place, now, &actions)
             return false
         }
-        // The process that asked has started, so the next one that asks need not be a copy.
+        // The process that asked has started, so the next one that asks need not be a clone.
         if known.nonce != sender.nonce { members[place].askers = [] }
         members[place].nonce = sender.nonce
         members[place].heard = max(known.heard ?? Uptime.start, now - age)
@@ -123,7 +123,7 @@ extension Detector {
         actions.append(.send(.probing(.cloned(nonce: later)), to: sender.node))
     }
 
-    /// A process that tries to start while the member runs is a copy. Replies go to the member's address, so
+    /// A process that tries to start while the member runs is a clone. Replies go to the member's address, so
     /// the member is notified.
     private mutating func hearAsker(
         _ sender: Sender, _ place: Int, _ now: Uptime, _ actions: inout [ClusterAction]
@@ -135,25 +135,25 @@ extension Detector {
             members[place].askers.removeAll { $0.nonce == sender.nonce }
             return
         }
-        // Tracked per process, so that a restart of the member is not mistaken for an earlier copy.
+        // Tracked per process, so that a restart of the member is not mistaken for an earlier clone.
         guard let since = known.askers.first(where: { $0.nonce == sender.nonce })?.since else {
-            members[place].askers = known.askers.suffix(Self.copiesKept - 1) + [(sender.nonce, now)]
+            members[place].askers = known.askers.suffix(Self.clonesKept - 1) + [(sender.nonce, now)]
             return
         }
         // What a process said before it ended may come late.
         guard heard - since >= settings.cloneWait else { return }
-        if !known.copies.contains(sender.nonce) {
-            members[place].copies = known.copies.suffix(Self.copiesKept - 1) + [sender.nonce]
+        if !known.clones.contains(sender.nonce) {
+            members[place].clones = known.clones.suffix(Self.clonesKept - 1) + [sender.nonce]
         }
         actions.append(.send(.probing(.cloned(nonce: sender.nonce)), to: sender.node))
     }
 
-    /// Copies of one member that are remembered, the newest.
-    private static let copiesKept = 8
+    /// Clones of one member that are remembered, the newest.
+    private static let clonesKept = 8
 
     /// Whether this process tried to start while the member was running.
-    func isCopy(_ sender: Sender) -> Bool {
-        places[sender.node].map { members[$0].copies.contains(sender.nonce) } ?? false
+    func isClone(_ sender: Sender) -> Bool {
+        places[sender.node].map { members[$0].clones.contains(sender.nonce) } ?? false
     }
 
     private func lastSeen(_ place: Int, _ now: Uptime) -> LastSeen {
@@ -164,7 +164,7 @@ extension Detector {
     }
 
     /// Handles a report of a later start of this node. If that process is silent, this node was restored; if
-    /// it runs, it is a copy.
+    /// it runs, it is a clone.
     ///
     /// Two members must agree, if there are two, so that a compromised one cannot make this node hold its
     /// mail.
@@ -180,12 +180,12 @@ extension Detector {
         }
         let isAlive = seen.heardAgo.map { $0 < cloneWindow } ?? false
         // What a process sent before it ended may come late.
-        let isOfCopy =
+        let isOfClone =
             seen.heardAgo.flatMap { ago in
                 acknowledged[teller].map { now - ago > $0 + settings.cloneWait }
             } ?? false
         laterStarts[teller] = LaterStart(
-            incarnation: seen.incarnation, isAlive: isAlive, isOfCopy: isOfCopy)
+            incarnation: seen.incarnation, isAlive: isAlive, isOfClone: isOfClone)
         let wanted = max(1, min(2, witnessCount(without: nil)))
         guard laterStarts.count >= wanted else { return }
         if laterStarts.values.count(where: \.isAlive) >= wanted {
@@ -195,10 +195,10 @@ extension Detector {
         guard laterStarts.values.count(where: { !$0.isAlive }) >= wanted else { return }
         // The highest that as many vouch for.
         let seen = laterStarts.values.map(\.incarnation).sorted(by: >)[wanted - 1]
-        let wasCopied = laterStarts.values.count(where: \.isOfCopy) >= wanted
+        let wasCloned = laterStarts.values.count(where: \.isOfClone) >= wanted
         actions.append(.persist(incarnation: seen + 1))
-        // † The store of a process that was there before the copy is not old, and nothing of it need be held.
-        actions.append(wasCopied ? .overtaken(seen: seen) : .storeIsOld(seen: seen))
+        // † The store of a process that was there before the clone is not old, and nothing of it need be held.
+        actions.append(wasCloned ? .overtaken(seen: seen) : .storeIsOld(seen: seen))
         restart(as: seen + 1)
         rumours.add(ownClaim)
     }

@@ -244,7 +244,7 @@ extension Detector {
     // MARK: About ourselves
 
     /// Refutes a wrong claim about this node. A claim of a later start is checked first, because it may be a
-    /// copy.
+    /// clone.
     private mutating func hearOfSelf(
         _ claim: Claim, _ now: Uptime, _ random: inout some RandomNumberGenerator,
         _ actions: inout [ClusterAction]

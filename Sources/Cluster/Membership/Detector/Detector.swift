@@ -38,9 +38,9 @@ package struct Detector: Sendable {
     var parkedRemaining: Duration?
     /// The moment of the event that is being handled.
     var clock: Uptime
-    /// Members that report this process as a copy.
+    /// Members that report this process as a clone.
     var stopRequesters: Set<NodeID> = []
-    /// Members that report another process as a copy of this one.
+    /// Members that report another process as a clone of this one.
     var cloneReporters: Set<NodeID> = []
     /// Claims that only one other member supports.
     var unconfirmed = UnconfirmedClaims()
@@ -53,8 +53,8 @@ package struct Detector: Sendable {
     struct LaterStart: Sendable {
         var incarnation: UInt64
         var isAlive: Bool
-        /// The member saw that start after it had acknowledged this process, so that start was a copy.
-        var isOfCopy: Bool
+        /// The member saw that start after it had acknowledged this process, so that start was a clone.
+        var isOfClone: Bool
     }
 
     /// One member, as seen from here.
@@ -75,7 +75,7 @@ package struct Detector: Sendable {
         /// The latest processes with its key that try to start, and since when.
         var askers: [(nonce: UInt64, since: Uptime)] = []
         /// The nonces of those that tried while the member was running.
-        var copies: [UInt64] = []
+        var clones: [UInt64] = []
     }
 
     struct Suspicion: Sendable {

@@ -131,7 +131,7 @@ package struct StartInquiry: Sendable {
         let wanted = min(settings.answerCount, others.subtracting(settings.absent).count)
         let isLate = now - began >= settings.patience
         guard answers.count >= wanted || isLate else { return [] }
-        // † Who reaches members and hears none of them is not where they know it: a copy of the machine, whose answers go to the
+        // † Who reaches members and hears none of them is not where they know it: a clone of the machine, whose answers go to the
         // original, would else begin to deliver what the original delivers.
         // So may be one whose key the members refuse: if it was evicted while it was away, nobody would know of the mail that it
         // takes.

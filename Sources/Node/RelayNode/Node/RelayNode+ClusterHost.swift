@@ -80,7 +80,7 @@ extension RelayNode: ClusterHost {
         return store.holdAtNextOpening(by: "restore", reason: reason) ? nil : "the hold was not written"
     }
 
-    package func exitAsCopy(message: String) {
+    package func exitAsClone(message: String) {
         NodeLog.say("error: \(message)")
         stop(because: message, exit: .cloned)
     }
