@@ -38,7 +38,7 @@ extension BounceService: BounceHandler, BounceObserver {
         return [AddedField("CFBL-Address", "\(address); report=arf"), AddedField("CFBL-Feedback-ID", text)]
     }
 
-    package func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
+    package func field(forSplitOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
         fields(for: envelope.id, sender: envelope.reversePath, soleRecipient: recipient) { nil }.first
     }
 

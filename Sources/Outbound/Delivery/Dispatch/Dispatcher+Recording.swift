@@ -111,9 +111,9 @@ extension Dispatcher {
                 : state.scheduler.slots(of: work.id).count == more.count + 1
             return (envelope, settlement, isOnly, state.settings, state.newID(now: now))
         }
-        let copy: QuarantinedCopy?
+        let split: QuarantinedSplit?
         do {
-            copy = try QuarantinedCopy(of: envelope, after: settlement, id: reportID, now: now, seams.store)
+            split = try QuarantinedSplit(of: envelope, after: settlement, id: reportID, now: now, seams.store)
         } catch {
             return makeRecord(stored, first, more: more, worker: worker, mayReport: false)
         }
@@ -199,8 +199,8 @@ extension Dispatcher {
         for line in record.lines {
             record.changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: line)))
         }
-        copy?.add(to: &record)
-        if !record.reports.isEmpty || copy != nil {
+        split?.add(to: &record)
+        if !record.reports.isEmpty || split != nil {
             // If the store is full, the same results are recorded without a report.
             record.withoutReport = mayReport ? RecordInput(envelope: stored, first: first, more: more) : nil
         }
@@ -266,7 +266,7 @@ extension Dispatcher {
         }
         if isDurable { for line in record.lines { seams.events.write(line) } }
         if isDurable { for report in record.reports { arrived(report.envelope, content: report.content) } }
-        if isDurable, let copy = record.quarantined { arrived(copy, content: []) }
+        if isDurable, let split = record.quarantined { arrived(split, content: []) }
         for bounceClass in record.bounceClasses { seams.bounces?.bounced(bounceClass) }
         record.done?()
     }

@@ -25,7 +25,7 @@ struct Record: Sendable {
     var isAmending = false
     /// More than one only with VERP.
     var reports: [NewMessage] = []
-    /// The copy that `changes` put into quarantine instead of a bounce.
+    /// The split message that `changes` put into quarantine instead of a bounce.
     var quarantined: Envelope?
     var tally: Tally
     /// One for each recipient that has failed permanently.

@@ -28,7 +28,7 @@ struct PendingOutcome: Sendable {
         case failed(HostFailure)
         /// All hosts have refused all mail for `greetingPatience`, or none of them meets REQUIRETLS.
         case returned(HostFailure)
-        /// An attempt's results: final failures, or results that may need a `QuarantinedCopy` with chunks.
+        /// An attempt's results: final failures, or results that may need a `QuarantinedSplit` with chunks.
         case answered([RecipientResult], AttemptPlace)
     }
     var work: Work

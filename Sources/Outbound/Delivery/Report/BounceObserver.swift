@@ -9,8 +9,8 @@ import Synchronization
 package protocol BounceObserver: AnyObject, Sendable {
     /// Whether the node reads the bounces for this sender itself. Then delivery writes no report.
     func owns(_ sender: Mailbox) -> Bool
-    /// A header field that identifies one VERP copy of a message with several recipients.
-    func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
+    /// A header field that identifies one recipient's message after a split for VERP.
+    func field(forSplitOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
     /// A host has refused the recipient permanently, at a command where the reply can be about its address.
     func refused(_ recipient: Mailbox, of envelope: Envelope, with reply: Reply)
     /// Called for each recipient whose failure is stored.
@@ -26,7 +26,7 @@ extension Dispatcher {
         to index: Int
     ) -> any ContentSource {
         guard envelope.verp != nil, envelope.recipients.count > 1,
-            let field = seams.bounces?.field(forCopyOf: envelope, to: envelope.recipients[index].mailbox)
+            let field = seams.bounces?.field(forSplitOf: envelope, to: envelope.recipients[index].mailbox)
         else { return content }
         transaction.sizeOctets += field.octets.count
         return PrefixedContent(field.octets, content)

@@ -4,10 +4,10 @@ import QueueEngine
 import SMTPProtocol
 import Telemetry
 
-/// What replaces the bounce if the sender may be forged: a copy in quarantine for the recipients that failed.
+/// What replaces the bounce if the sender may be forged: the failed recipients are split off into quarantine.
 ///
 /// It is a new message, because other recipients of the original may still wait for their delivery.
-struct QuarantinedCopy {
+struct QuarantinedSplit {
     private let original: QueueID
     private let message: NewMessage
     private let reason: String
@@ -27,14 +27,14 @@ struct QuarantinedCopy {
                 + (first.progress.lastReply?.description ?? ""),
             score: doubt.score, subject: doubt.subject, author: doubt.author, findings: doubt.findings,
             isAdministratorOnly: doubt.isAdministratorOnly)
-        var copy = envelope
-        (copy.id, copy.acceptedAt, copy.holds) = (id, now, [record.hold(since: now)])
-        copy.recipients = failed.map { envelope.recipients[$0.index] }
-        for index in copy.recipients.indices { copy.recipients[index].progress = Recipient.Progress() }
-        copy.fingerprints.removeAll(where: \.kind.isApproximate)
-        (copy.deadline, copy.notBefore, copy.delayNotifiedAt) = (nil, nil, nil)
-        (copy.offered, copy.adopted) = (nil, nil)
-        message = NewMessage(envelope: copy, content: [try store.requiredPiece(envelope.id, number: 0)])
+        var split = envelope
+        (split.id, split.acceptedAt, split.holds) = (id, now, [record.hold(since: now)])
+        split.recipients = failed.map { envelope.recipients[$0.index] }
+        for index in split.recipients.indices { split.recipients[index].progress = Recipient.Progress() }
+        split.fingerprints.removeAll(where: \.kind.isApproximate)
+        (split.deadline, split.notBefore, split.delayNotifiedAt) = (nil, nil, nil)
+        (split.offered, split.adopted) = (nil, nil)
+        message = NewMessage(envelope: split, content: [try store.requiredPiece(envelope.id, number: 0)])
         original = envelope.id
         reason = record.reason
     }
@@ -42,28 +42,28 @@ struct QuarantinedCopy {
     private static let recipientsInEvent = 20
 
     func add(to record: inout Record) {
-        let copy = message.envelope
-        let recipients = copy.recipients.prefix(Self.recipientsInEvent).map(\.mailbox.description)
-        var move = Event(.hold, at: copy.acceptedAt, message: original)
+        let split = message.envelope
+        let recipients = split.recipients.prefix(Self.recipientsInEvent).map(\.mailbox.description)
+        var move = Event(.hold, at: split.acceptedAt, message: original)
         move.add("by", "filter")
         move.add("reason", reason)
         move.add("operation", "quarantine")
-        move.add("copies", .list([copy.id.description]))
-        var reception = Event(.reception, at: copy.acceptedAt, message: copy.id)
+        move.add("copies", .list([split.id.description]))
+        var reception = Event(.reception, at: split.acceptedAt, message: split.id)
         reception.add("listener", "quarantine")
-        reception.add("from", copy.reversePath.description)
+        reception.add("from", split.reversePath.description)
         reception.add("to", .list(recipients))
         reception.add("rcpt_to", .list(recipients))
-        reception.add("recipients", .number(Int64(copy.recipients.count)))
-        reception.add("size", .number(Int64(copy.sizeOctets)))
+        reception.add("recipients", .number(Int64(split.recipients.count)))
+        reception.add("size", .number(Int64(split.sizeOctets)))
         reception.add("copy_of", original.description)
-        reception.add("held_by", copy.hold?.by)
+        reception.add("held_by", split.hold?.by)
         reception.add("reason", reason)
-        record.quarantined = copy
+        record.quarantined = split
         record.changes.append(.accept(message))
-        for (id, line) in [(original, move.encoded()), (copy.id, reception.encoded())] {
+        for (id, line) in [(original, move.encoded()), (split.id, reception.encoded())] {
             record.lines.append(line)
-            record.changes.append(.ledger(LedgerLine(id: id, at: copy.acceptedAt, line: line)))
+            record.changes.append(.ledger(LedgerLine(id: id, at: split.acceptedAt, line: line)))
         }
     }
 }
@@ -73,11 +73,11 @@ extension Record {
 }
 
 extension Dispatcher {
-    /// Writes the chunks that the record's copy needs, if any. Returns false if the store fails.
+    /// Writes the chunks that the record's split needs, if any. Returns false if the store fails.
     func copyChunks(for record: Record) async -> Bool {
-        guard let copy = record.quarantined, copy.chunkCount > 0 else { return true }
+        guard let split = record.quarantined, split.chunkCount > 0 else { return true }
         do {
-            try await seams.store.copyChunks(of: record.id, count: copy.chunkCount, to: copy.id)
+            try await seams.store.copyChunks(of: record.id, count: split.chunkCount, to: split.id)
             return true
         } catch {
             dropCopiedChunks(of: record)
@@ -86,7 +86,7 @@ extension Dispatcher {
     }
 
     func dropCopiedChunks(of record: Record) {
-        guard let copy = record.quarantined, copy.chunkCount > 0 else { return }
-        seams.store.dropChunks(copy.id, count: copy.chunkCount)
+        guard let split = record.quarantined, split.chunkCount > 0 else { return }
+        seams.store.dropChunks(split.id, count: split.chunkCount)
     }
 }

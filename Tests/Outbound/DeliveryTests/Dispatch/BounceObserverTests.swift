@@ -16,7 +16,7 @@ private final class RecordingObserver: BounceObserver {
     func owns(_ sender: Mailbox) -> Bool { true }
     func bounced(_ bounceClass: BounceClass) { classes.withLock { $0.append(bounceClass) } }
 
-    func field(forCopyOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
+    func field(forSplitOf envelope: Envelope, to recipient: Mailbox) -> AddedField? {
         AddedField("X-Bounce-ID", recipient.localPart)
     }
 
