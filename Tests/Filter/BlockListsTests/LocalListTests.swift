@@ -78,6 +78,29 @@ struct LocalListTests {
         }
     }
 
+    @Test(
+        "a file that has just been changed replaces one from a clock that is ahead, and an old file does not",
+        arguments: [true, false])
+    func laterChange(isFresh: Bool) async throws {
+        let cluster = FakeCluster(members: 2)
+        let replicas = (0..<2).map { ListReplica(LocalList(name: "drop"), cluster: cluster[$0]) }
+        for (index, replica) in replicas.enumerated() {
+            cluster[index].answer(ListReplica.callName) { request, _ in replica.piece(for: request) ?? [] }
+        }
+        for _ in 0...2 * ListReplica.replacedMost {
+            cluster.clock.advance(by: .seconds(1))
+            let (now, ahead) = (cluster.clock.now, cluster.clock.now + .seconds(3600))
+            replicas[0].update(try ListFile(Array("192.0.2.1".utf8)), modified: ahead)
+            await replicas[0].synchronize(now: ahead)
+            replicas[1].update(try ListFile([]), modified: now - ListReplica.freshLongest * (isFresh ? 1 : 2))
+            await replicas[1].synchronize(now: now)
+            await replicas[0].synchronize(now: ahead)
+            #expect(replicas.allSatisfy { ($0.hit(for: .host(.v4(0xC000_0201))) == nil) == isFresh })
+        }
+        #expect(
+            cluster[0].values(in: .localLists).allSatisfy { $0.octets.count <= SharedValue.octetsLongest })
+    }
+
     @Test("members copy the newest file, and refuse by it only once two of them have it")
     func sharing() async throws {
         let cluster = FakeCluster(members: 3)

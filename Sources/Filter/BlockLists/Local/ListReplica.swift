@@ -13,11 +13,17 @@ package final class ListReplica: Sendable {
     static let callTimeout = Duration.seconds(10)
     static let retryInterval = Duration.seconds(5)
     static let offerLifetime = Duration.seconds(86_400)
+    /// A file of this age has just been changed, so it is later than every offer that this node has.
+    static let freshLongest = Duration.seconds(10)
+    /// Twice the number of members of the largest cluster. They fit into one offer.
+    static let replacedMost = 64
 
     private struct Offer {
         var origin: NodeID
         var digest: [UInt8]
         var modified: Timestamp
+        /// The times of earlier offers that only seem newer, because their clocks were ahead.
+        var replaced: [Timestamp]
     }
 
     private struct State {
@@ -121,8 +127,10 @@ package final class ListReplica: Sendable {
         guard let cluster else { return }
         publishOffer(now: now)
         let (known, offers) = (state.withLock { $0 }, offers)
-        let plausible = offers.filter { $0.modified.isPlausible(now: now, lead: known.list.interval) }
-        let newest = (plausible.isEmpty ? offers : plausible).max {
+        let replaced = Set(offers.flatMap(\.replaced))
+        let current = offers.filter { !replaced.contains($0.modified) }
+        let plausible = current.filter { $0.modified.isPlausible(now: now, lead: known.list.interval) }
+        let newest = (plausible.isEmpty ? current : plausible).max {
             ($0.modified, $0.origin) < ($1.modified, $1.origin)
         }
         guard let newest, newest.digest != known.list.file?.digest, newest.origin != cluster.ownMember.id
@@ -157,8 +165,11 @@ package final class ListReplica: Sendable {
     private var offers: [Offer] {
         guard let shared, list.isShared else { return [] }
         return shared.offers.compactMap { value in
-            NumberedFields(value.octets).map {
-                Offer(origin: value.origin, digest: $0.octets(1), modified: $0.time(2))
+            NumberedFields(value.octets).map { fields in
+                let replaced = fields.list(3).compactMap { NumberedFields($0)?.time(1) }
+                return Offer(
+                    origin: value.origin, digest: fields.octets(1), modified: fields.time(2),
+                    replaced: replaced.filter { $0 > fields.time(2) })
             }
         }
     }
@@ -171,7 +182,21 @@ package final class ListReplica: Sendable {
         var writer = FieldWriter()
         writer.bytes(1, file.digest)
         writer.number(2, UInt64(clamping: modified.milliseconds))
+        for time in replacedTimes(by: modified, now: now) {
+            var element = FieldWriter()
+            element.number(1, UInt64(clamping: time.milliseconds))
+            writer.element(3, element.octets)
+        }
         shared?.offer(writer.octets, now: now)
+    }
+
+    /// The own offer is stored, so the result outlasts a restart.
+    private func replacedTimes(by modified: Timestamp, now: Timestamp) -> some Sequence<Timestamp> {
+        let offers = offers
+        let own = offers.first { $0.origin == cluster?.ownMember.id }
+        let isFresh = own?.modified != modified && now - modified <= Self.freshLongest
+        let ahead = isFresh ? offers.map(\.modified).filter { $0 > now } : []
+        return Set(ahead + (own?.replaced ?? [])).filter { $0 > modified }.sorted().suffix(Self.replacedMost)
     }
 
     /// If the origin is down, another member may have a copy.
