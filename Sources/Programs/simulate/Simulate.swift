@@ -2,10 +2,11 @@ import ArgumentParser
 import ClusterSimulation
 import Foundation
 import LimitSimulation
+import SharingSimulation
 
 /// Runs a cluster of made-up nodes on virtual time, and watches the promises.
 @main
-struct Simulate: ParsableCommand {
+struct Simulate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
         abstract: "Runs the cluster's machines on virtual time and watches what is promised.",
@@ -30,15 +31,24 @@ struct Simulate: ParsableCommand {
     var threads = 0
     @Option(help: "Instead of a scenario, send to a provider with limits under this coordinator.")
     var limits: LimitWorld.Coordinator?
+    @Flag(help: "Instead of a scenario, run replicated tables, shared files and calls under random faults.")
+    var sharing = false
 
     func validate() throws {
         guard (1...4_096).contains(nodes) else { throw ValidationError("a cluster has 1 to 4096 nodes") }
         if limits != nil, seconds != nil || threads != 0 {
             FileHandle.standardError.write(Data("warning: --limits ignores --seconds and --threads\n".utf8))
         }
+        if sharing, limits != nil || seconds != nil || threads != 0 {
+            throw ValidationError("--sharing takes only --nodes, --seed and --seeds")
+        }
     }
 
-    func run() throws {
+    func run() async throws {
+        if sharing {
+            for seed in seed..<seed + seeds { _ = try await SharingWorld(nodeCount: nodes, seed: seed).run() }
+            return Self.say("sharing, \(nodes) nodes, \(seeds) seeds: no invariant violated")
+        }
         if let limits { return try watchLimits(limits) }
         var isWhole = true
         for var scenario in try scenarios() {

@@ -1,0 +1,34 @@
+import ClusterSharing
+import MailValues
+import Membership
+import Synchronization
+
+/// Carries the calls of simulated members. Its faults are set before each step, so threads cannot change the outcome.
+final class CallNetwork: Sendable {
+    typealias Push = (to: NodeID, frame: CallFrame)
+
+    let now = Mutex(Timestamp(seconds: 1_800_000_000))
+    let members = Mutex<[NodeID: SharedCluster]>([:])
+    /// For a sender and a receiver, the frames that pass before all others are lost. Without an entry, all pass.
+    let framesLeft = Mutex<[[NodeID]: Int]>([:])
+    /// Writes to the table wait here, so that they can arrive late and in any order.
+    let pushes = AsyncStream.makeStream(of: Push.self)
+
+    func send(_ octets: [UInt8], from: NodeID, to: NodeID) -> Bool {
+        guard let frame = CallFrame(octets: octets) else { return false }
+        if frame.name.hasSuffix("/push") {
+            pushes.continuation.yield((to, frame))
+        } else if framesLeft.withLock({
+            $0[[from, to]]? -= 1
+            return $0[[from, to]] ?? 0
+        }) >= 0 {
+            members.withLock { $0[to] }?.receive(octets, from: from, age: .zero)
+            return true
+        }
+        // The call fails at once, because its timeout would take real time.
+        let (caller, callee) = frame.kind == .request ? (from, to) : (to, from)
+        let failure = CallFrame(.failure, number: frame.number, body: Array("no answer".utf8))
+        members.withLock { $0[caller] }?.receive(failure.octets, from: callee, age: .zero)
+        return true
+    }
+}

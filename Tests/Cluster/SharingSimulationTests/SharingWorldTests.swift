@@ -1,0 +1,12 @@
+import SharingSimulation
+import Testing
+
+@Suite("Tables, files and calls under faults", .timeLimit(.minutes(10)))
+struct SharingWorldTests {
+    @Test("the members agree on the last change, and a seed repeats its run", arguments: 1...4)
+    func agreement(seed: Int) async throws {
+        let first = try await SharingWorld(nodeCount: seed + 1, seed: UInt64(seed)).run()
+        let second = try await SharingWorld(nodeCount: seed + 1, seed: UInt64(seed)).run()
+        #expect(first.writes > 0 && first.failedCalls > 0 && first == second)
+    }
+}
