@@ -26,6 +26,8 @@ package final class SpoolPickup: Sendable {
     private struct State {
         var delays: [String: Delay] = [:]
         var notes: [String] = []
+        /// The files that `take` has found, if none of them needs another look.
+        var settled: Set<String>?
     }
 
     static let retryInterval = Duration.seconds(30)
@@ -42,6 +44,11 @@ package final class SpoolPickup: Sendable {
     /// What `chappe status` says about the spool.
     package var notes: [String] { state.withLock { $0.notes } }
 
+    /// If the last `take` has left nothing to do, waits without a timer until the spool changes.
+    package func waitForWork(in spool: Spool) async {
+        if let names = state.withLock({ $0.settled.take() }) { await spool.waitForChange(from: names) }
+    }
+
     /// Sends the messages that are due. It blocks, and one task calls it at a time.
     ///
     /// - Parameter address: nil while the node accepts no local mail.
@@ -52,6 +59,7 @@ package final class SpoolPickup: Sendable {
         else { return [] }
         defer { withExtendedLifetime(lock) {} }
         var waiting = Set(names.filter { !$0.contains(".") })
+        let settled = waiting.isEmpty ? Set(names) : nil
         var delays = state.withLock { $0.delays }.filter { waiting.contains($0.key) }
         var results: [Result] = []
         var obstacle = address == nil ? "no `inside` listener accepts mail" : nil
@@ -90,7 +98,7 @@ package final class SpoolPickup: Sendable {
         if refused > 0 {
             notes.append("refused messages from sendmail are kept in \(spool.folder.path) (\(refused))")
         }
-        state.withLock { [delays, notes] in $0 = State(delays: delays, notes: notes) }
+        state.withLock { [delays, notes] in $0 = State(delays: delays, notes: notes, settled: settled) }
         return results
     }
 
