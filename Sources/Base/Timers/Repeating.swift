@@ -5,6 +5,6 @@ package func repeating(
     every interval: Duration, waitsFirst: Bool = false, endsWithRound: Bool = false, _ round: () async -> Void
 ) async {
     if !waitsFirst { await round() }
-    while (try? await Task.sleep(for: interval)) != nil { await round() }
+    while await SharedTimer.pause(about: interval) { await round() }
     if endsWithRound { await round() }
 }

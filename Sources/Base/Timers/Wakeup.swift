@@ -30,7 +30,7 @@ package final class Wakeup: Sendable {
             timer = timeout().map { wait in
                 Task { if (try? await Task.sleep(for: wait)) != nil { request() } }
             }
-            try? await Task.sleep(for: pause)
+            if pause > .zero { try? await Task.sleep(for: pause) }
         }
         timer?.cancel()
     }

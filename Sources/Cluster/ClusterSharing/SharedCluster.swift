@@ -53,6 +53,8 @@ package final class SharedCluster: ClusterAccess {
         tables.setHasOlderMembers(!new.older.isEmpty)
     }
 
+    func wakeForMembers(_ watcher: Wakeup) { watchers.withLock { $0.append(watcher) } }
+
     package func endMembership() {
         tables.restart(publisher: nil)
         update(alone)
@@ -80,7 +82,7 @@ package final class SharedCluster: ClusterAccess {
 
     /// Requests a round when the members change, or when another member or an order changes one of the tables.
     package func wake(_ watcher: Wakeup, for shared: [SharedTable], _ entries: OrderedTable) {
-        watchers.withLock { $0.append(watcher) }
+        wakeForMembers(watcher)
         for table in shared { tables.wake(watcher, for: table) }
         ordered.wake(watcher, for: entries)
     }

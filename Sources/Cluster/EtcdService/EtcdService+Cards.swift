@@ -37,6 +37,11 @@ extension EtcdService {
     func exchangeCards() async {
         var last: Exchange?
         await repeating(every: Self.pause) {
+            // Without a stored book, only a command or another member can bring a coordinator.
+            if last?.hasLoaded == true, await !cardChanges.wait(until: { state.withLock { $0.view != nil } })
+            {
+                return
+            }
             if let membership = seams.membership(), seams.isConfirmed() {
                 var exchange =
                     last.flatMap { $0.membership == membership.name ? $0 : nil }

@@ -67,6 +67,7 @@ package final class EtcdService: Sendable {
     private let diskQueue = DispatchQueue(label: "etcd-files")
     private let stopping = Atomic(false)
     private let viewChanges = Wakeup()
+    let cardChanges = Wakeup()
 
     /// - Parameter isInUse: Whether the configuration takes the limits from this etcd.
     package init(
@@ -178,6 +179,7 @@ package final class EtcdService: Sendable {
             if repairsFiles || book.durable != old?.book.durable { try folder.write(book.durable) }
             state.withLock { $0.view = view }
             viewChanges.request()
+            cardChanges.request()
             if book.generation != generation { seams.log("etcd-generation", "\(book.generation)") }
             if book.role != role { seams.log("etcd-role", book.role.rawValue) }
         }

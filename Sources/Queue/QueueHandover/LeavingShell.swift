@@ -5,6 +5,7 @@ package import QueueEngine
 import QueueStorage
 import Synchronization
 import Telemetry
+import Timers
 
 /// Performs the actions of `HandoverMachine` on the node's store, schedule and links.
 ///
@@ -195,7 +196,7 @@ package actor LeavingShell {
             inbox.put(.event(.tick))
             // A node that stays needs few ticks, because incoming frames wake the loop.
             let pause = progress.phase == .staying && !dispatcher.hasShares ? tick * 4 : tick
-            try? await Task.sleep(for: pause, tolerance: pause / 4)
+            await SharedTimer.pause(about: pause)
         }
     }
 

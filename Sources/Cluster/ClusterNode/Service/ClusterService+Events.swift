@@ -6,6 +6,7 @@ package import MailValues
 package import Membership
 import ReplicatedFacts
 import Reputation
+import Timers
 
 extension ClusterService {
     /// The interval of periodic work.
@@ -166,7 +167,7 @@ extension ClusterService {
         var turn = 0
         var watch = ClockWatch()
         while !Task.isCancelled {
-            try? await Task.sleep(for: Self.tick)
+            await SharedTimer.pause(about: Self.tick)
             guard let member, !Task.isCancelled else { return }
             for (subject, fact) in host?.mailPolicy.knowledge.dueFacts() ?? [] {
                 member.driver.publish(fact, about: subject)
@@ -189,7 +190,7 @@ extension ClusterService {
     /// Runs beside `runTimer`, which must not wait for a sync every second.
     func recordProgress(from stored: ProgressBook, _ driver: ClusterDriver) async {
         var recorder = ProgressRecorder(stored, store: store)
-        while (try? await Task.sleep(for: ProgressRecorder.interval)) != nil {
+        while await SharedTimer.pause(about: ProgressRecorder.interval) {
             let marks = await driver.progressMarks
             let activity = condition == .active ? host?.queueActivity : nil
             if let count = await recorder.record(activity, marks: marks) { driver.progressed(count: count) }

@@ -56,12 +56,17 @@ extension ReplicatedTable {
 extension ClusterAccess {
     /// Fetches from each living member in turn, until the task is cancelled. One that comes back is asked at once.
     ///
-    /// - Parameter isOn: may wait until the table is in use, so that no timer runs meanwhile.
+    /// - Parameter isOn: must wait until the table is in use, so that no timer runs meanwhile.
     package func compareTables(
         every interval: Duration, isOn: () async -> Bool = { true }, fetch: (NodeID) async throws -> Void
     ) async {
         var due: [NodeID: ContinuousClock.Instant] = [:]
-        await repeating(every: .seconds(1)) {
+        let (changes, node) = (Wakeup(), self as? SharedCluster)
+        node?.wakeForMembers(changes)
+        changes.request()
+        // Only a `SharedCluster` reports changes of its members.
+        let timeout = { node == nil ? Duration.seconds(1) : due.values.min().map { $0 - .now } }
+        await changes.run(pause: .zero, timeout: timeout) {
             let others = await isOn() ? livingOthers : []
             due = due.filter { others.contains($0.key) }
             for member in others where due[member] ?? .now <= .now {

@@ -24,6 +24,7 @@ final class StoredReports: Sendable {
     private let store: any QueueStore
     private let register: any CampaignRegister
     private let state = Mutex(State())
+    private let reports = Wakeup()
 
     init(store: any QueueStore, register: any CampaignRegister) {
         self.store = store
@@ -32,6 +33,7 @@ final class StoredReports: Sendable {
 
     func keep(_ fact: CampaignFact, about fingerprint: Fingerprint) {
         state.withLock { $0.unstored[fingerprint] = fact }
+        reports.request()
     }
 
     /// Repeats the stored reports that are younger than `lifetime`.
@@ -42,6 +44,7 @@ final class StoredReports: Sendable {
                     let fact = CampaignFact(octets: value)
                 else { throw RecordError.malformed }
                 state.withLock { _ = $0.stored.insert(fingerprint) }
+                reports.request()
                 let left = lifetime - (now - min(fact.last, now))
                 if left > .zero { register.observe(fact, about: fingerprint, lifetime: left) }
             }
@@ -52,6 +55,7 @@ final class StoredReports: Sendable {
     func run() async {
         var number = 0
         await repeating(every: Self.round, waitsFirst: true, endsWithRound: true) {
+            _ = await reports.wait { state.withLock { !$0.stored.isEmpty || !$0.unstored.isEmpty } }
             number += 1
             await write(cleaning: Task.isCancelled || number.isMultiple(of: Self.roundsPerCleaning))
         }
