@@ -18,6 +18,7 @@ import postfix
 from mailworld import OWN_DOMAIN, RELAY_DOMAIN
 from node import Node
 from nodeprocess import answers, certificate, wait_for
+from trial import Verdict
 
 Job = Literal["relay", "gateway", "sender"]
 SLOW_DNS, INSTANT_DNS = "127.0.0.9", "127.0.0.10"
@@ -69,8 +70,8 @@ def lists(node: Node) -> list[dict[str, Any]]:
 class Site:
     """What all contenders share: the next hop, the certificate and the DKIM key."""
 
-    def __init__(self, folder: Path, sink_port: int, dkim_key: bytes) -> None:
-        self.folder, self.sink_port, self.port = folder, sink_port, sink_port
+    def __init__(self, folder: Path, sink_port: int, dkim_key: bytes, verdict: Verdict) -> None:
+        self.folder, self.sink_port, self.port, self.verdict = folder, sink_port, sink_port, verdict
         self.certificate, self.tls_key = map(str, certificate(folder, "tls", "relay.bench.example"))
         self.dkim_key = folder / "dkim" / OWN_DOMAIN / "bench.key"
         self.dkim_key.parent.mkdir(parents=True)
@@ -97,9 +98,11 @@ class Site:
             wait_for(lambda: all(row["state"] != "untested" for row in lists(node)), 60, "the health test of the lists")
         yield Contender(name, job, node.port, [node.program_pid])
         builds.use(build)
-        if job == "gateway" and (failing := [row for row in lists(node) if row["state"] != "healthy"]):
-            raise SystemExit(f"{name} did not use these lists, so its figures are too good: {failing}")
+        failing = [f"{row['name']}: {row['problem']}" for row in lists(node) if row["state"] != "healthy"] if job == "gateway" else []
+        self.verdict.check(not failing, f"{name} has stopped using lists ({'; '.join(failing)})")
         node.stop()
+        unanswered = sum(b'"reception"' in line and b"no answer from DNS" in line for line in Path(node.events).read_bytes().splitlines())
+        self.verdict.check(not unanswered, f"{name} filtered {unanswered} messages without the answers of all lists")
         shutil.rmtree(node.data)
 
     @contextlib.contextmanager
