@@ -39,11 +39,15 @@ package final class RSAPublicKey {
 
     private static func parse(_ der: [UInt8]) -> OpaquePointer? {
         guard !der.isEmpty else { return nil }
+        let bare = (RSAKeyInfo.unwrap(der) ?? der).withUnsafeBufferPointer { octets in
+            var position = octets.baseAddress
+            return d2i_PublicKey(EVP_PKEY_RSA, nil, &position, octets.count)
+        }
+        if let bare { return bare }
+        // The general decoder is slow, but it also reads unusual encodings.
         return der.withUnsafeBufferPointer { octets in
             var position = octets.baseAddress
-            if let key = d2i_PUBKEY(nil, &position, octets.count) { return key }
-            position = octets.baseAddress
-            return d2i_PublicKey(EVP_PKEY_RSA, nil, &position, octets.count)
+            return d2i_PUBKEY(nil, &position, octets.count)
         }
     }
 }

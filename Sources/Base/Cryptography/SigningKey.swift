@@ -23,11 +23,24 @@ package final class SigningKey: @unchecked Sendable {
     package static let fileOctetsLongest = 64 * 1024
 
     package let algorithm: Algorithm
+    /// For RSA a SubjectPublicKeyInfo, for Ed25519 the 32 octets.
+    package let publicKey: [UInt8]
+    private let isConsistent: Bool
     private let raw: OpaquePointer
 
     private init(owning raw: OpaquePointer, _ algorithm: Algorithm) {
         self.raw = raw
         self.algorithm = algorithm
+        switch algorithm {
+        case .rsa:
+            let numbers = RSANumbers(of: raw)
+            (publicKey, isConsistent) = (numbers.publicKey, numbers.areConsistent)
+        case .ed25519:
+            var count = Ed25519.publicKeyOctets
+            var octets = [UInt8](repeating: 0, count: count)
+            isConsistent = EVP_PKEY_get_raw_public_key(raw, &octets, &count) == 1
+            publicKey = octets
+        }
     }
 
     deinit { EVP_PKEY_free(raw) }
@@ -36,7 +49,7 @@ package final class SigningKey: @unchecked Sendable {
     package static func read(_ file: [UInt8]) throws(Problem) -> SigningKey {
         defer { ERR_clear_error() }  // the error queue belongs to the thread, and TLS reads it
         let octets = FileText.unwrapped(file)
-        guard let raw = parsePEM(octets) ?? parseSeed(octets) else {
+        guard let raw = PrivateKeyDecoder.key(inPEM: octets) ?? parseSeed(octets) else {
             let text = String(decoding: octets, as: UTF8.self)
             if text.contains("ENCRYPTED") { throw .encrypted }
             throw text.contains("PUBLIC KEY") || text.contains("DKIM1") ? .publicKey : .notAKey
@@ -64,13 +77,11 @@ package final class SigningKey: @unchecked Sendable {
 
     package var bitCount: Int { Int(EVP_PKEY_get_bits(raw)) }
 
-    /// For RSA a SubjectPublicKeyInfo, for Ed25519 the 32 octets.
-    package var publicKey: [UInt8] {
-        var start: UnsafeMutablePointer<UInt8>?
-        let count = Int(i2d_PUBKEY(raw, &start))
-        defer { CRYPTO_free(start, nil, 0) }
-        let info = UnsafeBufferPointer(start: start, count: max(0, count))
-        return algorithm == .rsa ? Array(info) : Array(info.suffix(Ed25519.publicKeyOctets))
+    /// Whether `publicKey` verifies its signatures.
+    ///
+    /// Only a damaged key is tried out, because the first signature of an RSA key takes milliseconds.
+    package var isUsable: Bool {
+        isConsistent || sign([0]).flatMap { RSAPublicKey(der: publicKey)?.verify($0, of: [0]) } == true
     }
 
     /// The private key as PKCS #8 in PEM. Secret.
@@ -96,17 +107,6 @@ package final class SigningKey: @unchecked Sendable {
             EVP_DigestSign(context, &signature, &count, message, message.count) == 1
         else { return nil }
         return Array(signature.prefix(count))
-    }
-
-    private static func parsePEM(_ text: [UInt8]) -> OpaquePointer? {
-        text.withUnsafeBytes { octets in
-            guard !octets.isEmpty,
-                let memory = BIO_new_mem_buf(octets.baseAddress, CInt(clamping: octets.count))
-            else { return nil }
-            defer { BIO_free(memory) }
-            // Without this callback, OpenSSL would ask for the password on the terminal.
-            return PEM_read_bio_PrivateKey(memory, nil, { _, _, _, _ in -1 }, nil)
-        }
     }
 
     /// The seed alone, or followed by the public key.

@@ -1,6 +1,7 @@
-import Cryptography
 import MailValues
 import Testing
+
+@testable import Cryptography
 
 @Suite("RSA public keys")
 struct RSAPublicKeyTests {
@@ -46,5 +47,17 @@ struct RSAPublicKeyTests {
         ]
         let sizes = keys.map { RSAPublicKey(der: $0)?.bitCount ?? 0 }
         #expect(sizes == [RSAPublicKey.bitsMost, 0, 0, 0, 0, 0, 0])
+    }
+
+    @Test("octets after the key do not matter")
+    func trailingOctets() {
+        #expect(RSAPublicKey(der: Base64.decode(Self.keyInfo.utf8)! + [0])?.bitCount == 1023)
+    }
+
+    @Test("the wrapping is read and written as OpenSSL writes it")
+    func wrapping() {
+        let (info, bare) = (Base64.decode(Self.keyInfo.utf8)!, Base64.decode(Self.bareKey.utf8)!)
+        #expect(RSAKeyInfo.unwrap(info) == bare && RSAKeyInfo.unwrap(bare) == nil)
+        #expect(RSAKeyInfo.encode(modulus: Array(bare[6..<134]), exponent: [1, 0, 1]) == info)
     }
 }

@@ -96,7 +96,7 @@ package struct DKIMKeyFolder: Sendable {
                 "the key has \(key.bitCount) bits, and receivers accept 1024 to 4096; delete it and run `chappe dkim new`"
             )
         }
-        guard key.sign([0]) != nil else {
+        guard use == .retired || key.isUsable else {
             throw NodeError("the key is damaged; delete it and run `chappe dkim new`")
         }
         return Entry(key: DKIMSigningKey(domain: domain, selector: selector, key: key), use: use, path: path)
