@@ -13,7 +13,7 @@ struct CanonicalizationTests {
 
     private func output(_ form: Canonicalization, _ pieces: [ArraySlice<UInt8>]) -> [[UInt8]] {
         var output: [[UInt8]] = []
-        var canonicalizer = BodyCanonicalizer(form) { output.append($0) }
+        var canonicalizer = BodyCanonicalizer(form) { output.append(Array($0)) }
         for piece in pieces { canonicalizer.update(Array(piece)) }
         canonicalizer.finish()
         return output
@@ -41,5 +41,21 @@ struct CanonicalizationTests {
     func field() {
         let field = Canonicalization.relaxed.field(ArraySlice("B : Y\t\r\n\tZ  ".utf8))[...].text
         #expect(field == "b:Y Z")
+    }
+
+    @Test(
+        "a long piece has the same form as its octets one by one",
+        arguments: [Canonicalization.simple, .relaxed])
+    func longPieces(form: Canonicalization) {
+        let insertions = [
+            " ", "  ", "\t", " \r\n", "\r\n\r\n", "\r", "\n", " \u{1}", " !", " \u{A0}\u{89}", "\r\n \r\n ",
+        ]
+        for insertion in insertions {
+            for count in Array(0...17) + [BodyCanonicalizer.uncopiedOctetsFewest] {
+                let octets = Array(times(3, times(count, "x") + insertion).utf8)
+                let singly = output(form, octets.map { [$0] }).joined()
+                #expect(output(form, [octets[...]]).joined().elementsEqual(singly), "\(octets)")
+            }
+        }
     }
 }

@@ -21,7 +21,7 @@ struct BodyHasher {
 
         init(_ request: Request) { self.request = request }
 
-        func update(_ octets: [UInt8]) {
+        func update(_ octets: ArraySlice<UInt8>) {
             digest.update(octets.prefix(max(0, (request.lengthOctets ?? .max) - bodyOctets)))
             bodyOctets += octets.count
         }

@@ -25,9 +25,11 @@ enum Canonicalization: String, Sendable {
 struct BodyCanonicalizer {
     /// Octets that are collected before they are passed on.
     static let bufferOctets = 16 * 1024
+    /// Unchanged text of this size is passed on without a copy.
+    static let uncopiedOctetsFewest = 512
 
     private let isRelaxed: Bool
-    private let output: ([UInt8]) -> Void
+    private let output: (ArraySlice<UInt8>) -> Void
     private var buffer: [UInt8] = []
     private var hasText = false
     // Line ends and spaces are written only when text follows them.
@@ -35,7 +37,7 @@ struct BodyCanonicalizer {
     private var hasPendingSpace = false
     private var hasPendingCR = false
 
-    init(_ form: Canonicalization, output: @escaping ([UInt8]) -> Void) {
+    init(_ form: Canonicalization, output: @escaping (ArraySlice<UInt8>) -> Void) {
         isRelaxed = form == .relaxed
         self.output = output
     }
@@ -52,7 +54,7 @@ struct BodyCanonicalizer {
             } else if isRelaxed && octet.isBlank {
                 hasPendingSpace = true
             } else if octet != 0x0D {
-                while end < piece.count, isUnchanged(piece, at: end) { end += 1 }
+                if octet > 0x20 { end = endOfUnchanged(piece, from: position) }
                 write(piece[position..<end])
             }
             hasPendingCR = octet == 0x0D
@@ -63,15 +65,32 @@ struct BodyCanonicalizer {
     /// An empty body is one CRLF in the simple form and empty in the relaxed form.
     mutating func finish() {
         if hasPendingCR { write([0x0D]) }
-        output(hasText || !isRelaxed ? buffer + [0x0D, 0x0A] : [])
+        if hasText || !isRelaxed { buffer += [0x0D, 0x0A] }
+        output(buffer[...])
     }
 
-    /// Includes a single space between words, so that most lines are copied at once.
-    private func isUnchanged(_ piece: [UInt8], at index: Int) -> Bool {
-        let octet = piece[index]
-        if octet > 0x20 { return true }
-        guard isRelaxed else { return octet != 0x0D }
-        return octet == 0x20 && index + 1 < piece.count && piece[index + 1] > 0x20
+    /// The end of the text that is canonical already, often many lines. It starts and ends with a visible octet.
+    private func endOfUnchanged(_ piece: [UInt8], from start: Int) -> Int {
+        var end =
+            isRelaxed ? piece.withUnsafeBytes { Self.firstIrregularSpace(in: $0, from: start) } : piece.count
+        while piece[end - 1] <= 0x20 { end -= 1 }
+        return end
+    }
+
+    /// The first tab, or space without a visible octet after it. The end if there is none before the last octet.
+    private static func firstIrregularSpace(in octets: UnsafeRawBufferPointer, from start: Int) -> Int {
+        var index = start
+        // Eight octets at a time, of which the first is the lowest.
+        while index + 8 < octets.count {
+            let word = octets.loadUnaligned(fromByteOffset: index, as: UInt64.self).littleEndian
+            let next = octets.loadUnaligned(fromByteOffset: index + 1, as: UInt64.self).littleEndian
+            let found = word.marks(equalTo: 0x09) | (word.marks(equalTo: 0x20) & next.marks(upTo: 0x20))
+            if found != 0 { return index + found.trailingZeroBitCount / 8 }
+            index += 8
+        }
+        return (index..<octets.count - 1).first {
+            octets[$0] == 0x09 || (octets[$0] == 0x20 && octets[$0 + 1] <= 0x20)
+        } ?? octets.count
     }
 
     private mutating func write(_ text: ArraySlice<UInt8>) {
@@ -84,13 +103,34 @@ struct BodyCanonicalizer {
         if hasPendingSpace { buffer.append(0x20) }
         hasPendingSpace = false
         hasText = true
-        buffer += text
-        flushIfFull()
+        if text.count >= Self.uncopiedOctetsFewest {
+            flush()
+            output(text)
+        } else {
+            buffer += text
+            flushIfFull()
+        }
     }
 
     private mutating func flushIfFull() {
-        guard buffer.count >= Self.bufferOctets else { return }
-        output(buffer)
+        if buffer.count >= Self.bufferOctets { flush() }
+    }
+
+    private mutating func flush() {
+        output(buffer[...])
         buffer.removeAll(keepingCapacity: true)
     }
+}
+
+/// Compares eight octets at once. The result has the highest bit of each octet that matches.
+extension UInt64 {
+    private static let ones: UInt64 = 0x0101_0101_0101_0101
+
+    /// - Parameter limit: below 0x80.
+    fileprivate func marks(upTo limit: UInt64) -> UInt64 {
+        let carried = (self & (Self.ones &* 0x7F)) &+ Self.ones &* (0x7F - limit)
+        return ~(carried | self) & (Self.ones &* 0x80)
+    }
+
+    fileprivate func marks(equalTo octet: UInt64) -> UInt64 { (self ^ (Self.ones &* octet)).marks(upTo: 0) }
 }
