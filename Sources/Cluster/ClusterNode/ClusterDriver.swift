@@ -250,6 +250,13 @@ package actor ClusterDriver: FactPublisher {
         inbox.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
     }
 
+    /// Sends orders to members at once, as a comparison would later. They must fit into one frame.
+    nonisolated func send(_ orders: [Order], to nodes: Set<NodeID>) {
+        let message = StatementMessage(statements: orders.map(Statement.order))
+        inbox.yield(
+            .change { _, _, actions in actions.append(.broadcast(.statements(message), to: nodes.sorted())) })
+    }
+
     package nonisolated func withdraw<F: Fact>(_ kind: F.Type, about subject: F.Subject) {
         inbox.yield(
             .change { machine, now, actions in

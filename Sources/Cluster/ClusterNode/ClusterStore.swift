@@ -234,8 +234,8 @@ package struct ClusterStore: Sendable {
         await commit([.note(key: Self.formerPlaceKey, value: introduction?.octets)])
     }
 
-    package func order(_ order: Order) async -> StoreError? {
-        await commit(Self.changes(order))
+    package func keep(_ orders: [Order]) async -> StoreError? {
+        await commit(orders.flatMap { Self.changes($0) })
     }
 
     /// Deletes orders. If the write fails, the next start deletes them.

@@ -29,7 +29,9 @@ package final class LocalOrders: Sendable {
 
     /// The highest number; nil: nothing was ordered.
     package var newest: UInt64? {
-        orders.withLock { $0.values.filter { Self.keptKinds.contains($0.subject.kind) }.map(\.number).max() }
+        orders.withLock {
+            $0.values.lazy.filter { Self.keptKinds.contains($0.subject.kind) }.map(\.number).max()
+        }
     }
 
     package func all(now: Timestamp) -> [Order] {
@@ -66,7 +68,8 @@ package final class LocalOrders: Sendable {
         return newer.isEmpty ? nil : await keep(newer)
     }
 
-    private func keep(_ kept: [Order]) async -> StoreError? {
+    /// Stores all of them with one write, or none.
+    package func keep(_ kept: [Order]) async -> StoreError? {
         let failure: StoreError? = await withCheckedContinuation { continuation in
             store.commit(
                 kept.map { .note(key: Self.key($0.subject), value: OrderFact($0).octets) }, lane: lane
@@ -83,15 +86,19 @@ package final class LocalOrders: Sendable {
         return failure
     }
 
-    /// At the limit, deletes the older half of the expired orders. Returns false if there is still no space.
-    package func reserveSpace(for subject: Order.Subject, now: Timestamp) -> Bool {
+    /// At the limit, deletes the older half of the expired orders, or as many as needed.
+    ///
+    /// Returns false if there is still no space.
+    package func reserveSpace(for subjects: [Order.Subject], now: Timestamp) -> Bool {
         let (hasSpace, gone) = orders.withLock { orders -> (Bool, [Order.Subject]) in
-            guard orders[subject] == nil, orders.count >= countMost else { return (true, []) }
-            let over = orders.values.filter { $0.isOver(at: now) }
+            let (wanted, added) = (Set(subjects), subjects.count { orders[$0] == nil })
+            let excess = orders.count + added - countMost
+            guard added > 0, excess > 0 else { return (true, []) }
+            let over = orders.values.filter { $0.isOver(at: now) && !wanted.contains($0.subject) }
                 .sorted { $0.expires ?? now < $1.expires ?? now }.map(\.subject)
-            let gone = Array(over.prefix((over.count + 1) / 2))
+            let gone = Array(over.prefix(max(excess, (over.count + 1) / 2)))
             for subject in gone { orders[subject] = nil }
-            return (orders.count < countMost, gone)
+            return (gone.count >= excess, gone)
         }
         forget(gone)
         return hasSpace

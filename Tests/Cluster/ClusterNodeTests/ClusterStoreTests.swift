@@ -156,7 +156,7 @@ struct ClusterStoreTests {
         #expect(await store.found(founded(), orders: [try order(1, by: first)]) == nil)
         for (number, signer, count) in [(2, granted, 0), (3, first, 1)] as [(UInt64, OperatorSigner, Int)] {
             let newest = try order(number, by: signer)
-            #expect(await store.order(newest) == nil)
+            #expect(await store.keep([newest]) == nil)
             #expect(try store.load()?.orders == [newest])
             var known = 0
             try queue.notes(under: Array("cluster/order/".utf8)) { _, _ in

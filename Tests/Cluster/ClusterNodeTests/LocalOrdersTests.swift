@@ -50,9 +50,9 @@ struct LocalOrdersTests {
         let over = order(1, about: "192.0.2.1", expires: now)
         for each in [over, order(2)] { #expect(await known.keep(each) == nil) }
         let another = order(3, about: "192.0.2.2")
-        #expect(known.reserveSpace(for: another.subject, now: now - .seconds(1)) == false)
-        #expect(known.reserveSpace(for: over.subject, now: now - .seconds(1)))
-        #expect(known.reserveSpace(for: another.subject, now: now))
+        #expect(known.reserveSpace(for: [another.subject], now: now - .seconds(1)) == false)
+        #expect(known.reserveSpace(for: [over.subject], now: now - .seconds(1)))
+        #expect(known.reserveSpace(for: [another.subject], now: now))
         #expect(try orders().all(now: now - .seconds(1)) == [order(2)])
     }
 

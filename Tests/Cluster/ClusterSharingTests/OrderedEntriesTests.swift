@@ -48,10 +48,22 @@ struct OrderedEntriesTests {
     @Test("at the limit an entry can be removed, but none can be added")
     func limit() throws {
         let entries = fixture.start().ordered
-        entries.apply((1...OrderedEntries.countMost).map { order("\($0)") })
-        #expect(throws: AdminProblem.self) { try entries.check(order("new")) }
-        try entries.check(order("1", 2, isLifted: true))
+        entries.apply((2...OrderedEntries.countMost).map { order("\($0)") })
+        try entries.check([order("1"), order("2", 2)])
+        #expect(throws: AdminProblem.self) { try entries.check([order("1"), order("new")]) }
+        entries.apply([order("1")])
+        #expect(throws: AdminProblem.self) { try entries.check([order("new")]) }
+        try entries.check([order("1", 2, isLifted: true)])
         let long = String(repeating: "x", count: OrderedEntry.textOctetsLongest + 1)
         #expect(OrderedTable.senderEntries.subject(of: long) == nil)
+    }
+
+    @Test("only orders about entries share a request")
+    func mixed() throws {
+        let entries = fixture.start().ordered
+        var block = order("a")
+        block.subject.kind = .block
+        try entries.check([block])
+        #expect(throws: AdminProblem.self) { try entries.check([order("b"), block]) }
     }
 }

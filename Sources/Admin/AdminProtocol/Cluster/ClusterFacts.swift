@@ -101,7 +101,13 @@ package struct OrderRequest: Codable, Hashable, Sendable {
     package var schema = AdminAPI.schema
     /// The order as it travels, in base64.
     package var order: String
-    package init(order: String) { self.order = order }
+    /// More orders in the same form. Then all must be about entries, and the node accepts all or none.
+    package var more: [String]?
+
+    package init(order: String, more: [String]? = nil) {
+        self.order = order
+        self.more = more
+    }
 }
 
 package struct OrderAnswer: Codable, Hashable, Sendable {
@@ -114,6 +120,8 @@ package struct OrderAnswer: Codable, Hashable, Sendable {
     package var messages: Int
     /// What this node's configuration keeps from being blocked here; nil: nothing, or the order is another.
     package var protection: Protection?
+    /// How many orders the node accepted, if the request had `more`. Version 0.2.0 ignores `more`, and omits this.
+    package var count: Int?
 
     package struct Protection: Codable, Hashable, Sendable {
         /// None of it is blocked here.
@@ -181,6 +189,7 @@ extension OrderRequest {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         self.init(order: try fields.decode(String.self, forKey: .order))
+        more = try fields.decodeIfPresent([String].self, forKey: .more)
         schema = try fields.value(.schema, or: AdminAPI.schema)
     }
 }

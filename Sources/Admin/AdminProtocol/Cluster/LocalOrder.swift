@@ -8,6 +8,8 @@ package struct LocalOrderRequest: Codable, Hashable, Sendable {
     /// Of a block: `198.51.100.7`, `198.51.100.0/24` or `account anna`. Of an entry: the name of its
     /// table, a space and its text. Else a fingerprint.
     package var subject: String
+    /// More subjects, only for entries. The node accepts all or none.
+    package var more: [String]?
     /// Whether it takes back what an older one ordered; nil: no.
     package var isLifted: Bool?
     package var reason: String

@@ -128,36 +128,66 @@ extension ClusterService {
 
     package func obey(_ request: OrderRequest, by caller: Caller) async throws(AdminProblem) -> OrderAnswer {
         try participation.checkCommand()
-        guard let octets = Base64.decode(request.order.utf8), let fact = OrderFact(octets: octets) else {
-            throw AdminProblem(.badRequest, "the order cannot be read")
+        let orders = try ([request.order] + (request.more ?? [])).map { text throws(AdminProblem) in
+            guard let fact = Base64.decode(text.utf8).flatMap(OrderFact.init(octets:)) else {
+                throw AdminProblem(.badRequest, "the order cannot be read")
+            }
+            return fact.order
         }
-        let now = WallClock.now()
-        try member?.orderChecks.check(fact.order, now: now, name: name)
-        try sharing.ordered.check(fact.order)
-        guard let taking = self.member?.orders.take(fact.order, now: now) else {
-            throw AdminProblem(.unavailable, "the node is leaving its cluster")
+        let verified = await Self.verify(orders, in: member?.book)
+        let (last, now) = (orders[orders.count - 1], WallClock.now())
+        try take(orders, verifiedFor: verified, from: caller, now: now)
+        record("order-given", fields: [("by", caller.recordName), ("number", "\(last.number)")])
+        let count = await keep(orders, isOurs: true, now: now)
+        let (told, waiting) = await tell(last)
+        var answer = OrderAnswer(
+            number: last.number, told: told.map(name).sorted(), notReached: waiting.map(name).sorted(),
+            messages: count)
+        if request.more != nil { answer.count = orders.count }
+        return answer
+    }
+
+    /// Returns the book if all signatures are valid for it. This runs outside the actor, so requests can use all cores.
+    @concurrent private static func verify(_ orders: [Order], in book: AdmissionBook?) async -> AdmissionBook?
+    {
+        guard let book, orders.allSatisfy({ $0.isSigned(by: book.operatorKey, in: book.cluster) }) else {
+            return nil
         }
-        switch taking {
-        case .refused:
-            refusals.orders += 1
-            record("order-refused", fields: [("by", caller.recordName)])
-            throw AdminProblem(
-                .forbidden, "the order is not signed by an operator of this cluster",
-                advice:
-                    "`chappe operator list` shows the accepted keys; select yours with --operator-key FILE")
-        case .known, .ended:
-            throw AdminProblem(
-                .refused, "a newer order about the same subject is in force",
-                advice: "check this machine's clock")
-        case .taken(let order):
-            record("order-given", fields: [("by", caller.recordName), ("number", "\(order.number)")])
-            let count = await keep(order, isOurs: true, now: now)
-            var answer = OrderAnswer(number: order.number, told: [], notReached: [], messages: count)
-            let (told, waiting) = await tell(order)
-            answer.told = told.map(name).sorted()
-            answer.notReached = waiting.map(name).sorted()
-            return answer
+        return book
+    }
+
+    /// Adds all of the operator's orders to the book, or none.
+    private func take(
+        _ orders: [Order], verifiedFor verified: AdmissionBook?, from caller: Caller, now: Timestamp
+    ) throws(AdminProblem) {
+        try participation.checkCommand()
+        guard let member else { throw AdminProblem(.unavailable, "the node is leaving its cluster") }
+        let checks = member.orderChecks
+        for order in orders { try checks.check(order, now: now, name: name) }
+        try sharing.ordered.check(orders)
+        let isVerified =
+            verified?.cluster == member.book.cluster && verified?.operatorKey == member.book.operatorKey
+        var book = member.orders
+        for order in orders {
+            switch book.take(order, isVerified: isVerified, now: now) {
+            case .taken: continue
+            case .refused:
+                refusals.orders += 1
+                record("order-refused", fields: [("by", caller.recordName)])
+                throw AdminProblem(
+                    .forbidden, "the order is not signed by an operator of this cluster",
+                    advice:
+                        "`chappe operator list` shows the accepted keys; select yours with --operator-key FILE"
+                )
+            case .known, .ended:
+                throw AdminProblem(
+                    .refused, "a newer order about the same subject is in force",
+                    advice: "check this machine's clock")
+            }
         }
+        self.member?.orders = book
+        // Now, so that they count towards the limit of a request that arrives while they are stored.
+        sharing.ordered.apply(orders)
     }
 
     /// How long a command waits for the members to confirm an order. A busy member that has just joined needs over 2 s.

@@ -33,22 +33,21 @@ extension ClusterService {
         guard let (taken, refused) = member?.orders.apply(changes, now: now) else { return }
         refusals.orders += UInt64(refused.count)
         for node in refused { recordLimited("order-refused", of: node) }
-        for order in taken { await keep(order, isOurs: false, now: now) }
+        await keep(taken, isOurs: false, now: now)
     }
 
-    /// Applies orders and admissions that were found missing in a comparison with another member.
+    /// Applies orders and admissions that a member has sent directly. The driver has verified them.
     func learn(_ statements: [Statement], from bearer: NodeID) async {
-        for statement in statements {
-            switch statement {
-            case .admission(let admission): await take(admission, from: bearer)
-            case .order(let order):
-                let now = WallClock.now()
-                switch member?.orders.take(order, now: now) {
-                case .taken?, .ended?: await keep(order, isOurs: false, now: now)
-                case .known?, .refused?, nil: continue
-                }
+        let now = WallClock.now()
+        var taken: [Order] = []
+        for case .order(let order) in statements {
+            switch member?.orders.take(order, isVerified: true, now: now) {
+            case .taken?, .ended?: taken.append(order)
+            case .known?, .refused?, nil: continue
             }
         }
+        await keep(taken, isOurs: false, now: now)
+        for case .admission(let admission) in statements { await take(admission, from: bearer) }
     }
 
     // MARK: Members

@@ -6,17 +6,33 @@ import Membership
 import QueueEngine
 
 extension ClusterService {
-    /// Stores, publishes and applies a new order. Returns the number of queued messages that it affects.
+    /// Stores, publishes and applies new orders. Returns the number of queued messages that they affect.
     @discardableResult
-    func keep(_ order: Order, isOurs: Bool, now: Timestamp) async -> Int {
-        member?.driver.keep(.order(order))
-        let failure = await store.order(order)
-        if isOurs {
-            publish(order, now: now)
-        } else {
-            // Stop publishing any older order about the same subject.
+    func keep(_ orders: [Order], isOurs: Bool, now: Timestamp) async -> Int {
+        guard let last = orders.last else { return 0 }
+        for order in orders { member?.driver.keep(.order(order)) }
+        let failure = await store.keep(orders)
+        // Stop publishing any older order about the same subject.
+        for order in orders.dropLast(isOurs ? 1 : 0) {
             member?.driver.withdraw(OrderFact.self, about: order.subject)
         }
+        if isOurs {
+            // Many facts would leave no room for urgent orders, so only the last order becomes one. It follows the
+            // others on the same link, and the members confirm it.
+            if orders.count > 1, let member {
+                member.driver.send(orders.dropLast(), to: member.book.members.subtracting([member.me]))
+            }
+            publish(last, now: now)
+        }
+        var count = 0
+        for order in orders {
+            record(order, failure: failure)
+            count += await handle(orders: .received(order))
+        }
+        return count
+    }
+
+    private func record(_ order: Order, failure: StoreError?) {
         var fields: [(name: StaticString, value: String)] = [
             ("subject", order.subject.kind.word), ("number", "\(order.number)"), ("by", order.by),
             ("reason", order.reason), ("lifted", "\(order.isLifted)"),
@@ -24,7 +40,6 @@ extension ClusterService {
         ]
         if let entry = order.entry { fields.append(("entry", entry.text)) }
         record("order", fields: fields)
-        return await handle(orders: .received(order))
     }
 
     /// Returns the number of queued messages that the event affects.

@@ -47,16 +47,23 @@ package final class OrderedEntries: Sendable {
         }
     }
 
-    /// Throws if a new order is about an invalid entry, or about one too many.
-    package func check(_ order: Order) throws(AdminProblem) {
-        guard order.subject.kind == .entry else { return }
-        guard let table = order.entry?.table else {
-            throw AdminProblem(.badRequest, "the order has an invalid entry or an unknown table")
+    /// Throws if the orders of one request are about an invalid entry, or about too many.
+    package func check(_ orders: [Order]) throws(AdminProblem) {
+        guard orders.allSatisfy({ $0.subject.kind == .entry }) else {
+            if orders.count == 1 { return }
+            throw AdminProblem(.badRequest, "only orders about entries can share a request")
+        }
+        var added: Set<Order.Subject> = []
+        for order in orders {
+            guard let table = order.entry?.table else {
+                throw AdminProblem(.badRequest, "the order has an invalid entry or an unknown table")
+            }
+            if current(table).orders[order.subject] == nil { added.insert(order.subject) }
         }
         let count = OrderedTable.allCases.reduce(0) { $0 + current($1).orders.count }
-        guard count < Self.countMost || current(table).orders[order.subject] != nil else {
+        guard added.isEmpty || count + added.count <= Self.countMost else {
             throw AdminProblem(
-                .refused, "there are \(Self.countMost) entries, which is the limit",
+                .refused, "there are \(count) entries, and the limit is \(Self.countMost)",
                 advice: "remove entries; their space is free after one hour")
         }
     }

@@ -29,6 +29,9 @@ package struct OperatorSigner: Sendable {
         self.grants = grants
     }
 
+    /// The size of each signature, with the grants.
+    package var signatureOctets: Int { Ed25519.signatureOctets + grants.count }
+
     func sign(_ text: [UInt8]) -> [UInt8] { key.sign(text) + grants }
 
     /// That the cluster is to obey another key too. Nil: this key is too far from the first one to grant any.

@@ -52,10 +52,12 @@ package struct OrderBook: Sendable {
     package var known: some Collection<Order> { orders.values }
 
     /// The highest number of all; 0: there is none.
-    package var newest: UInt64 { orders.values.map(\.number).max() ?? 0 }
+    package var newest: UInt64 { orders.values.lazy.map(\.number).max() ?? 0 }
 
     /// Takes an order from wherever it comes: a fact, the operator at this node, the store.
-    package mutating func take(_ order: Order, now: Timestamp) -> Taking {
+    ///
+    /// - Parameter isVerified: this node has checked the signature before. That check is nearly all of the cost.
+    package mutating func take(_ order: Order, isVerified: Bool = false, now: Timestamp) -> Taking {
         guard order.isWithinBounds else { return .refused }
         let held = orders[order.subject]
         if let held {
@@ -64,7 +66,7 @@ package struct OrderBook: Sendable {
                 held != order
             else { return .known }
         }
-        guard order.isSigned(by: operatorKey, in: cluster),
+        guard isVerified || order.isSigned(by: operatorKey, in: cluster),
             removedOperators.allow(order.signature, root: operatorKey)
         else { return .refused }
         if held == nil, !reserveSpace(for: order, now: now) { return isOver(order, now) ? .known : .refused }

@@ -7,8 +7,10 @@ package struct StatementBook: Sendable {
     package private(set) var orders: OrderBook
     package private(set) var admissions: AdmissionBook
 
-    /// Of each order that was asked for its id; to compute it takes a digest.
+    /// The id of each order, because computing one takes a digest.
     private var orderIDs: [Order.Subject: UInt64] = [:]
+    /// Each round of gossip needs this sum. Only a comparison needs the index, which takes long to build.
+    private var orderSum: UInt64 = 0
     private var indexes: [Statement.Kind: StatementIndex] = [:]
     private var stale: Set<Statement.Kind> = Set(Statement.Kind.allCases)
 
@@ -16,6 +18,7 @@ package struct StatementBook: Sendable {
         self.orders = orders
         self.admissions = admissions
         self.admissions.removedOperators = orders.removedOperators
+        for order in orders.known { count(order) }
     }
 
     package enum Taking: Sendable {
@@ -26,22 +29,19 @@ package struct StatementBook: Sendable {
         case refused
     }
 
-    package mutating func take(_ statement: Statement, now: Timestamp) -> Taking {
+    package mutating func take(_ statement: Statement, isVerified: Bool = false, now: Timestamp) -> Taking {
         switch statement {
-        case .order(let order): take(order, now)
+        case .order(let order): take(order, isVerified, now)
         case .admission(let admission): take(admission)
         }
     }
 
-    private mutating func take(_ order: Order, _ now: Timestamp) -> Taking {
-        let taking = orders.take(order, now: now)
+    private mutating func take(_ order: Order, _ isVerified: Bool, _ now: Timestamp) -> Taking {
+        let taking = orders.take(order, isVerified: isVerified, now: now)
         if taking == .refused { return .refused }
         admissions.removedOperators = orders.removedOperators
         _ = orders.takeDropped()
-        if orders.held(order.subject) == order {
-            orderIDs[order.subject] = nil
-            stale.insert(.order)
-        }
+        if orders.held(order.subject) == order { count(order) }
         if case .ended = taking { return .taken }
         guard case .taken = taking else { return .known }
         if order.subject.kind == .eviction, let node = NodeID(octets: order.subject.octets),
@@ -50,6 +50,14 @@ package struct StatementBook: Sendable {
             stale.insert(.admission)
         }
         return .taken
+    }
+
+    /// Adds an order to the sum, in place of the former one about its subject.
+    private mutating func count(_ order: Order) {
+        let id = Statement.order(order).id
+        let former = orderIDs.updateValue(id, forKey: order.subject)
+        orderSum &+= id &- (former ?? 0)
+        stale.insert(.order)
     }
 
     private mutating func take(_ admission: Admission) -> Taking {
@@ -65,7 +73,12 @@ package struct StatementBook: Sendable {
     // MARK: Finding
 
     package mutating func sums() -> StatementSums {
-        StatementSums(orders: index(.order).sum, admissions: index(.admission).sum)
+        // A full book and the removal of an operator key drop orders.
+        if orderIDs.count > orders.known.count {
+            orderIDs = orderIDs.filter { orders.held($0.key) != nil }
+            orderSum = orderIDs.values.reduce(0, &+)
+        }
+        return StatementSums(orders: orderSum, admissions: index(.admission).sum)
     }
 
     /// Orders that are over stand here too, since they still replace what they replaced. So two members hold the same whatever
@@ -84,16 +97,7 @@ package struct StatementBook: Sendable {
         (statement.id, statement)
     }
 
-    private mutating func indexedOrders() -> StatementIndex {
-        var held: [(id: UInt64, statement: Statement)] = []
-        var ids: [Order.Subject: UInt64] = [:]
-        for order in orders.known {
-            let statement = Statement.order(order)
-            let id = orderIDs[order.subject] ?? statement.id
-            ids[order.subject] = id
-            held.append((id, statement))
-        }
-        orderIDs = ids
-        return StatementIndex(held)
+    private func indexedOrders() -> StatementIndex {
+        StatementIndex(orderIDs.compactMap { subject, id in orders.held(subject).map { (id, .order($0)) } })
     }
 }

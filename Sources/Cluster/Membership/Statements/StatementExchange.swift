@@ -37,7 +37,7 @@ package struct StatementExchange: Sendable {
 
     /// Adds a statement that the node has verified.
     package mutating func keep(_ statement: Statement, now: ClockReading) {
-        _ = book.take(statement, now: now.wall)
+        _ = book.take(statement, isVerified: true, now: now.wall)
     }
 
     /// Who is no member, or not linked, is not compared with.

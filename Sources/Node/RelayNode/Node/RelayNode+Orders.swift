@@ -53,22 +53,28 @@ extension RelayNode {
     ) async throws(AdminProblem) -> OrderAnswer {
         if let problem = await cluster.localOrderObstacle() { throw problem }
         let now = WallClock.now()
-        let order = try Self.order(request, above: localOrders.newest ?? 0, by: caller, now: now)
-        try cluster.sharing.ordered.check(order)
-        guard localOrders.reserveSpace(for: order.subject, now: now) else {
+        let newest = localOrders.newest ?? 0
+        let orders = try ([request.subject] + (request.more ?? [])).map { subject throws(AdminProblem) in
+            var single = request
+            single.subject = subject
+            return try Self.order(single, above: newest, by: caller, now: now)
+        }
+        try cluster.sharing.ordered.check(orders)
+        guard localOrders.reserveSpace(for: orders.map(\.subject), now: now) else {
             throw AdminProblem(
                 .refused, "\(LocalOrders.countLongest) orders are in force, which is the limit",
                 advice: "let an order expire: `chappe host release SUBJECT --for 1s`")
         }
-        if let failure = await localOrders.keep(order) {
+        if let failure = await localOrders.keep(orders) {
             throw AdminProblem(
                 .unavailable, "the order could not be stored: \(failure)", advice: "see `chappe status`"
             )
         }
-        let count = apply([order])
-        record(order, by: caller)
-        var answer = OrderAnswer(number: order.number, told: [], notReached: [], messages: count)
-        answer.protection = protection(from: order)
+        let count = apply(orders)
+        for order in orders { record(order, by: caller) }
+        var answer = OrderAnswer(number: orders[0].number, told: [], notReached: [], messages: count)
+        answer.protection = protection(from: orders[0])
+        if request.more != nil { answer.count = orders.count }
         return answer
     }
 
