@@ -70,12 +70,23 @@ struct Operator {
         _ subject: Order.Subject, isLifted: Bool = false, reason: String, payload: [UInt8] = [],
         expires: Timestamp?
     ) throws -> OrderAnswer {
-        let order = Order(
-            subject, number: try number, isLifted: isLifted, by: Self.name, reason: try Self.reason(reason),
-            payload: payload, expires: expires, cluster: cluster, signer: signer)
-        guard let order else { throw Complaint("the order is too long: shorten --reason", .usage) }
-        let text = String(decoding: Base64.encode(OrderFact(order).octets), as: UTF8.self)
-        return try client.send(OrderRequest(order: text), to: "cluster/orders")
+        try order([(subject, payload)], isLifted: isLifted, reason: reason, expires: expires)
+    }
+
+    /// Sends one or more orders in one request.
+    func order(
+        _ subjects: [(Order.Subject, payload: [UInt8])], isLifted: Bool, reason: String, expires: Timestamp?
+    ) throws -> OrderAnswer {
+        let (number, reason) = (try number, try Self.reason(reason))
+        let texts = try subjects.map { subject, payload in
+            let order = Order(
+                subject, number: number, isLifted: isLifted, by: Self.name, reason: reason,
+                payload: payload, expires: expires, cluster: cluster, signer: signer)
+            guard let order else { throw Complaint("the order is too long: shorten --reason", .usage) }
+            return String(decoding: Base64.encode(OrderFact(order).octets), as: UTF8.self)
+        }
+        let request = OrderRequest(order: texts[0], more: texts.count > 1 ? Array(texts.dropFirst()) : nil)
+        return try client.send(request, to: "cluster/orders")
     }
 
     /// How far an order number may be ahead of the clock. This keeps a malicious node from using up the numbers.
@@ -100,10 +111,9 @@ struct Operator {
     }
 
     /// The login name of the user who gives the order.
-    static var name: String {
+    static let name: String =
         OperatorKeyOptions.environment("SUDO_USER") ?? OperatorKeyOptions.environment("USER")
-            ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "uid \(getuid())"
-    }
+        ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "uid \(getuid())"
 
     /// Validates a reason and joins it into one line for the logs.
     static func reason(_ text: String) throws -> String {

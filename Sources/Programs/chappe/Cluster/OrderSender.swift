@@ -37,17 +37,27 @@ struct OrderSender {
     func entry(
         _ text: String, in table: OrderedTable, isLifted: Bool = false, reason: String, lifetime: Span?
     ) throws -> OrderAnswer {
+        try entries([text], in: table, isLifted: isLifted, reason: reason, lifetime: lifetime)
+    }
+
+    /// Sends one or more entries in one request.
+    func entries(
+        _ texts: [String], in table: OrderedTable, isLifted: Bool, reason: String, lifetime: Span?
+    ) throws -> OrderAnswer {
         let end = try end(of: lifetime)
-        guard let subject = table.subject(of: text) else {
-            throw Complaint("an entry must have 1 to \(OrderedEntry.textOctetsLongest) bytes", .usage)
+        let subjects = try texts.map { text in
+            guard let subject = table.subject(of: text) else {
+                throw Complaint("an entry must have 1 to \(OrderedEntry.textOctetsLongest) bytes", .usage)
+            }
+            return (subject, payload: Array(text.utf8))
         }
         guard let keyHolder else {
+            let named = texts.map { "\(table.name) \($0)" }
             return try order(
-                .entry, "\(table.name) \(text)", isLifted: isLifted, reason: reason,
+                .entry, named[0], more: Array(named.dropFirst()), isLifted: isLifted, reason: reason,
                 seconds: lifetime?.seconds)
         }
-        return try keyHolder.order(
-            subject, isLifted: isLifted, reason: reason, payload: Array(text.utf8), expires: end)
+        return try keyHolder.order(subjects, isLifted: isLifted, reason: reason, expires: end)
     }
 
     func addCampaign(_ fingerprint: Fingerprint, reason: String, lifetime: Span) throws -> OrderAnswer {
@@ -100,12 +110,14 @@ struct OrderSender {
     }
 
     private func order(
-        _ kind: LocalOrderRequest.Kind, _ subject: String, isLifted: Bool = false, reason: String,
+        _ kind: LocalOrderRequest.Kind, _ subject: String, more: [String] = [], isLifted: Bool = false,
+        reason: String,
         seconds: Int?
     ) throws -> OrderAnswer {
-        try client.send(
-            LocalOrderRequest(
-                kind: kind, subject: subject, isLifted: isLifted, reason: try Operator.reason(reason),
-                seconds: seconds, by: Operator.name), to: "orders")
+        var request = LocalOrderRequest(
+            kind: kind, subject: subject, isLifted: isLifted, reason: try Operator.reason(reason),
+            seconds: seconds, by: Operator.name)
+        request.more = more.isEmpty ? nil : more
+        return try client.send(request, to: "orders")
     }
 }

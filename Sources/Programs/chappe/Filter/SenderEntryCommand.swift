@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import Bounces
 import FilterValues
 import MailValues
 import SenderPolicy
@@ -19,7 +20,9 @@ extension SenderEntryCommand {
 private struct SenderOptions: ParsableArguments {
     @Argument(
         help: ArgumentHelp("Addresses or domains. A domain includes its subdomains.", valueName: "sender"))
-    var senders: [String]
+    var senders: [String] = []
+    @Option(help: "Read senders from a file: one per line, or a CSV column. `-` is standard input.")
+    var file: String?
     @Option(
         help: ArgumentHelp(
             "Only for this recipient address or domain. Repeatable. Default: all.", valueName: "recipient"))
@@ -28,20 +31,24 @@ private struct SenderOptions: ParsableArguments {
         help: "Only for mail from this IP address or network; then SPF and DKIM are not needed. Repeatable.")
     var network: [String] = []
 
-    func entries(_ kind: SenderEntry.Kind) throws -> [String] { try entries(kind, from: network) }
+    func validate() throws {
+        if senders.isEmpty, file == nil { throw ValidationError("Name a sender, or use --file.") }
+    }
 
-    func entries(_ kind: SenderEntry.Kind, from written: [String]) throws -> [String] {
+    /// The outcome is partial if lines of the file were skipped.
+    func entries(_ kind: SenderEntry.Kind, on screen: Screen) throws -> ([SenderEntry], Outcome) {
+        let listed = try file.map { try SenderFile(path: $0, on: screen) }
         let recipients: [AddressScope?] = to.isEmpty ? [nil] : try to.map(Self.scope)
-        let networks: [Network?] = written.isEmpty ? [nil] : try written.map(Self.clients)
+        let networks: [Network?] = network.isEmpty ? [nil] : try network.map(Self.clients)
         var entries: [SenderEntry] = []
-        for sender in try senders.map(Self.scope) {
+        for sender in try senders.map(Self.scope) + (listed?.addresses ?? []).map(\.scope) {
             for network in networks {
                 entries += recipients.map {
                     SenderEntry(kind, sender: sender, network: network, recipient: $0)
                 }
             }
         }
-        return entries.map(\.description)
+        return (entries, listed?.badLines.isEmpty == false ? .partial : .ok)
     }
 
     private static func clients(_ text: String) throws -> Network {
@@ -96,14 +103,11 @@ private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
     @OptionGroup var order: AddEntryOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        let known = Set(try client.entries(in: .senderEntries).map(\.text))
-        let blocks = try Set(who.entries(.block) + who.entries(.block, from: [])).sorted()
-        for block in blocks where Parent.kind == .allow && known.contains(block) {
-            screen.warn(
-                "chappe: warning: `\(Table.harmless(block))` wins until you remove it with `chappe block rm`")
-        }
+        let (entries, reading) = try who.entries(Parent.kind, on: screen)
+        if Parent.kind == .allow { try warnAboutBlocks(of: entries, with: client, on: screen) }
         let outcome = try order.add(
-            who.entries(Parent.kind), to: .senderEntries, form, with: client, on: screen
+            entries.map(\.description), to: .senderEntries, form, with: client, on: screen,
+            summary: who.file == nil ? nil : "added"
         ) {
             "added `\($0)`"
         }
@@ -112,7 +116,21 @@ private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
                 "chappe: note: the entry applies only to mail that passes SPF or DKIM. If the sender has neither, "
                     + "add --network with the IP address of its server; `chappe explain ID` shows it")
         }
-        return outcome
+        return outcome == .ok ? reading : outcome
+    }
+
+    private func warnAboutBlocks(
+        of entries: [SenderEntry], with client: AdminClient, on screen: Screen
+    ) throws {
+        let blocks = entries.flatMap { entry in
+            [entry.network, nil].map {
+                SenderEntry(.block, sender: entry.sender, network: $0, recipient: entry.recipient).description
+            }
+        }
+        for block in Set(try client.entries(in: .senderEntries).map(\.text)).intersection(blocks).sorted() {
+            screen.warn(
+                "chappe: warning: `\(Table.harmless(block))` wins until you remove it with `chappe block rm`")
+        }
     }
 }
 
@@ -127,8 +145,13 @@ private struct RemoveSenders<Parent: SenderEntryCommand>: NodeCommand {
     @OptionGroup var order: LiftEntryOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-        try order.lift(who.entries(Parent.kind), from: .senderEntries, form, with: client, on: screen) {
+        let (entries, reading) = try who.entries(Parent.kind, on: screen)
+        let outcome = try order.lift(
+            entries.map(\.description), from: .senderEntries, form, with: client, on: screen,
+            summary: who.file == nil ? nil : "removed"
+        ) {
             "removed `\($0)`"
         }
+        return outcome == .ok ? reading : outcome
     }
 }

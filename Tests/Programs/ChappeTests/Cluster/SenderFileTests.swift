@@ -1,0 +1,60 @@
+import AdminProtocol
+import AdminSupport
+import Bounces
+import ClusterSharing
+import Membership
+import SenderPolicy
+import SmallFiles
+import Testing
+
+@testable import chappe
+
+@Suite("chappe allow and block, with many senders")
+struct SenderFileTests {
+    @Test(
+        "a file is read as people save it",
+        arguments: [
+            "a.example\nanna@b.example",
+            "\u{FEFF}# partners\r\n*@A.example # since May\r\n\r\nAnna <anna@b.example>\r\n",
+            "Export of 01.02.2026\nNo.;Sender;Email\n1;*.a.example;x@own.example\n2;\"anna@b.example\";x@own.example\n",
+            "1.5\t@a.example\t01.02.2026\n2.5\tanna@b.example\t\n",
+            "a.example,domain\nanna@b.example,address\n",
+        ])
+    func forms(text: String) throws {
+        let file = try SenderFile(Array(text.utf8))
+        #expect(
+            file.addresses.map(\.scope.description) == ["a.example", "anna@b.example"]
+                && file.badLines.isEmpty)
+    }
+
+    @Test("a line without exactly one sender is reported")
+    func badLines() throws {
+        let file = try SenderFile(
+            Array("a b.example\nc.example\n192.0.2.1\nd.example, e.example\nx*@f.example\n".utf8))
+        #expect(file.badLines == [1, 3, 4, 5] && file.addresses.count == 1)
+    }
+
+    private func add(_ count: Int, _ two: ClusterOfTwo) async throws -> CommandRun {
+        let file = SmallFile(two.keyFile + ".senders")
+        try file.replace(with: Array((1...count).map { "s\($0).example\n" }.joined().utf8))
+        return try await two.run(["block", "add", "--file", file.path, "--reason", "test"])
+    }
+
+    @Test("a node that reads only the first order of a request gets the others one by one")
+    func olderNode() async throws {
+        try await ClusterOfTwo.with { two in
+            let run = try await add(3, two)
+            #expect(run.outcome == .ok && run.output.hasPrefix("added 3 entries"), "\(run.errors)")
+            #expect(try two.orders.map(\.entry?.text) == (1...3).map { "block s\($0).example" })
+        }
+    }
+
+    @Test("more entries than a node can have are refused before any is sent")
+    func tooMany() async throws {
+        try await ClusterOfTwo.with { two in
+            let run = try await add(OrderedEntries.countMost + 1, two)
+            #expect(run.outcome == .refused)
+            #expect(try two.orders.isEmpty)
+        }
+    }
+}
