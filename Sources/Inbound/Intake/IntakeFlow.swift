@@ -29,6 +29,7 @@ package final class IntakeFlow: MailReceiverFactory {
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
     let refusals: RefusalLedger
+    let signatures: SigningBatch
     private let current: Mutex<IntakePolicy>
 
     package init(
@@ -44,6 +45,7 @@ package final class IntakeFlow: MailReceiverFactory {
         current = Mutex(policy)
         self.store = store
         refusals = RefusalLedger(store)
+        signatures = SigningBatch(clock: clock)
         self.feed = feed
         self.events = events
         self.metrics = metrics

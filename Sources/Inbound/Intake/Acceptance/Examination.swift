@@ -51,18 +51,19 @@ final class Examination: Sendable {
         after judgement: Judgement, on lane: any Lane, finish: @escaping @Sendable (Outcome) -> Void
     ) -> Task<Void, Never> {
         Task.detached(executorPreference: isQuick ? lane as? any TaskExecutor : nil) {
-            let outcome = await self.run(after: judgement)
+            let outcome = await self.run(after: judgement, on: lane)
             lane.run { finish(outcome) }
         }
     }
 
-    /// Responders read the store, and an RSA signature takes a millisecond.
+    /// Responders read the store. Signing leaves the loop by itself.
     private var isQuick: Bool {
-        transaction.responder == nil && milters == nil && signingKeys.isEmpty && stored.chunkCount == 1
-            && received.original.inMemory.reduce(0) { $0 + $1.count } <= Self.onLoopOctetsMost
+        transaction.responder == nil && milters == nil && stored.chunkCount == 1
+            && (judge == nil
+                || received.original.inMemory.reduce(0) { $0 + $1.count } <= Self.onLoopOctetsMost)
     }
 
-    private func run(after judgement: Judgement) async -> Outcome {
+    private func run(after judgement: Judgement, on lane: any Lane) async -> Outcome {
         var outcome = Outcome(judgement: judgement)
         var changedMessage: ReceivedMessage?
         var edited: EditableMessage?
@@ -96,7 +97,7 @@ final class Examination: Sendable {
             outcome.judgement.merge(judgement)
         }
         guard outcome.judgement.refusal == nil, !Task.isCancelled else { return outcome }
-        do { try await prepareCopies(&outcome, edited) } catch { outcome.failure = error }
+        do { try await prepareCopies(&outcome, edited, lane) } catch { outcome.failure = error }
         return outcome
     }
 
@@ -110,8 +111,9 @@ final class Examination: Sendable {
             bodyOctetsMost: Self.newBodyOctetsMost)
     }
 
-    private func prepareCopies(_ outcome: inout Outcome, _ edited: EditableMessage?) async throws(StoreError)
-    {
+    private func prepareCopies(
+        _ outcome: inout Outcome, _ edited: EditableMessage?, _ lane: any Lane
+    ) async throws(StoreError) {
         if let edited {
             outcome.content = try await EditedContent(
                 edited, stored: stored, flow: flow, chunkOctets: policy.chunkOctets)
@@ -119,7 +121,7 @@ final class Examination: Sendable {
         let stored = outcome.content?.octets(in: flow.store) ?? stored
         if !signingKeys.isEmpty {
             outcome.judgement = await Signing(keys: signingKeys, stored: stored, at: received.receivedAt)
-                .added(to: outcome.judgement)
+                .added(to: outcome.judgement, in: flow.signatures, for: lane)
             guard outcome.judgement.refusal == nil else { return }
         }
         let groups = RecipientGroup.partition(

@@ -89,21 +89,27 @@ struct Signing: Sendable {
     let stored: OriginalOctets
     let at: Timestamp
 
-    func added(to judgement: Judgement) async -> Judgement {
+    func added(to judgement: Judgement, in batch: SigningBatch, for lane: any Lane) async -> Judgement {
         guard judgement.refusal == nil else { return judgement }
-        // Intake has applied its limits to the client's header section, and has then added to it.
-        var limits = HeaderLimits()
-        (limits.sectionOctets, limits.fieldCount) = (2 * limits.sectionOctets, 2 * limits.fieldCount)
-        let content = MessageContent(
-            stored.inMemory, laterPieces: stored.inMemory.count..<stored.pieceCount, limits: limits
-        ) { try stored.piece($0) }
+        // A larger message is read from the store. It is on no event loop, and others must not wait for it.
+        let fields = stored.chunkCount == 1 ? await batch.run(for: lane, fields) : await fields()
         var signed = judgement
-        guard let fields = await DKIMSigner.fields(for: content, keys: keys, now: at) else {
+        guard let fields else {
             signed.refusal = Self.failed
             return signed
         }
         signed.tags = fields + signed.tags
         signed.signatures = keys.map(\.recordName)
         return signed
+    }
+
+    private func fields() async -> [AddedField]? {
+        // Intake has applied its limits to the client's header section, and has then added to it.
+        var limits = HeaderLimits()
+        (limits.sectionOctets, limits.fieldCount) = (2 * limits.sectionOctets, 2 * limits.fieldCount)
+        let content = MessageContent(
+            stored.inMemory, laterPieces: stored.inMemory.count..<stored.pieceCount, limits: limits
+        ) { try stored.piece($0) }
+        return await DKIMSigner.fields(for: content, keys: keys, now: at)
     }
 }

@@ -61,6 +61,7 @@ struct OutboundTests {
             ($0.kind, $0.chunkOctets, $0.signer) = (.inside, 4_096, DKIMSigner([Self.key]))
         }
         let guest = fixture.guest()
+        guest.runsTasks = true
         guest.hello()
         let text =
             "From: a@news.example.test\r\nTo: root\r\nBcc: c@example.net\r\n\r\n"
