@@ -1,5 +1,6 @@
 internal import COpenSSL
 import MailValues
+import Synchronization
 
 /// A private RSA or Ed25519 key in the file formats of other mail software.
 ///
@@ -27,6 +28,8 @@ package final class SigningKey: @unchecked Sendable {
     package let publicKey: [UInt8]
     private let isConsistent: Bool
     private let raw: OpaquePointer
+    /// RSA contexts that are set up and not in use. Setting one up looks up algorithms by name, under a global lock.
+    private let idleContexts = Mutex<[RSAContext]>([])
 
     private init(owning raw: OpaquePointer, _ algorithm: Algorithm) {
         self.raw = raw
@@ -96,17 +99,38 @@ package final class SigningKey: @unchecked Sendable {
 
     /// RSASSA-PKCS1-v1_5 with SHA-256, or pure Ed25519. Nil if OpenSSL fails, as it can with a damaged key.
     package func sign(_ message: [UInt8]) -> [UInt8]? {
-        guard let context = EVP_MD_CTX_new() else { fatalError("no memory for a signature") }
-        defer {
-            EVP_MD_CTX_free(context)
-            ERR_clear_error()
-        }
+        defer { ERR_clear_error() }
         var count = Int(EVP_PKEY_get_size(raw))
         var signature = [UInt8](repeating: 0, count: count)
-        guard EVP_DigestSignInit(context, nil, algorithm == .rsa ? EVP_sha256() : nil, nil, raw) == 1,
-            EVP_DigestSign(context, &signature, &count, message, message.count) == 1
-        else { return nil }
+        switch algorithm {
+        case .rsa:
+            guard let context = idleContexts.withLock({ $0.popLast() }) ?? RSAContext(raw),
+                EVP_PKEY_sign(context.raw, &signature, &count, SHA256.digest(of: message), SHA256.sizeOctets)
+                    == 1
+            else { return nil }
+            idleContexts.withLock { $0.append(context) }
+        case .ed25519:
+            guard let context = EVP_MD_CTX_new() else { fatalError("no memory for a signature") }
+            defer { EVP_MD_CTX_free(context) }
+            guard EVP_DigestSignInit(context, nil, nil, nil, raw) == 1,
+                EVP_DigestSign(context, &signature, &count, message, message.count) == 1
+            else { return nil }
+        }
         return Array(signature.prefix(count))
+    }
+
+    /// It makes any number of signatures (EVP_PKEY_sign(3)), on one thread at a time.
+    private final class RSAContext: @unchecked Sendable {
+        let raw: OpaquePointer?
+
+        init?(_ key: OpaquePointer) {
+            raw = EVP_PKEY_CTX_new(key, nil)
+            guard EVP_PKEY_sign_init(raw) == 1, EVP_PKEY_CTX_set_signature_md(raw, EVP_sha256()) == 1 else {
+                return nil
+            }
+        }
+
+        deinit { EVP_PKEY_CTX_free(raw) }
     }
 
     /// The seed alone, or followed by the public key.

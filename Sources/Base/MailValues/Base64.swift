@@ -15,7 +15,8 @@ package enum Base64 {
         text.reserveCapacity((octets.count + 2) / 3 * 4)
         var bits: UInt32 = 0
         var held = 0
-        for octet in octets {
+        // Other modules call this unspecialised, and a generic iterator is many times slower than an array.
+        for octet in Array(octets) {
             bits = bits << 8 | UInt32(octet)
             held += 1
             guard held == 3 else { continue }
@@ -44,7 +45,7 @@ package enum Base64 {
         var bits: UInt32 = 0
         var held = 0
         var padding = 0
-        for letter in text {
+        for letter in Array(text) {
             if letter == 0x3D {
                 padding += 1
                 bits <<= 6

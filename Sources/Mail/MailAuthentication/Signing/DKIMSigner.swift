@@ -24,6 +24,7 @@ package struct DKIMSigner: Sendable {
         "list-unsubscribe", "list-unsubscribe-post", "feedback-id", "cfbl-address", "cfbl-feedback-id",
         "tls-report-domain", "tls-report-submitter",
     ]
+    private static let signedNames = oversigned + signedIfPresent
     private static let body = BodyHasher.Request(form: .relaxed, lengthOctets: nil)
 
     private let keysByDomain: [String: [DKIMSigningKey]]
@@ -80,7 +81,7 @@ package struct DKIMSigner: Sendable {
     ) -> AddedField? {
         guard !message.fields("from").isEmpty else { return nil }
         let names =
-            (oversigned + signedIfPresent).flatMap {
+            signedNames.flatMap {
                 repeatElement($0, count: min(message.fields($0).count, sameNameMost))
             } + oversigned
         let value = """
