@@ -8,10 +8,10 @@ extension Configuration {
     /// Errors for recipient files that have lost all or most of their recipients since `old`. The usual cause is a
     /// failed export.
     package func emptiedLists(since old: Configuration) -> [ConfigurationProblem] {
-        relay.relayDomains.compactMap { domain in
+        let former = Dictionary(old.relay.relayDomains.map { ($0.pattern, $0.recipients) }) { $1 }
+        return relay.relayDomains.compactMap { domain in
             guard case .listed(let new) = domain.recipients,
-                let before = old.relay.relayDomains.first(where: { $0.pattern == domain.pattern }),
-                case .listed(let known) = before.recipients, new.count * 2 < known.count,
+                case .listed(let known)? = former[domain.pattern], new.count * 2 < known.count,
                 new.count == 0 || known.count - new.count >= Self.lostRecipientsLeast,
                 let setting = recipientFile(of: domain.pattern), !isGiven("\(setting.dropLast(4))at-least")
             else { return nil }

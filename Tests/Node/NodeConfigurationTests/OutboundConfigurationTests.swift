@@ -114,4 +114,21 @@ struct OutboundConfigurationTests {
             problems.count == 3
                 && zip(problems, ["move the key", "open.key", "512 bits"]).allSatisfy { $0.contains($1) })
     }
+
+    @Test("a second reading keeps an unchanged key, and notices a new key, a broken file and a wrong mode")
+    func keysAgain() throws {
+        try withFolder { path in
+            let (folder, other) = (DKIMKeyFolder(path), SigningKey.generate(.ed25519))
+            let key = DKIMSigningKey(domain: "example.org", selector: "s", key: .generate(.ed25519))
+            let file = SmallFile(try folder.add(key, as: .active).path)
+            let first = try #require(folder.read().entries.first)
+            #expect(folder.read().entries.first?.key.key === first.key.key)
+            try file.replace(with: other.fileText)
+            #expect(folder.read().entries.map(\.key.key.publicKey) == [other.publicKey])
+            try file.replace(with: other.fileText, mode: 0o644)
+            #expect(folder.read().problems.count == 1)
+            try file.replace(with: other.fileText.dropLast(40))
+            #expect(folder.read().problems.count == 1)
+        }
+    }
 }

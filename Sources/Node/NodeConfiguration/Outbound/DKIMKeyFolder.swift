@@ -5,6 +5,7 @@ import HostSystem
 package import MailAuthentication
 import MailValues
 package import SmallFiles
+import Synchronization
 
 /// The DKIM keys on disk: `DOMAIN/SELECTOR.key`, below `dkim.directory`.
 package struct DKIMKeyFolder: Sendable {
@@ -26,6 +27,13 @@ package struct DKIMKeyFolder: Sendable {
     /// The endings that OpenDKIM and openssl users give to a private key.
     private static let otherEndings = ["private", "pem"]
 
+    /// The usable files by their paths, each with the digest of its content.
+    private typealias Files = [String: (digest: [UInt8], entry: Entry)]
+
+    /// The last reading of each directory. A reload keeps the keys of unchanged files, and with them what OpenSSL
+    /// has computed for their first signatures.
+    private static let lastRead = Mutex<[String: Files]>([:])
+
     package let path: String
 
     package init(_ path: String) { self.path = path }
@@ -33,6 +41,9 @@ package struct DKIMKeyFolder: Sendable {
     /// A missing directory has no keys. Each problem begins with the path that it is about.
     package func read() -> (entries: [Entry], problems: [String]) {
         var (entries, problems) = ([Entry](), [String]())
+        let former = Self.lastRead.withLock { $0[path] } ?? [:]
+        var current = Files()
+        defer { Self.lastRead.withLock { $0[path] = current } }
         for name in names(in: path, &problems) {
             guard ConfigurationFiles.system.inspect("\(path)/\(name)")?.isDirectory != false else {
                 if Self.use(of: name) != nil {
@@ -41,7 +52,7 @@ package struct DKIMKeyFolder: Sendable {
                 continue
             }
             for file in names(in: "\(path)/\(name)", &problems) {
-                do { entries += try entry(file, domain: name).map { [$0] } ?? [] } catch {
+                do { entries += try entry(file, domain: name, former, &current).map { [$0] } ?? [] } catch {
                     problems.append("\(path)/\(name)/\(file): \(error)")
                 }
             }
@@ -78,17 +89,31 @@ package struct DKIMKeyFolder: Sendable {
     }
 
     /// Nil for other files, such as the `.txt` that opendkim-genkey writes.
-    private func entry(_ file: String, domain folder: String) throws -> Entry? {
+    private func entry(
+        _ file: String, domain folder: String, _ former: Files, _ current: inout Files
+    ) throws -> Entry? {
         guard let (stem, use) = Self.use(of: file) else { return nil }
-        guard let domain = Self.name(folder), let selector = Self.name(stem) else {
-            throw NodeError("the directory must be named after the domain, and the file after the selector")
-        }
         let path = "\(path)/\(folder)/\(file)"
         let octets: [UInt8]
         do {
             octets = try SmallFile(path).read(limitOctets: SigningKey.fileOctetsLongest, isSecret: true)
         } catch {
             throw NodeError(Self.explained(error, path))
+        }
+        let digest = SHA256.digest(of: octets)
+        let unchanged = former[path].flatMap { $0.digest == digest ? $0.entry : nil }
+        let entry =
+            try unchanged
+            ?? Entry(key: Self.key(octets, folder: folder, stem: stem, use: use), use: use, path: path)
+        current[path] = (digest, entry)
+        return entry
+    }
+
+    private static func key(
+        _ octets: [UInt8], folder: String, stem: String, use: Use
+    ) throws -> DKIMSigningKey {
+        guard let domain = name(folder), let selector = name(stem) else {
+            throw NodeError("the directory must be named after the domain, and the file after the selector")
         }
         let key = try SigningKey.read(octets)
         guard key.algorithm != .rsa || use == .retired || DKIMSigningKey.rsaBits.contains(key.bitCount) else {
@@ -99,7 +124,7 @@ package struct DKIMKeyFolder: Sendable {
         guard use == .retired || key.isUsable else {
             throw NodeError("the key is damaged; delete it and run `chappe dkim new`")
         }
-        return Entry(key: DKIMSigningKey(domain: domain, selector: selector, key: key), use: use, path: path)
+        return DKIMSigningKey(domain: domain, selector: selector, key: key)
     }
 
     /// A copy from another member adds the files that a rotation has renamed, and leaves their old names.

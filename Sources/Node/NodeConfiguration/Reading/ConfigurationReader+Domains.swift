@@ -4,9 +4,10 @@ import Yams
 extension ConfigurationReader {
     /// Reads `relay.domains`.
     func readDomains(_ domains: Section, into configuration: inout Configuration) {
+        var patterns: Set<String> = []
         for (name, key, value) in domains.freeEntries() {
             guard let pattern = domains.key(name, at: key, .domainPattern) else { continue }
-            if configuration.relay.relayDomains.contains(where: { $0.pattern == pattern }) {
+            if !patterns.insert(pattern).inserted {
                 problems.error(at: key, "`\(pattern)` appears twice in `relay.domains`; merge the entries")
             }
             let section = Section(value, path: "\(domains.path).\(name)", paths: paths)
