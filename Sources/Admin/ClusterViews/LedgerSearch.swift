@@ -7,9 +7,12 @@ import Services
 
 /// One step of a search through this node's history, from the newest message back.
 ///
-/// There is no index, because it would slow intake down. A step ends after a time limit, and the next goes on from there.
+/// The store's index only skips lines; `matching` decides. A step ends after a time limit, and the next goes on from there.
 struct LedgerSearch {
     static let timeLimit = Duration.milliseconds(400)
+    private static let textFields = [
+        "from", "header_from", "to", "subject", "message_id", "client", "account", "reply",
+    ]
 
     private let query: MessageQuery
     private let views: ClusterViews
@@ -55,9 +58,9 @@ struct LedgerSearch {
         var (found, last, stop, count): ([(QueueID, EventRecord)], QueueID?, QueueID?, Int) = (
             [], nil, nil, 0
         )
-        try views.ledger(range.upperBound) { id, line in
+        func visit(_ id: QueueID, _ line: UnsafeRawBufferPointer) -> Bool {
             guard id >= range.lowerBound else { return false }
-            count += 1
+            count += line.isEmpty ? 64 : 1
             if id != last, let last,
                 found.count >= FoundMessages.rowsMost || count >= 64 && views.monotonicClock() >= end
             {
@@ -68,6 +71,10 @@ struct LedgerSearch {
             last = id
             if found.last?.0 != id, let event = matching(line) { found.append((id, event)) }
             return true
+        }
+        let index = views.context.store as? any IndexedLedger
+        if try index?.ledger(before: range.upperBound, matching: terms, visit) != true {
+            try views.ledger(range.upperBound, visit)
         }
         var rows: [FoundMessages.Row] = []
         for (id, event) in found {
@@ -88,6 +95,17 @@ struct LedgerSearch {
         return page
     }
 
+    private var terms: [IndexedLedger.Term] {
+        let mayBeID =
+            query.text.flatMap {
+                QueueID(String(repeating: "0", count: max(0, 26 - $0.count)) + $0.uppercased())
+            } != nil
+        return [
+            (query.text ?? "", Self.textFields + (mayBeID ? ["id"] : [])), (query.subject ?? "", ["subject"]),
+            (query.sender ?? "", ["from", "header_from"]), (query.recipient ?? "", ["to"]),
+        ]
+    }
+
     private mutating func matching(_ line: UnsafeRawBufferPointer) -> EventRecord? {
         let isWanted =
             EventLine.has(kind: "rejection", line)
@@ -97,7 +115,7 @@ struct LedgerSearch {
         let isCopy = EventLine.isFromQuarantine(line)
         guard isCopy || containsNeedle(line), var event = Self.record(line) else { return nil }
         if isCopy { event.fields.merge(fields(ofOriginal: event)) { own, _ in own } }
-        func matches(_ term: String?, _ names: String...) -> Bool {
+        func matches(_ term: String?, _ names: [String]) -> Bool {
             guard let term else { return true }
             return names.contains {
                 let text = $0 == "id" ? event.id : event.fields[$0]?.description
@@ -106,10 +124,8 @@ struct LedgerSearch {
         }
         let isMatch =
             hasAddresses(event)
-            && matches(query.subject, "subject")
-            && matches(
-                query.text, "id", "from", "header_from", "to", "subject", "message_id", "client", "account",
-                "reply")
+            && matches(query.subject, ["subject"])
+            && matches(query.text, ["id"] + Self.textFields)
         return isMatch ? event : nil
     }
 

@@ -2,6 +2,7 @@
 // not name.
 #pragma once
 #include <rocksdb/c.h>
+#include <zstd.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

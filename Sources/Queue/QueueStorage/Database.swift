@@ -135,6 +135,7 @@ final class Database: @unchecked Sendable {
     ///
     /// Between two bounds it fills the cache: the records of the next messages lie in the same block, and each
     /// would read and check all of it again. A walk to the end leaves the cache to others.
+    /// In the ledger, two bounds must belong to one message, because its tables can have prefix filters.
     func walk(
         _ family: Family, from start: [UInt8] = [], to end: [UInt8]? = nil,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
@@ -144,6 +145,7 @@ final class Database: @unchecked Sendable {
         rocksdb_readoptions_set_verify_checksums(options, 1)
         // A walk over everything reads ahead; one over a single id should not.
         if end == nil {
+            rocksdb_readoptions_set_total_order_seek(options, 1)
             rocksdb_readoptions_set_fill_cache(options, 0)
             rocksdb_readoptions_set_readahead_size(options, 2 << 20)
         }
@@ -166,7 +168,22 @@ final class Database: @unchecked Sendable {
         let options = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
         rocksdb_readoptions_set_fill_cache(options, 0)
+        rocksdb_readoptions_set_total_order_seek(options, 1)
         try walk(family, from: start, options, isBackward: true, body)
+    }
+
+    /// Walks over the entries that are in no table yet.
+    func walkMemory(
+        _ family: Family, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Void
+    ) throws(DatabaseError) {
+        let options = rocksdb_readoptions_create()
+        defer { rocksdb_readoptions_destroy(options) }
+        rocksdb_readoptions_set_total_order_seek(options, 1)
+        rocksdb_readoptions_set_read_tier(options, 3)  // `kMemtableTier`
+        try walk(family, from: [], options) {
+            body($0, $1)
+            return true
+        }
     }
 
     private func walk(

@@ -44,7 +44,9 @@ final class DatabaseSettings: @unchecked Sendable {
         database = try Self.parsed("track_and_verify_wals_in_manifest=true")
         small = try Self.parsed("")
         content = try Self.parsed("")
-        ledger = try Self.parsed("ttl=\(options.ledgerAge.components.seconds)")
+        // The first five octets of an id stand for a quarter of a second.
+        let prefix = options.format >= 2 ? "prefix_extractor=capped:5;" : ""
+        ledger = try Self.parsed(prefix + "ttl=\(options.ledgerAge.components.seconds)")
         Self.fill(database, options, recovery)
         rocksdb_options_set_env(database, environment)
         for family in [small, content, ledger] { fill(family: family, options) }
@@ -123,6 +125,12 @@ final class DatabaseSettings: @unchecked Sendable {
             table, Int32(rocksdb_block_based_table_data_block_index_type_binary_search))
         rocksdb_block_based_options_set_index_block_restart_interval(table, 1)
         rocksdb_block_based_options_set_use_delta_encoding(table, 1)
+        if family == ledger, options.format >= 2 {
+            rocksdb_block_based_options_set_block_size(table, 256 << 10)
+            // Without a filter, a lookup would decompress one such block of every newer table.
+            rocksdb_block_based_options_set_filter_policy(table, rocksdb_filterpolicy_create_bloom_full(16))
+            rocksdb_block_based_options_set_whole_key_filtering(table, 0)
+        }
         rocksdb_options_set_block_based_table_factory(family, table)
         rocksdb_block_based_options_destroy(table)
     }
@@ -145,6 +153,11 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_options_set_write_buffer_size(ledger, options.ledgerBufferOctets)
         // Lines of JSON: a third of the size.
         rocksdb_options_set_compression(ledger, Int32(rocksdb_lz4_compression))
+        if options.format >= 2 {
+            rocksdb_options_set_compression(ledger, Int32(rocksdb_zstd_compression))
+            // Level 1; the other numbers are the defaults. Level 3 is slower and no smaller.
+            rocksdb_options_set_compression_options(ledger, -14, 1, 0, 0)
+        }
         rocksdb_options_set_compaction_style(ledger, Int32(rocksdb_fifo_compaction))
         let fifo = rocksdb_fifo_compaction_options_create()
         rocksdb_fifo_compaction_options_set_max_table_files_size(fifo, UInt64(options.ledgerOctets))

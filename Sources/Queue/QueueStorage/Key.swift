@@ -21,6 +21,9 @@ enum Key {
     /// Before the key of a note (`QueueChange.note`).
     static let notePrefix: [UInt8] = Array("note/".utf8)
 
+    /// The note that `store upgrade` leaves for the next start.
+    static let upgradeNote: [UInt8] = Array("upgrade/\(StoredState.newestFormat)".utf8)
+
     static func numbered(_ id: QueueID, _ number: UInt32) -> [UInt8] { id.octets + number.bigEndianOctets }
 
     /// The key right after all of the id's.

@@ -70,9 +70,9 @@ extension RocksQueue {
         StoreMarker(by: who, reason: reason).write(into: folder.path)
     }
 
-    /// Lets the store be written in the newest format that this version knows, which the version before may
-    /// not read.
-    ///
-    /// There is one format so far: it says what is, and changes nothing.
-    package func upgrade() -> (from: UInt32, to: UInt32) { (format, StoredState.newestFormat) }
+    /// After this change is committed, the next start raises the store to the newest format, which the previous release
+    /// refuses. Nil if the store has that format.
+    package var upgrade: QueueChange? {
+        format < StoredState.newestFormat ? .note(key: Key.upgradeNote, value: []) : nil
+    }
 }

@@ -6,16 +6,22 @@ import StoreFiles
 extension RocksQueue {
     /// The messages with a ledger line that contains these octets, oldest first.
     ///
-    /// Reads the whole ledger, some hundred megabytes a second: for people who ask, not for mail.
-    package func ids(withLedgerText text: [UInt8]) throws(StoreError) -> [QueueID] {
+    /// Each such line must match `terms`. Without terms or without the index, this reads the whole ledger.
+    package func ids(
+        withLedgerText text: [UInt8], matching terms: [Term] = []
+    ) throws(StoreError) -> [QueueID] {
         var ids: [QueueID] = []
+        func collect(_ id: QueueID, _ line: UnsafeRawBufferPointer) -> Bool {
+            if id != ids.last, Self.contains(text, in: line) { ids.append(id) }
+            return true
+        }
+        if !terms.isEmpty, try ledger(before: QueueID(high: .max, low: .max), matching: terms, collect) {
+            return ids.reversed()
+        }
         try reading { database throws(DatabaseError) in
             try database.walk(.ledger) { key, value in
-                guard key.count == Key.ledgerOctets, Self.contains(text, in: value),
-                    let id = QueueID(octets: key.prefix(Key.idOctets)), id != ids.last
-                else { return true }
-                ids.append(id)
-                return true
+                guard key.count == Key.ledgerOctets, let id = Key.id(key) else { return true }
+                return collect(id, value)
             }
         }
         return ids

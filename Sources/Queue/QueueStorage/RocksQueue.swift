@@ -16,6 +16,7 @@ package final class RocksQueue: QueueStore {
     private let lock: DirectoryLock
     private let witness: Witness
     let examiner: Examiner
+    let indexes: LedgerIndexes
     private let inbox = Inbox()
     private let keeper: Keeper
     private let shrinker: Shrinker
@@ -45,7 +46,9 @@ package final class RocksQueue: QueueStore {
             options: options)
         keeper.look()
         keeper.witnessManifest()
-        shrinker = Shrinker(database: self.database, space: space, health: health, options: options)
+        indexes = LedgerIndexes(directory: folder, database: self.database, space: space)
+        shrinker = Shrinker(
+            database: self.database, indexes: indexes, space: space, health: health, options: options)
         examiner = Examiner(directory: folder, database: self.database, health: health, options: options)
         let writer = Writer(
             inbox: inbox, database: self.database, space: space, health: health, options: options,
@@ -73,13 +76,13 @@ package final class RocksQueue: QueueStore {
     ) throws(StoreOpenError) -> RocksQueue {
         let directory = try StoreDirectory(directory, create: wished.createIfMissing)
         let lock = try DirectoryLock(directory.path)
-        let options = wished.fitted(to: DiskSpace.capacity(of: directory.path) ?? .max)
+        var options = wished.fitted(to: DiskSpace.capacity(of: directory.path) ?? .max)
         if let manifest = try directory.inspect(mayCreate: wished.createIfMissing) {
             try directory.checkTables(of: manifest, patience: options.startExamination)
         }
         try DiskSpace.freeSpaceToOpen(directory.path)
         do {
-            let (database, state) = try load(directory, options, now: now)
+            let (database, state) = try load(directory, &options, now: now)
             directory.removeMarker()
             return RocksQueue(
                 folder: directory, options: options, lock: lock, database: database, state: state, now: now)
@@ -96,12 +99,17 @@ package final class RocksQueue: QueueStore {
 
     /// Opens the database and reads what it knows about itself; in need with the space that was set aside.
     private static func load(
-        _ directory: StoreDirectory, _ options: StoreOptions, now: Timestamp
+        _ directory: StoreDirectory, _ options: inout StoreOptions, now: Timestamp
     ) throws -> (Database, StoredState) {
         func load() throws -> (Database, StoredState) {
-            let database = try Database(
-                directory: directory.path, options: options, recovery: .tolerateCorruptedTail)
-            return (database, try StoredState.load(from: database, marker: directory.marker, now: now))
+            while true {
+                let database = try Database(
+                    directory: directory.path, options: options, recovery: .tolerateCorruptedTail)
+                let state = try StoredState.load(from: database, marker: directory.marker, now: now)
+                if state.format <= options.format { return (database, state) }
+                // RocksDB's options depend on the format, so the store is opened again.
+                options.format = state.format
+            }
         }
         do { return try load() } catch DatabaseError.noSpace where DiskSpace.dropBallast(of: directory.path) {
             return try load()

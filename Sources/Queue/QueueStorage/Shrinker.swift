@@ -8,16 +8,23 @@ import Synchronization
 /// refer to them. After a large queue is delivered, no compaction runs and the space stays in use. So after
 /// many removals the tables are compacted, which is cheap and shows how much is garbage. If that is much, the
 /// live content is rewritten, one table at a time.
+///
+/// Its thread also updates `LedgerIndexes`.
 final class Shrinker: Sendable {
     private let database: OpenDatabase
+    private let indexes: LedgerIndexes
     private let space: DiskSpace
     private let health: StoreHealth
     private let options: StoreOptions
     private let wake = Semaphore()
     private let isClosing = Atomic<Bool>(false)
 
-    init(database: OpenDatabase, space: DiskSpace, health: StoreHealth, options: StoreOptions) {
+    init(
+        database: OpenDatabase, indexes: LedgerIndexes, space: DiskSpace, health: StoreHealth,
+        options: StoreOptions
+    ) {
         self.database = database
+        self.indexes = indexes
         self.space = space
         self.health = health
         self.options = options
@@ -28,9 +35,12 @@ final class Shrinker: Sendable {
         setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
         var pace = ShrinkPace(quietOctets: options.quietOctetsPerSecond)
         while pause(options.shrinkPause) {
+            let wasQuiet = isQuiet(&pace)
+            // Under load, one table in each round.
+            indexes.update { wasQuiet && pause(.zero) && isQuiet(&pace) }
             // What is removed from here on counts for the next time.
             let now = health.statistics
-            guard health.isWell, isQuiet(&pace), stored >= options.shrinkOctetsLeast,
+            guard health.isWell, wasQuiet, stored >= options.shrinkOctetsLeast,
                 pace.isDue(removed: now.removedMessages, waiting: now.waitingMessages)
             else { continue }
             if shrink(&pace) { pace.isDone(removed: now.removedMessages) }

@@ -34,6 +34,8 @@ package struct StoreOptions: Sendable, Equatable {
     /// … in contents of so many octets at least, while no more than this is written in a second.
     package var quietOctetsPerSecond = 1 << 20
     package var shrinkOctetsLeast: Int { 2 * contentBufferOctets }
+    /// Set from the store when it is opened.
+    var format = StoredState.firstFormat
     /// The ledger drops whole tables, so each must be a small part of it.
     var ledgerBufferOctets: Int { min(smallBufferOctets, ledgerOctets / 4) }
     var blobFileOctets: Int { 2 * contentBufferOctets }

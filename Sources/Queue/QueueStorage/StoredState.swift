@@ -6,8 +6,10 @@ import SwiftProtobuf
 
 /// The store's format and epoch, kept in the column family `state`.
 struct StoredState: Equatable, Sendable {
-    /// The newest format that this version of ours reads, and the one it writes into a new store.
-    static let newestFormat: UInt32 = 1
+    /// The format of a new store, which the previous release reads too.
+    static let firstFormat: UInt32 = 1
+    /// Format 2 compresses the ledger with Zstandard.
+    static let newestFormat: UInt32 = 2
 
     var format: UInt32
     var epoch: Epoch
@@ -22,7 +24,7 @@ struct StoredState: Equatable, Sendable {
         try sweepChunks(of: database)
         let format = try database.get(.state, Key.format) { UInt32(String(decoding: $0, as: UTF8.self)) }
         guard let format else {
-            let state = StoredState(format: newestFormat, epoch: Epoch())
+            let state = StoredState(format: firstFormat, epoch: Epoch())
             try state.save(to: database)
             return state
         }
@@ -33,6 +35,12 @@ struct StoredState: Equatable, Sendable {
             throw StoreOpenError.formatTooNew(found: format, known: newestFormat)
         }
         var state = StoredState(format: format, epoch: try loadEpoch(from: database))
+        if format < newestFormat,
+            try database.get(.state, Key.notePrefix + Key.upgradeNote, { _ in () }) != nil
+        {
+            state.format = newestFormat
+            try state.save(to: database)
+        }
         if let marker {
             state.epoch.number += 1
             state.epoch.hold = Envelope.Hold(by: marker.by, reason: marker.reason, since: now)

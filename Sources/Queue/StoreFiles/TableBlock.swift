@@ -34,6 +34,9 @@ package struct TableBlock {
         case 4:
             guard let decoded = LZ4Block.decoded(body) else { return nil }
             octets = decoded
+        case 7:
+            guard let decoded = ZstdBlock.decoded(body) else { return nil }
+            octets = decoded
         default: return nil
         }
         guard octets.count >= 4 else { return nil }

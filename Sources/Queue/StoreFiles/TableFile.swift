@@ -16,7 +16,7 @@ package final class TableFile {
 
     /// A block without a known end is not looked for beyond this.
     private static let blockOctetsLargest = 4 << 20
-    private static let compressions = ["NoCompression", "LZ4"].map { Array($0.utf8) }
+    private static let compressions = ["NoCompression", "LZ4", "ZSTD"].map { Array($0.utf8) }
 
     private let window: FileWindow
     package let footer: TableFooter

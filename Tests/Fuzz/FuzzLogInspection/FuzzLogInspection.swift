@@ -28,5 +28,9 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     _ = BlobFile.unknownFormat(header: octets)
     _ = LZ4Block.decoded(octets)
     _ = BlobFile.RecordHead(octets)
+    let query = LedgerGrams.Query([("anna@example.org", ["to"])])
+    var grams = LedgerGrams()
+    _ = grams.line(octets, mayMatch: query)
+    _ = LedgerIndex(octets, label: [], query: query)
     return 0
 }

@@ -152,9 +152,9 @@ import Testing
         try put(.envelope, Sample.id(1).octets, [9, 1, 2])
         #expect(throws: StoreError.self) { try queue.envelope(Sample.id(1)) }
         #expect(throws: StoreError.self) { try queue.all() }
-        try put(.state, Key.format, Array("2".utf8))
+        try put(.state, Key.format, Array("3".utf8))
         queue.close()
-        #expect(throws: StoreOpenError.formatTooNew(found: 2, known: 1)) {
+        #expect(throws: StoreOpenError.formatTooNew(found: 3, known: 2)) {
             queue = try RocksQueue.openSample(scratch)
         }
     }

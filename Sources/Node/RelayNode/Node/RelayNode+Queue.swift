@@ -137,7 +137,9 @@ extension RelayNode {
         let bare = event.encoded()
         event.add("message_id", text)
         let field = Array(event.encoded()[(bare.count - 1)...].dropLast())
-        return try await reading { () throws(StoreError) in try store.ids(withLedgerText: field) }
+        return try await reading { () throws(StoreError) in
+            try store.ids(withLedgerText: field, matching: [(text, ["message_id"])])
+        }
     }
 
     /// On a thread that may wait for the disk.

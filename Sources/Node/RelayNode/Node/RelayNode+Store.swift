@@ -93,6 +93,14 @@ extension RelayNode {
         case .verify:
             return await verify()
         case .upgrade:
+            if let change = store.upgrade {
+                do { try await store.commit([change]) } catch {
+                    throw AdminProblem(
+                        .refused, "the store cannot record the upgrade: \(error)", advice: "`chappe status`")
+                }
+                return StoreTaskAnswer(
+                    task: task, isSound: true, lines: ["restart the node to finish the upgrade of the store"])
+            }
             return StoreTaskAnswer(
                 task: task, isSound: true,
                 lines: ["format \(store.format) is the newest that this version writes"])

@@ -37,9 +37,15 @@ extension RocksQueue {
     private static func fill(
         _ path: String, from sources: SalvageSources, _ options: StoreOptions, _ tell: @escaping (Int) -> Void
     ) throws(StoreOpenError) -> RepairReport {
-        do {
+        var options = options
+        func begin() throws -> Salvage {
             let database = try Database(directory: path, options: options, recovery: .tolerateCorruptedTail)
-            let salvage = Salvage(sources, into: database, tell: tell)
+            return Salvage(sources, into: database, tell: tell)
+        }
+        do {
+            // With the compression of an older format, the ledger would outgrow its limit.
+            options.format = try begin().readState().format
+            let salvage = try begin()
             try salvage.run()
             return salvage.report
         } catch let error as StoreOpenError {

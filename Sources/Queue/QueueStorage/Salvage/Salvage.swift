@@ -15,7 +15,7 @@ final class Salvage {
     private let blobs: BlobValues
     private let batch = Batch()
     private(set) var report = RepairReport()
-    private var state = StoredState(format: StoredState.newestFormat, epoch: Epoch())
+    private var state = StoredState(format: StoredState.firstFormat, epoch: Epoch())
     /// Messages whose chunks were being written: nobody was promised anything.
     private var underWay: Set<QueueID> = []
     /// Named in damaged batches, and not met since.
@@ -47,7 +47,8 @@ final class Salvage {
 
     // MARK: What the store knows of itself
 
-    private func readState() throws {
+    @discardableResult
+    func readState() throws -> StoredState {
         var entries = newest(of: .state)
         while let entry = entries.next() {
             guard entry.kind == .value else { continue }
@@ -65,6 +66,7 @@ final class Salvage {
         guard state.format <= StoredState.newestFormat else {
             throw StoreOpenError.formatTooNew(found: state.format, known: StoredState.newestFormat)
         }
+        return state
     }
 
     // MARK: Messages
