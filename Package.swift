@@ -171,6 +171,8 @@ let system: [Target] = [
     library(
         4, "HTTPServing",
         on: ["MailValues", "HTTPMessages", nioCore, nioPosix, nioEmbedded, nioHTTP1, hummingbird, log]),
+    // Socket addresses for system calls
+    library(4, "Sockets", on: ["MailValues"]),
     // Named threads
     library(4, "Threads"),
     // Periodic loops, wake-ups and timeouts
@@ -184,7 +186,7 @@ let system: [Target] = [
     // The protocol, the context and the list of a node's services
     library(4, "Services", on: ["MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine"]),
     // RocksDB's file formats, read without the library
-    library(4, "StoreFiles", on: ["CRocksDB", "MailValues"]),
+    library(4, "StoreFiles", on: ["CRocksDB", "CZstd", "MailValues"]),
 ]
 
 /// Sockets, RocksDB, ZeroMQ and the operating system.
@@ -192,7 +194,10 @@ let inputOutput: [Target] = [
     // SMTP connections and TLS
     library(
         5, "SMTPTransport",
-        on: ["COpenSSL", "CLibevent", "MailValues", "SMTPProtocol", "Cryptography", "Threads", "SmallFiles"]),
+        on: [
+            "COpenSSL", "CLibevent", "MailValues", "SMTPProtocol", "Cryptography", "Threads", "SmallFiles",
+            "Sockets",
+        ]),
     // The validating resolver
     library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords", "SmallFiles", "Timers"]),
     // The queue in RocksDB
@@ -203,7 +208,7 @@ let inputOutput: [Target] = [
             "SmallFiles", "StoreFiles", protobuf,
         ]),
     // Encrypted links between members
-    library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads"]),
+    library(5, "GossipTransport", on: ["CZeroMQ", "MailValues", "Membership", "Threads", "Sockets"]),
     // Attachments, opened in a sandbox
     library(
         5, "FileInspection",
@@ -240,7 +245,8 @@ let inputOutput: [Target] = [
         ]),
     // Local mail on its way to the node: the SMTP client of `sendmail`, and the spool
     library(
-        5, "LocalMail", on: ["MailValues", "SMTPProtocol", "Telemetry", "LocalSubmission", "SmallFiles"]),
+        5, "LocalMail",
+        on: ["MailValues", "SMTPProtocol", "Telemetry", "LocalSubmission", "SmallFiles", "Sockets"]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
@@ -250,7 +256,7 @@ let inputOutput: [Target] = [
     // The client of the admin socket
     library(5, "AdminClient", on: ["MailValues", "AdminProtocol"]),
     // Clock, privileges, interfaces, key and account files
-    library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles"]),
+    library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles", "Sockets"]),
 ]
 
 /// The larger parts of a node.
@@ -271,7 +277,10 @@ let services: [Target] = [
     // Moving a queue between running nodes
     library(
         6, "QueueHandover",
-        on: ["MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage"]),
+        on: [
+            "MailValues", "Telemetry", "QueueEngine", "Delivery", "HandoverProtocol", "QueueStorage",
+            "Timers",
+        ]),
     // Whole clusters on a virtual clock
     library(
         6, "ClusterSimulation", on: ["MailValues", "ReplicatedFacts", "Cryptography", "Membership", heap]),
@@ -304,6 +313,13 @@ let services: [Target] = [
             "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
             "QueueEngine", "Intake", "Delivery", "HostSystem", "ClusterSharing",
             "Timers", "Services",
+        ]),
+    // Tables, shared files and calls under faults
+    library(
+        7, "SharingSimulation",
+        on: [
+            "MailValues", "ReplicatedFacts", "FilterValues", "BlockLists", "Membership", "QueueEngine",
+            "ClusterSharing", "ClusterSimulation",
         ]),
     // The running filter
     library(
@@ -430,7 +446,7 @@ let programs: [Target] = [
     program(
         "sendmail",
         on: ["MailValues", "SMTPProtocol", "LocalSubmission", "SmallFiles", "LocalMail", "ChildProcesses"]),
-    program("simulate", on: ["ClusterSimulation", "LimitSimulation", arguments]),
+    program("simulate", on: ["ClusterSimulation", "LimitSimulation", "SharingSimulation", arguments]),
     program(
         "benchmarks",
         on: [
@@ -512,6 +528,7 @@ let suites: [Target] = [
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
     tests("HTTPServingTests", on: ["HTTPServing"]),
+    tests("SocketsTests", on: ["Sockets"]),
     tests("ThreadsTests", on: ["Threads"]),
     tests("TimersTests", on: ["Timers"]),
     tests("ChildProcessesTests", on: ["ChildProcesses"]),
@@ -536,6 +553,7 @@ let suites: [Target] = [
     tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
     tests("LimitSimulationTests", on: ["LimitSimulation"]),
+    tests("SharingSimulationTests", on: ["SharingSimulation"]),
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("BounceServiceTests", on: ["BounceService", "TestSupport", "ConfigurationSupport"]),
     tests("InjectServiceTests", on: ["InjectService"]),

@@ -2,7 +2,6 @@
 // not name.
 #pragma once
 #include <rocksdb/c.h>
-#include <zstd.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

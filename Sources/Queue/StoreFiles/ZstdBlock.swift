@@ -1,4 +1,4 @@
-import CRocksDB
+import CZstd
 
 /// Decompresses Zstandard, which the tables of the ledger have in store format 2.
 enum ZstdBlock {
