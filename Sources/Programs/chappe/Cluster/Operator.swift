@@ -17,7 +17,7 @@ struct Operator {
     init(_ options: OperatorKeyOptions, _ client: AdminClient, now: Timestamp) throws {
         self.client = client
         self.now = now
-        facts = try client.get("cluster")
+        facts = try client.get(Routes.cluster)
         guard let text = facts.cluster else {
             throw Complaint("this node is in no cluster: create one with `chappe init`, or join one")
         }
@@ -36,7 +36,7 @@ struct Operator {
     ) throws -> OperatorSigner {
         let shown = key.node.hex
         // A node of the first release has no such list, and accepts only the first key.
-        let list: OperatorList? = try? client.get("cluster/operators")
+        let list: OperatorList? = try? client.get(Routes.operators)
         let row = list?.keys.first { $0.key == shown }
         if row?.isObeyed == false {
             throw Complaint(
@@ -86,7 +86,7 @@ struct Operator {
             return String(decoding: Base64.encode(OrderFact(order).octets), as: UTF8.self)
         }
         let request = OrderRequest(order: texts[0], more: texts.count > 1 ? Array(texts.dropFirst()) : nil)
-        return try client.send(request, to: "cluster/orders")
+        return try client.send(request, to: Routes.order)
     }
 
     /// How far an order number may be ahead of the clock. This keeps a malicious node from using up the numbers.

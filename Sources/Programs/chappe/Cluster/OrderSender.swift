@@ -18,7 +18,7 @@ struct OrderSender {
     init(_ options: OperatorKeyOptions, _ client: AdminClient, now: Timestamp) throws {
         self.client = client
         self.now = now
-        let facts: ClusterFacts = try client.get("cluster")
+        let facts: ClusterFacts = try client.get(Routes.cluster)
         keyHolder = facts.cluster == nil ? nil : try Operator(options, client, now: now)
     }
 
@@ -118,6 +118,6 @@ struct OrderSender {
             kind: kind, subject: subject, isLifted: isLifted, reason: try Operator.reason(reason),
             seconds: seconds, by: Operator.name)
         request.more = more.isEmpty ? nil : more
-        return try client.send(request, to: "orders")
+        return try client.send(request, to: Routes.localOrder)
     }
 }

@@ -126,7 +126,7 @@ enum EntryPage {
 
 extension AdminClient {
     func entries(in table: OrderedTable) throws -> [EntryRow] {
-        try (get("entries/\(table.name)") as EntryList).entries
+        try get(Routes.entries, table.name).entries
     }
 }
 

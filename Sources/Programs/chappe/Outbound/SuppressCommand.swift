@@ -151,7 +151,7 @@ struct SuppressedAddresses: ParsableArguments {
             }
             return address
         }
-        let read = try file.map { try Self.read($0, on: screen) }
+        let read = try file.map { try AddressFile(path: $0, on: screen) }
         var (batches, octets, seen) = ([[String]](), Int.max, Set<String>())
         for address in (given + (read?.addresses ?? [])).lazy.map(\.description)
         where seen.insert(address).inserted {
@@ -163,26 +163,5 @@ struct SuppressedAddresses: ParsableArguments {
             octets += address.utf8.count + 3
         }
         return (batches, read?.badLines.isEmpty ?? true)
-    }
-
-    private static func read(_ path: String, on screen: Screen) throws -> AddressFile {
-        let file: AddressFile
-        do {
-            let limit = AddressFile.octetsMost
-            file = try AddressFile(
-                path == "-" ? SmallFile.read(0, limitOctets: limit) : SmallFile(path).read(limitOctets: limit)
-            )
-        } catch { throw Complaint("\(path): \(error)", .usage) }
-        if !file.badLines.isEmpty {
-            let first = file.badLines.prefix(10).map(String.init).joined(separator: ", ")
-            screen.warn(
-                "chappe: \(path): skipped \(Wording.count(file.badLines.count, "line")) without exactly one address: \(first)"
-            )
-        }
-        guard !file.addresses.isEmpty else {
-            throw Complaint(
-                "\(path) has no address; write one per line, or name the CSV column `email`", .usage)
-        }
-        return file
     }
 }
