@@ -46,6 +46,7 @@ extension RelayNode {
 
     private func takeSpooledMail(_ pickup: SpoolPickup) async {
         await repeating(every: Self.pickupInterval) {
+            await pickup.waitForWork(in: NodeFolders.spool(self.inForce.withLock { $0.plan.configuration }))
             let inForce = inForce.withLock { $0 }
             let configuration = inForce.plan.configuration
             let address = InsideAddress.best(
