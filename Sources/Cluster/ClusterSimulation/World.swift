@@ -227,7 +227,7 @@ package final class World {
         case .facts(let changes): learn(changes, at: index)
         case .statements(let statements, _): learn(statements, at: index)
         case .statementRefused: figures.refusals["statement", default: 0] += 1
-        case .moved, .copyAsks: break  // nobody here says where it is
+        case .moved, .cloneAsks: break  // nobody here says where it is
         case .overtaken: break  // its store is as good as before
         case .factRefused(let refusal, _): figures.refusals[refusal.rawValue, default: 0] += 1
         case .refused(let refusal, _): figures.refusals[refusal.rawValue, default: 0] += 1

@@ -30,7 +30,7 @@ package final class EtcdService: Sendable {
         let wallTime: @Sendable () -> Timestamp
         /// Nil outside a cluster.
         package var membership: @Sendable () -> Membership? = { nil }
-        /// False until the members have confirmed that this node is no copy of another.
+        /// False until the members have confirmed that this node is no clone of another.
         package var isConfirmed: @Sendable () -> Bool = { true }
         package var log: @Sendable (_ state: String, _ detail: String?) -> Void = { _, _ in }
 

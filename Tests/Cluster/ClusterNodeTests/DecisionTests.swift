@@ -121,7 +121,7 @@ struct DecisionTests {
         let address = LinkContact(address: IPAddress("192.0.2.7")!, controlPort: 7946, bulkPort: 7947)
         let events: [String: CloneWatch.Event] = [
             "clone of n2": .seen(n2, at: nil), "clone of n2, with address": .seen(n2, at: address),
-            "clone of this node": .ownCopySeen, "n3 sees a clone of n2": .reported([n2: address], by: n3),
+            "clone of this node": .ownCloneSeen, "n3 sees a clone of n2": .reported([n2: address], by: n3),
             "n3 evicted": .evicted(n3), "tick": .tick,
         ]
         func line(_ action: CloneWatch.Action) -> String {

@@ -154,7 +154,7 @@ import Testing
                 told += seat.handle(.frame(frame, from: node(2), age: .zero), at: time + 10)
             }
         }
-        #expect(told.count { $0 == .copyAsks(node(2), at: place) } > 2)
+        #expect(told.count { $0 == .cloneAsks(node(2), at: place) } > 2)
     }
 
     @Test("who is linked to two others is not evicted by two that turn it away, and is once those let go")

@@ -24,7 +24,7 @@ import Testing
         var fact = MemberFact(
             introduction(0), confirmed: [keys[1].node: 3, keys[2].node: 1], oldestSerial: 1)
         fact.abilities = .ours
-        fact.copies = [keys[1].node: introduction(1).contact, keys[2].node: nil]
+        fact.clones = [keys[1].node: introduction(1).contact, keys[2].node: nil]
         #expect(MemberFact(octets: fact.octets) == fact)
         for cut in 0..<fact.octets.count {
             #expect(MemberFact(octets: Array(fact.octets[..<cut])) != fact)

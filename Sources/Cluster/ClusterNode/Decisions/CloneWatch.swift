@@ -9,7 +9,7 @@ struct CloneWatch: Sendable {
         /// A clone of a member has contacted this node. The address is nil if it sent none.
         case seen(NodeID, at: LinkContact?)
         /// Members report a clone of this node.
-        case ownCopySeen
+        case ownCloneSeen
         /// All clones that another member sees.
         case reported([NodeID: LinkContact?], by: NodeID)
         case evicted(NodeID)
@@ -49,7 +49,7 @@ struct CloneWatch: Sendable {
             seen[node] = (address ?? known?.address, now)
             guard let known else { return [.logClone(of: node, at: address), .announce] }
             return address != nil && address != known.address ? [.announce] : []
-        case .ownCopySeen:
+        case .ownCloneSeen:
             defer { ownCloneSeenAt = now }
             return isOwnCloneSeen ? [] : [.logOwnClone(isRunning: true)]
         case .reported(let clones, let node):

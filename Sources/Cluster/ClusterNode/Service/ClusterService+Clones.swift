@@ -5,7 +5,7 @@ import Membership
 import ReplicatedFacts
 
 extension ClusterService {
-    func handle(copies event: CloneWatch.Event) {
+    func handle(clones event: CloneWatch.Event) {
         for action in member?.clones.handle(event, now: clock().uptime) ?? [] {
             switch action {
             case .logClone(let node, let address):

@@ -99,7 +99,7 @@ extension ClusterService {
         guard let me = member?.me else { return }
         member?.abilities[node] = fact.abilities
         updateRoster()
-        handle(copies: .reported(fact.copies, by: node))
+        handle(clones: .reported(fact.clones, by: node))
         if member?.directory.take(fact.introduction) == true {
             if let introduction = member?.directory.introduction(of: node) {
                 _ = await store.introduce(introduction)
@@ -142,7 +142,7 @@ extension ClusterService {
         _ = await store.evict(node, number: number, link: link)
         record("evicted", node: node)
         member?.directory.forget(node)
-        handle(copies: .evicted(node))
+        handle(clones: .evicted(node))
         member?.abilities[node] = nil
         member?.isRunning[node] = nil
         member?.linked.forget(node)

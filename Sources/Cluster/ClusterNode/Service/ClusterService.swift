@@ -367,7 +367,7 @@ package actor ClusterService {
         }
         var fact = MemberFact(own, confirmed: confirmed, oldestSerial: member.rotation.oldestSerial)
         fact.abilities = .ours
-        fact.copies = member.clones.seenHere
+        fact.clones = member.clones.seenHere
         member.driver.publish(fact, about: MemberLoad.Myself())
     }
 

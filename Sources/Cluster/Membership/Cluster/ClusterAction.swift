@@ -32,7 +32,7 @@ package enum ClusterAction: Sendable, Equatable {
     /// A member reports a new address.
     case moved(NodeID, to: LinkContact)
     /// A second process with the key of a running member tries to start. Repeated while it tries.
-    case copyAsks(NodeID, at: LinkContact?)
+    case cloneAsks(NodeID, at: LinkContact?)
     /// Facts were added, changed or removed.
     case facts([FactChange])
     /// A member sent new orders or admissions with valid signatures.

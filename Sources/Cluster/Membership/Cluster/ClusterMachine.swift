@@ -276,7 +276,7 @@ package struct ClusterMachine: Sendable {
         guard detector?.isClone(sender) == true, state(of: sender.node)?.isPresent == true else { return }
         let place = otherPlaces[sender.node]
         actions.append(
-            .copyAsks(sender.node, at: place?.nonce == sender.nonce ? place?.contact : nil))
+            .cloneAsks(sender.node, at: place?.nonce == sender.nonce ? place?.contact : nil))
     }
 
     /// How long a starting node sends its address. One without replies for so long may be a clone, and must

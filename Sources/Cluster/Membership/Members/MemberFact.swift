@@ -14,7 +14,7 @@ package struct MemberFact: Fact {
     package var abilities = Abilities()
     /// Members of which a second process asked this one questions while the member went on speaking, and where that process listens; nil:
     /// it did not say.
-    package var copies: [NodeID: LinkContact?] = [:]
+    package var clones: [NodeID: LinkContact?] = [:]
 
     package struct Abilities: OptionSet, Hashable, Sendable {
         package var rawValue: UInt64
@@ -28,8 +28,8 @@ package struct MemberFact: Fact {
         package static let ours: Abilities = [.operatorKeys, .sharing]
     }
 
-    /// Copies that one fact can speak of.
-    package static let copiesLongest = 32
+    /// Clones that one fact can speak of.
+    package static let clonesLongest = 32
 
     /// Members that one fact can speak of.
     package static let confirmedLongest = 256
@@ -60,7 +60,7 @@ package struct MemberFact: Fact {
         }
         writer.number(3, oldestSerial)
         writer.number(4, abilities.rawValue)
-        for (node, contact) in copies.sorted(by: { $0.key < $1.key }).prefix(Self.copiesLongest) {
+        for (node, contact) in clones.sorted(by: { $0.key < $1.key }).prefix(Self.clonesLongest) {
             writer.element(5, node.octets + (contact?.octets ?? []))
         }
         return writer.octets
@@ -78,10 +78,10 @@ package struct MemberFact: Fact {
             confirmed[node] = entry[2]
         }
         for octets in fields.list(5) {
-            guard copies.count < Self.copiesLongest,
+            guard clones.count < Self.clonesLongest,
                 let node = NodeID(octets: octets.prefix(NodeID.sizeOctets))
             else { return nil }
-            copies.updateValue(LinkContact(octets: Array(octets.dropFirst(NodeID.sizeOctets))), forKey: node)
+            clones.updateValue(LinkContact(octets: Array(octets.dropFirst(NodeID.sizeOctets))), forKey: node)
         }
     }
 

@@ -7,7 +7,7 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
-/// All that a complete message goes through in a task of its own: milters, the judge, signatures, and copies.
+/// All that a complete message goes through in a task of its own: milters, the judge, signatures, and splits.
 ///
 /// A class, because its values are large, and a task would copy them.
 final class Examination: Sendable {
@@ -16,7 +16,7 @@ final class Examination: Sendable {
         /// Nil if no milter has seen the message.
         var changedTransaction: Transaction?
         var content: EditedContent?
-        var copies: [MessageCopy] = []
+        var splits: [MessageSplit] = []
         var failure: StoreError?
     }
 
@@ -78,7 +78,7 @@ final class Examination: Sendable {
                     ?? "a milter deleted all recipients"
                 let group = RecipientGroup(
                     recipients: Array(transaction.recipients.indices), .discard(reason: reason))
-                outcome.copies = [MessageCopy(id: received.id, group: group)]
+                outcome.splits = [MessageSplit(id: received.id, group: group)]
                 return outcome
             }
             (outcome.changedTransaction, edited) = (changed, result.message)
@@ -97,7 +97,7 @@ final class Examination: Sendable {
             outcome.judgement.merge(judgement)
         }
         guard outcome.judgement.refusal == nil, !Task.isCancelled else { return outcome }
-        do { try await prepareCopies(&outcome, edited, lane) } catch { outcome.failure = error }
+        do { try await prepareSplits(&outcome, edited, lane) } catch { outcome.failure = error }
         return outcome
     }
 
@@ -111,7 +111,7 @@ final class Examination: Sendable {
             bodyOctetsMost: Self.newBodyOctetsMost)
     }
 
-    private func prepareCopies(
+    private func prepareSplits(
         _ outcome: inout Outcome, _ edited: EditableMessage?, _ lane: any Lane
     ) async throws(StoreError) {
         if let edited {
@@ -127,11 +127,11 @@ final class Examination: Sendable {
         let groups = RecipientGroup.partition(
             outcome.judgement.groups,
             recipientCount: outcome.changedTransaction?.recipients.count ?? transaction.recipients.count)
-        outcome.copies = groups.enumerated().map {
-            MessageCopy(id: $0 == 0 ? stored.id : flow.ids.next(at: received.receivedAt), group: $1)
+        outcome.splits = groups.enumerated().map {
+            MessageSplit(id: $0 == 0 ? stored.id : flow.ids.next(at: received.receivedAt), group: $1)
         }
-        for copy in outcome.copies.dropFirst() where copy.isStored && stored.chunkCount > 1 {
-            try await flow.store.copyChunks(of: stored.id, count: stored.chunkCount, to: copy.id)
+        for split in outcome.splits.dropFirst() where split.isStored && stored.chunkCount > 1 {
+            try await flow.store.copyChunks(of: stored.id, count: stored.chunkCount, to: split.id)
         }
     }
 }

@@ -79,7 +79,7 @@ extension IntakeSession {
         _ message: IncomingMessage, _ outcome: Examination.Outcome, _ end: IncomingMessage.EndOfData
     ) {
         var (judgement, end) = (outcome.judgement, end)
-        let (copies, failure) = (outcome.copies, outcome.failure)
+        let (splits, failure) = (outcome.splits, outcome.failure)
         let chunkCount = outcome.content.map { $0.chunks?.count } ?? message.chunks?.count
         if let content = outcome.content, adopt(content, for: message) { end.facts.hasEightBit = true }
         var refusal: Answer?
@@ -93,11 +93,11 @@ extension IntakeSession {
             } else if let failure {
                 refusal = refuse(message, .store(failure), judgement, stage: .store)
             } else {
-                refusal = commit(copies, of: message, judgement, end)
+                refusal = commit(splits, of: message, judgement, end)
                 if refusal == nil { return }
             }
         }
-        dropChunks(of: copies, count: chunkCount)
+        dropChunks(of: splits, count: chunkCount)
         flow.budget.remove(message.releaseOctets())
         if let refusal { end.asker.answer(end.ticket, refusal) }
     }

@@ -3,33 +3,33 @@ import QueueEngine
 import SMTPProtocol
 import Telemetry
 
-/// The commit of a judged message: one synced write stores the copies for all groups of recipients.
+/// The commit of a judged message: one synced write stores the splits for all groups of recipients.
 extension IntakeSession {
     private static let headTooLong = Reply(
         451, EnhancedStatus(4, 3, 0), "The filter added too many header lines, try again later")
 
     /// Returns a refusal, or nil if the answer follows after the commit.
     func commit(
-        _ copies: [MessageCopy], of message: IncomingMessage, _ judgement: Judgement,
+        _ splits: [MessageSplit], of message: IncomingMessage, _ judgement: Judgement,
         _ end: IncomingMessage.EndOfData
     ) -> Answer? {
         guard let transaction else { return nil }
         let whole = envelope(of: transaction, message, end.facts, judgement)
         let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         var changes: [QueueChange] = []
-        for copy in copies {
-            let tags = copy.tags(after: judgement.tags)
+        for split in splits {
+            let tags = split.tags(after: judgement.tags)
             var new = NewMessage(
-                envelope: copy.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece,
+                envelope: split.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece,
                 patience: patience)
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }
             new.content[0] = tags + new.content[0]
-            if copy.isStored { changes.append(.accept(new)) }
+            if split.isStored { changes.append(.accept(new)) }
             let event = reception(new.envelope, transaction, judgement, message)
-            changes += history(of: copy, among: copies, reception: event).map {
-                .ledger(LedgerLine(id: copy.id, at: $0.at, line: $0.encoded()))
+            changes += history(of: split, among: splits, reception: event).map {
+                .ledger(LedgerLine(id: split.id, at: $0.at, line: $0.encoded()))
             }
         }
         self.transaction = nil
@@ -38,13 +38,13 @@ extension IntakeSession {
             flow.budget.remove(message.budgeted)
             if incoming === message { incoming = nil }
             if case .failure(let error) = result {
-                dropChunks(of: copies, count: message.chunks?.count)
+                dropChunks(of: splits, count: message.chunks?.count)
                 return end.asker.answer(end.ticket, notStored(whole, error))
             }
-            if !copies[0].isStored { dropChunks(of: message) }
+            if !splits[0].isStored { dropChunks(of: message) }
             if let offence = judgement.offence {
                 count(offence)
-            } else if copies.allSatisfy({ $0.group.kind == .good }) {
+            } else if splits.allSatisfy({ $0.group.kind == .good }) {
                 countGood()
             }
             announce(changes, on: end.asker.lane)
@@ -53,23 +53,23 @@ extension IntakeSession {
         return nil
     }
 
-    /// Deletes the chunks that were written for the additional copies.
-    func dropChunks(of copies: [MessageCopy], count: UInt32?) {
+    /// Deletes the chunks that were written for the additional splits.
+    func dropChunks(of splits: [MessageSplit], count: UInt32?) {
         guard let count else { return }
-        for copy in copies.dropFirst() where copy.isStored { flow.store.dropChunks(copy.id, count: count) }
+        for split in splits.dropFirst() where split.isStored { flow.store.dropChunks(split.id, count: count) }
     }
 
-    private func history(of copy: MessageCopy, among copies: [MessageCopy], reception: Event) -> [Event] {
+    private func history(of split: MessageSplit, among splits: [MessageSplit], reception: Event) -> [Event] {
         var reception = reception
-        for field in copy.group.fields { reception.add(field.name, field.value) }
-        if copy.id != copies[0].id {
-            reception.add("copy_of", copies[0].id.description)
-        } else if copies.count > 1 {
-            reception.add("copies", .list(copies.dropFirst().map(\.id.description)))
+        for field in split.group.fields { reception.add(field.name, field.value) }
+        if split.id != splits[0].id {
+            reception.add("copy_of", splits[0].id.description)
+        } else if splits.count > 1 {
+            reception.add("copies", .list(splits.dropFirst().map(\.id.description)))
         }
-        guard case .discard(let reason) = copy.group.disposition else { return [reception] }
-        var deletion = Event(.deletion, at: reception.at, message: copy.id)
-        deletion.add("by", MessageCopy.holdOwner)
+        guard case .discard(let reason) = split.group.disposition else { return [reception] }
+        var deletion = Event(.deletion, at: reception.at, message: split.id)
+        deletion.add("by", MessageSplit.holdOwner)
         deletion.add("reason", reason)
         deletion.add("operation", "discard")
         return [reception, deletion]

@@ -2,8 +2,8 @@ import MailValues
 import MessageFormat
 import QueueEngine
 
-/// A message for one group of recipients. The first copy has the id that the client gets.
-struct MessageCopy: Sendable {
+/// A message for one group of recipients. The first split has the id that the client gets.
+struct MessageSplit: Sendable {
     static let holdOwner = "filter"
 
     let id: QueueID

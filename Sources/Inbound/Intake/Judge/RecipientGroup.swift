@@ -17,7 +17,7 @@ package struct EventField: Sendable, Equatable {
     }
 }
 
-/// The recipients of one message that have the same result. Each group gets its own copy and id.
+/// The recipients of one message that have the same result. Each group gets its own split and id.
 package struct RecipientGroup: Sendable, Equatable {
     package enum Disposition: Sendable, Equatable {
         case deliver
