@@ -19,8 +19,8 @@ package enum Timeout {
                 }
             }
             guard !results.isComplete else { return }
-            group.addTask {
-                try? await Task.sleep(for: limit)
+            group.addImmediateTask {
+                await SharedTimer.pause(atLeast: limit)
                 return true
             }
             for await isOver in group where isOver { group.cancelAll() }
@@ -32,6 +32,13 @@ package enum Timeout {
         within limit: Duration, _ job: @escaping @Sendable () async -> Value
     ) async -> Value {
         await run([job], within: limit)[0]
+    }
+
+    /// Runs one job per item.
+    package static func map<Item: Sendable, Value: Sendable>(
+        _ items: [Item], within limit: Duration, _ job: @escaping @Sendable (Item) async -> Value
+    ) async -> [Value] {
+        await run(items.map { item in { @Sendable in await job(item) } }, within: limit)
     }
 
     /// Returns nil at the timeout, also if `ask` ignores cancellation. It is then cancelled, but not awaited.

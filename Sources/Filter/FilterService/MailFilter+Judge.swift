@@ -35,7 +35,10 @@ extension MailFilter: MessageJudge {
         context.reversePath = message.reversePath
         context.recipients = message.recipients.map { $0.mailbox }
         context.aliases = message.aliases
-        return await judge(message.octets, context)
+        // Even a small message can be crafted to take many milliseconds, so none is filtered on an event loop.
+        let executor = MessageExecutor()
+        defer { withExtendedLifetime(executor) {} }
+        return await withTaskExecutorPreference(executor) { await judge(message.octets, context) }
     }
 
     func judge(_ octets: MessageOctets, _ context: MailContext) async -> Judgement {

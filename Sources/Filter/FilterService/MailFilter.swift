@@ -175,12 +175,7 @@ package final class MailFilter: Service {
         for part in parts {
             if let query = part.query(for: message) { jobs.append { .part(await query()) } }
         }
-        guard !jobs.isEmpty else { return sender }
-        // The size of the message does not bound the work on DNS records, keys and archives. It must leave the event loop.
-        let answers = await withTaskExecutorPreference(globalConcurrentExecutor) { [jobs] in
-            await Deadline.run(jobs, within: limit)
-        }
-        for answer in answers {
+        for answer in await Timeout.run(jobs, within: limit) {
             switch answer {
             case .part(let found): result.merge(found)
             case .sender(let facts): sender = facts

@@ -13,6 +13,16 @@ struct SharedTimerTests {
                 == 10_000_000_000)
     }
 
+    @Test(
+        "a timeout is never early, and at most a sixteenth or 50 ms late",
+        arguments: [
+            (160, 1, 170), (160, 10, 170), (2_000, 1, 2_050), (2_000, 50, 2_050), (30_000, 51, 30_100),
+        ])
+    func timeouts(milliseconds: Int, start: Int, end: Int) {
+        let found = SharedTimer.end(notBefore: .milliseconds(milliseconds), from: UInt64(start) * 1_000_000)
+        #expect(found == UInt64(end) * 1_000_000)
+    }
+
     @Test("a pause ends by itself, or when its task is cancelled")
     func ends() async {
         let long = Task { await SharedTimer.pause(about: .seconds(Int64.max)) }

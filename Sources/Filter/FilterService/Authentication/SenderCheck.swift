@@ -7,6 +7,7 @@ import MessageAnalysis
 import MessageFormat
 import NodeConfiguration
 import Synchronization
+import Timers
 
 /// What DNS and the signatures show about the sender of a message.
 final class SenderFacts: Sendable {
@@ -61,7 +62,7 @@ final class SenderCheck: Sendable {
     }
 
     func facts(for message: ExaminedMessage) async -> SenderFacts {
-        let facts = await Deadline.run([{ @Sendable in await self.check(message) }], within: judge.timeout)[0]
+        let facts = await Timeout.run(within: judge.timeout) { await self.check(message) }
         guard !Task.isCancelled, let key = Self.key(message) else { return facts }
         let hasFailure = facts.hasDNSFailure || facts.results.iprev.status == .temperror
         let now = clock()

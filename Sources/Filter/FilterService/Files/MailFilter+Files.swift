@@ -2,6 +2,7 @@ import FileInspection
 import FilterValues
 import MessageAnalysis
 import NodeConfiguration
+import Timers
 
 extension MailFilter {
     /// Inspects the files before all other checks, which need the links in them. Returns the time that is left.
@@ -12,13 +13,9 @@ extension MailFilter {
         guard let inspection = files?.inspection(of: message) else { return limit }
         let start = ContinuousClock.now
         // The other checks keep at least half of the time.
-        let outcomes = await withTaskExecutorPreference(globalConcurrentExecutor) {
-            await Deadline.run([inspection], within: limit / 2)
-        }
-        for checks in outcomes {
-            result.merge(checks.result)
-            message.view.adopt(checks.contents)
-        }
+        let checks = await Timeout.run(within: limit / 2, inspection)
+        result.merge(checks.result)
+        message.view.adopt(checks.contents)
         return limit - min(.now - start, limit / 2)
     }
 }

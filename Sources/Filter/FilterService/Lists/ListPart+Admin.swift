@@ -3,6 +3,7 @@ package import BlockLists
 import FilterValues
 import MessageAnalysis
 import NodeConfiguration
+import Timers
 
 extension ListPart {
     /// Lists with the same fault share one line: if DNS is down, all fail.
@@ -77,7 +78,7 @@ extension ListPart {
 
     private func check(_ subject: ListSubject) async -> [ListRow] {
         let plan = plan
-        let dns = await Deadline.map(
+        let dns = await Timeout.map(
             plan.clients.filter { !Self.asked(about: subject, in: $0.list).isEmpty },
             within: plan.settings.timeout
         ) { client in

@@ -33,7 +33,7 @@ extension ListPart {
     }
 
     func test(_ clients: [ListClient]) async {
-        let faults = await Deadline.map(clients, within: plan.settings.timeout * Self.testTimeoutFactor) {
+        let faults = await Timeout.map(clients, within: plan.settings.timeout * Self.testTimeoutFactor) {
             await $0.test()
         }
         // A node that stops must not report its cancelled queries as a fault of the list.

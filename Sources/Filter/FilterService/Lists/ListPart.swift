@@ -201,7 +201,7 @@ package final class ListPart: FilterPart {
     }
 
     func answers(to questions: [Question]) async -> [Result<[ListHit], ListFault>] {
-        await Deadline.map(questions, within: plan.settings.timeout) { question in
+        await Timeout.map(questions, within: plan.settings.timeout) { question in
             do throws(ListFault) {
                 return .success(try await question.client.hits(for: question.subject))
             } catch {
@@ -228,7 +228,7 @@ package final class ListPart: FilterPart {
         let plan = plan
         found(plan.replicas.compactMap { $0.hit(for: .host(host)) }.filter(plan.counts))
         let questions = questions(about: host.isPubliclyDialable ? [.host(host)] : [], isDoubtful: true)
-        _ = await Deadline.map(questions, within: plan.settings.timeout) { client, subject in
+        _ = await Timeout.map(questions, within: plan.settings.timeout) { client, subject in
             if let hits = try? await client.hits(for: subject) { found(hits.filter(plan.counts)) }
         }
     }

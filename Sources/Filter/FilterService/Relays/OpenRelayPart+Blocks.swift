@@ -8,6 +8,7 @@ package import OpenRelays
 import Reputation
 import Synchronization
 import Telemetry
+import Timers
 
 extension OpenRelayPart {
     package func run() async {
@@ -47,7 +48,7 @@ extension OpenRelayPart {
         }
         // For IPv6, a report names only the /64.
         if host.isV4, let resolver = environment.resolver {
-            _ = await Deadline.map([host], within: lists.plan.settings.timeout) { host in
+            _ = await Timeout.map([host], within: lists.plan.settings.timeout) { host in
                 var signs = RelayEvidence()
                 await signs.addReverseName(of: host, resolver: resolver)
                 sink.yield(signs)

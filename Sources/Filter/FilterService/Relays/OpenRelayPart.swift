@@ -7,6 +7,7 @@ package import NodeConfiguration
 import OpenRelays
 import Reputation
 import Synchronization
+import Timers
 
 /// Adds up the evidence that a client is an open relay, and blocks it.
 package final class OpenRelayPart: FilterPart {
@@ -58,7 +59,7 @@ package final class OpenRelayPart: FilterPart {
             RelayedHop(message.view, message.context) != nil
         else { return nil }
         return { [self] in
-            let hosts = await Deadline.map([domain], within: lists.plan.settings.timeout) {
+            let hosts = await Timeout.map([domain], within: lists.plan.settings.timeout) {
                 await MailExchangers(of: $0, resolver: resolver)
             }[0]
             exchangers.withLock { known in

@@ -23,7 +23,7 @@ final class Examination: Sendable {
     /// A milter may double the largest usual message.
     private static let newBodyOctetsMost = 128 << 20
 
-    /// Filtering this much takes about as long as a TLS handshake, which also runs on the event loop.
+    /// The sender checks of a larger message would delay the other sessions of the event loop.
     static let onLoopOctetsMost = 16 << 10
 
     let flow: IntakeFlow
@@ -56,7 +56,7 @@ final class Examination: Sendable {
         }
     }
 
-    /// Responders read the store. Signing leaves the loop by itself.
+    /// Responders read the store. The filter and signing leave the loop by themselves.
     private var isQuick: Bool {
         transaction.responder == nil && milters == nil && stored.chunkCount == 1
             && (judge == nil

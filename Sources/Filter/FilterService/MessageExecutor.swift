@@ -1,0 +1,14 @@
+import Dispatch
+
+/// Runs all tasks of one message in turn, outside the event loops.
+///
+/// A message has dozens of short tasks, most of them DNS lookups. On Swift's pool, each would wake another thread.
+final class MessageExecutor: TaskExecutor {
+    /// Without a target, each queue would get a thread of its own.
+    private let queue = DispatchQueue(label: "filter", target: .global())
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+    }
+}
