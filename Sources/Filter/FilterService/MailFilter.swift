@@ -24,6 +24,10 @@ package struct Assessment: Sendable {
 package final class MailFilter: Service {
     /// `chappe status` reports DNS trouble after this many messages in a row without SPF and DMARC results.
     static let dnsFailuresReported = 20
+    /// Messages whose lookups run at once. With more, the lookups would time out in the resolver's queue.
+    static let queryingMost = 100
+    /// After this time a message waits for a slow server, not for this node, and no longer counts as querying.
+    static let queryingLongest = Duration.seconds(1)
 
     let parts: [any FilterPart]
     let files: FilePart?
@@ -36,6 +40,7 @@ package final class MailFilter: Service {
     let campaigns: CampaignPart
     let environment: FilterEnvironment
     private let senders: SenderPart
+    private let querying = Slots(queryingMost)
     private let adopted = Mutex<FilterPlan?>(nil)
 
     /// - Parameter more: parts that only a node has.
@@ -175,7 +180,12 @@ package final class MailFilter: Service {
         for part in parts {
             if let query = part.query(for: message) { jobs.append { .part(await query()) } }
         }
-        for answer in await Timeout.run(jobs, within: limit) {
+        guard !jobs.isEmpty else { return sender }
+        let start = ContinuousClock.now
+        let answers = await querying.with(waitingAtMost: limit / 2, holdingAtMost: Self.queryingLongest) {
+            await Timeout.run(jobs, within: limit - min(.now - start, limit / 2))
+        }
+        for answer in answers {
             switch answer {
             case .part(let found): result.merge(found)
             case .sender(let facts): sender = facts

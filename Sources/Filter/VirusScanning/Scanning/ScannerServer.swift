@@ -1,6 +1,7 @@
 import FilterValues
 import MailValues
 import Synchronization
+import Timers
 import VirusProtocols
 
 /// One server of an engine, with its connection pool and its health.

@@ -3,6 +3,7 @@ import FilterValues
 import MailValues
 import MessageAnalysis
 import Synchronization
+import Timers
 import VirusProtocols
 
 /// Scans a message on one of an engine's servers, and applies the engine's settings to the outcome.

@@ -2,6 +2,7 @@ import AdminProtocol
 import FilterValues
 import MailValues
 import Synchronization
+import Timers
 import VirusProtocols
 
 /// Keeps clamd's database current with one download for the whole cluster.

@@ -1,0 +1,51 @@
+import Synchronization
+
+/// Limits how many tasks do something at once. The others wait in order, without a thread.
+package final class Slots: Sendable {
+    private let state: Mutex<(free: Int, waiting: [AsyncStream<Void>.Continuation])>
+
+    package init(_ count: Int) { state = Mutex((count, [])) }
+
+    /// Throws `CancellationError` if the task is cancelled while it waits.
+    package func with<Value: Sendable>(_ body: @Sendable () async throws -> Value) async throws -> Value {
+        guard await acquire() else { throw CancellationError() }
+        defer { release() }
+        return try await body()
+    }
+
+    /// Spreads out a burst. `body` runs without a slot if none was free in time, and goes on without it if it is slow.
+    package func with<Value: Sendable>(
+        waitingAtMost wait: Duration, holdingAtMost hold: Duration, _ body: () async -> Value
+    ) async -> Value {
+        guard await Timeout.run(within: wait, { await self.acquire() }) else { return await body() }
+        return await withDiscardingTaskGroup { group in
+            group.addTask {
+                await SharedTimer.pause(atLeast: hold)
+                self.release()
+            }
+            defer { group.cancelAll() }
+            return await body()
+        }
+    }
+
+    private func acquire() async -> Bool {
+        let turn: AsyncStream<Void>? = state.withLock { state in
+            guard state.free > 0 else { return AsyncStream { state.waiting.append($0) } }
+            state.free -= 1
+            return nil
+        }
+        guard let turn else { return true }
+        // Cancelling ends the stream, but a slot that was already passed on still arrives.
+        for await _ in turn { return true }
+        return false
+    }
+
+    private func release() {
+        state.withLock { state in
+            while !state.waiting.isEmpty {
+                if case .enqueued = state.waiting.removeFirst().yield() { return }
+            }
+            state.free += 1
+        }
+    }
+}
