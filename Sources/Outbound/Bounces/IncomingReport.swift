@@ -80,7 +80,8 @@ package struct IncomingReport: Sendable, Equatable {
     /// If the address forwards its mail, the report may name only the target. If that is the only failure, it is
     /// returned for the event, but it suppresses nobody.
     package var provenFailure: Failure? {
-        guard case .bounce(let failures) = kind, let recipient = proof?.recipient.flatMap(ListAddress.init)
+        guard case .bounce(let failures) = kind,
+            let recipient = proof?.recipient.flatMap(ListAddress.init(_:))
         else { return nil }
         return failures.first { $0.addresses.contains { ListAddress($0) == recipient } }
             ?? (failures.count == 1 ? failures[0] : nil)
@@ -91,7 +92,7 @@ package struct IncomingReport: Sendable, Equatable {
         if case .feedback(let type, _) = kind, proof?.recipient != nil {
             return ["abuse", "fraud", "opt-out"].contains(type) ? (.complaint, "feedback: \(type)") : nil
         }
-        guard let failure = provenFailure, let recipient = proof?.recipient.flatMap(ListAddress.init),
+        guard let failure = provenFailure, let recipient = proof?.recipient.flatMap(ListAddress.init(_:)),
             provesDead(recipient, by: failure)
         else { return nil }
         return (.bounce, failure.diagnostic)
