@@ -139,15 +139,19 @@ package final class SharingWorld {
     }
 
     /// A member that has all offers changes the file. All must use that version, also later and after its restart.
+    /// If the editor's clock is far ahead, a member must use it once its time is plausible, which is in the second round.
     private func checkFiles() async throws {
         let (editor, version) = (pick(members.indices), step)
         for other in members { members[editor].receiveOffer(of: other) }
+        let editedAt = members[editor].machine.clock()
         try await editFile(editor)
         for hours in [1, 12, 1] {
             advance(by: .seconds(3600 * hours))
             for member in members {
                 for other in members { member.receiveOffer(of: other) }
                 await member.list.synchronize(now: member.machine.clock())
+                guard editedAt.isPlausible(now: member.machine.clock(), lead: member.list.list.interval)
+                else { continue }
                 try check(
                     member.list.hit(for: .domain("v\(version).example")) != nil,
                     "an earlier file hides a later one")
