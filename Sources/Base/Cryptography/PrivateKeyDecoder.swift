@@ -15,8 +15,10 @@ struct PrivateKeyDecoder: ~Copyable {
 
     private init(keyType: String?) {
         result.initialize(to: nil)
+        // The context does not copy this name, so it must not be a temporary C string.
+        let inputType: StaticString = "DER"
         context = OSSL_DECODER_CTX_new_for_pkey(
-            result, "DER", nil, keyType, OSSL_KEYMGMT_SELECT_KEYPAIR, nil, nil)
+            result, inputType.utf8Start, nil, keyType, OSSL_KEYMGMT_SELECT_KEYPAIR, nil, nil)
     }
 
     deinit {
