@@ -36,9 +36,7 @@ extension MailFilter: MessageJudge {
         context.recipients = message.recipients.map { $0.mailbox }
         context.aliases = message.aliases
         // Even a small message can be crafted to take many milliseconds, so none is filtered on an event loop.
-        let executor = MessageExecutor()
-        defer { withExtendedLifetime(executor) {} }
-        return await withTaskExecutorPreference(executor) { await judge(message.octets, context) }
+        return await MessageExecutor.run { await judge(message.octets, context) }
     }
 
     func judge(_ octets: MessageOctets, _ context: MailContext) async -> Judgement {

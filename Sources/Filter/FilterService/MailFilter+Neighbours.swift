@@ -29,7 +29,7 @@ extension MailFilter {
     ) async -> NeighbourVerdict {
         var context = context
         context.isForNeighbour = true
-        let assessment = await assessAndCount(octets, context)
+        let assessment = await MessageExecutor.run { [context] in await assessAndCount(octets, context) }
         let (verdict, judgement, isOn) = (
             assessment.verdict, assessment.judgement, assessment.plan.filter.mode == .on
         )

@@ -7,6 +7,12 @@ final class MessageExecutor: TaskExecutor {
     /// Without a target, each queue would get a thread of its own.
     private let queue = DispatchQueue(label: "filter", target: .global())
 
+    static func run<Value: Sendable>(_ body: () async -> Value) async -> Value {
+        let executor = MessageExecutor()
+        defer { withExtendedLifetime(executor) {} }
+        return await withTaskExecutorPreference(executor) { await body() }
+    }
+
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
         queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
