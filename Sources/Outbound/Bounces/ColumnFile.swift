@@ -73,7 +73,16 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
     private static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] {
         var text = try FileText(file)
         if let joined = try CSV.joiningRows(of: file, breaksMost: cellLinesMost) { text = joined }
-        return text.lines.filter { $0.octets.first != 0x23 }.map { ($0.number, $0.octets) }
+        return text.lines.filter { line in
+            guard line.octets.first == 0x23 else { return true }
+            // A table's row can begin with a number such as `#12`, or with a spreadsheet's error such as `#N/A`.
+            let cells = cells(line.octets)
+            guard cells.count > 1, case let mark = cells[0].dropFirst(), let last = mark.last else {
+                return false
+            }
+            return mark.allSatisfy(\.isNumber) || ["N/A", "NV", "N/D"].contains(mark)
+                || "!?".contains(last) && !mark.contains { $0.isLowercase || $0.isWhitespace }
+        }.map { ($0.number, $0.octets) }
     }
 
     private static func separator(in row: ArraySlice<UInt8>) -> UInt8? {

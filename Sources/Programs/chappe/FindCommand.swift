@@ -9,7 +9,8 @@ struct FindCommand: NodeCommand {
         commandName: "find",
         abstract: "Find accepted and refused messages in the history of all nodes, newest first.",
         discussion:
-            "Texts match anywhere, in any case. Subjects and From fields are recorded only with admin.web.subjects."
+            "Texts match anywhere, in any case. Subjects and From fields are recorded only with admin.web.subjects. "
+            + "After a restart, refused connections and recipients are only in the event log."
     )
 
     @Argument(

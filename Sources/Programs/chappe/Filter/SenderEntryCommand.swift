@@ -37,7 +37,9 @@ private struct SenderOptions: ParsableArguments {
 
     /// The outcome is partial if lines of the file were skipped.
     func entries(_ kind: SenderEntry.Kind, on screen: Screen) throws -> ([SenderEntry], Outcome) {
-        let listed = try file.map { try SenderFile(path: $0, on: screen) }
+        let listed = try file.map {
+            try SenderFile(path: $0, on: screen, check: ListedSender.refuseMixedActions)
+        }
         let recipients: [AddressScope?] = to.isEmpty ? [nil] : try to.map(Self.scope)
         let networks: [Network?] = network.isEmpty ? [nil] : try network.map(Self.clients)
         var entries: [SenderEntry] = []

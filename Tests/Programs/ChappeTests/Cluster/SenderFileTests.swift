@@ -2,6 +2,7 @@ import AdminProtocol
 import AdminSupport
 import Bounces
 import ClusterSharing
+import MailValues
 import Membership
 import SenderPolicy
 import SmallFiles
@@ -19,6 +20,8 @@ struct SenderFileTests {
             "Export of 01.02.2026\nNo.;Sender;Email\n1;*.a.example;x@own.example\n2;\"anna@b.example\";x@own.example\n",
             "1.5\t@a.example\t01.02.2026\n2.5\tanna@b.example\t\n",
             "a.example,domain\nanna@b.example,address\n",
+            "Name,Email\n#N/A,a.example\n# old,c.example\n#2,anna@b.example\n",
+            "Name;Email\n#REF!;a.example\n#Carl;c.example\nAnna;anna@b.example\n",
         ])
     func forms(text: String) throws {
         let file = try SenderFile(Array(text.utf8))
@@ -32,6 +35,16 @@ struct SenderFileTests {
         let file = try SenderFile(
             Array("a b.example\nc.example\n192.0.2.1\nd.example, e.example\nx*@f.example\n".utf8))
         #expect(file.badLines == [1, 3, 4, 5] && file.addresses.count == 1)
+    }
+
+    @Test("a table with allowed and blocked senders is refused")
+    func mixed() throws {
+        let text = "Name,Sender,Action\nBlock,a.example,Allow\n"
+        try ListedSender.refuseMixedActions(in: Array(text.utf8))
+        let problem = #expect(throws: FileText.Problem.self) {
+            try ListedSender.refuseMixedActions(in: Array((text + ",b.example,\"Block\"\n").utf8))
+        }
+        #expect(problem?.line == 3)
     }
 
     private func add(_ count: Int, _ two: ClusterOfTwo) async throws -> CommandRun {
