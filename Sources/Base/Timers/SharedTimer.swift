@@ -8,18 +8,24 @@ package enum SharedTimer {
     private static let stepLongest = Duration.seconds(1)
     private static let delayLongest = Duration.milliseconds(50)
     /// By the time of their wake-up, in nanoseconds of uptime. Each time has one timer.
-    private static let sleepers = Mutex<[UInt64: Set<AsyncStream<Void>.Continuation>]>([:])
+    private static let sleepers = Mutex<[UInt64: [ObjectIdentifier: Latch]]>([:])
 
     /// Returns false if the task is cancelled. The pause can differ by half its length, but at most by half a second.
     @discardableResult
     package static func pause(about interval: Duration) async -> Bool {
-        await wait(until: end(of: interval, from: DispatchTime.now().uptimeNanoseconds))
+        guard !Task.isCancelled else { return false }
+        let latch = Latch()
+        await open(latch, at: end(of: interval, from: DispatchTime.now().uptimeNanoseconds)) {
+            await latch.wait()
+        }
         return !Task.isCancelled
     }
 
-    /// The pause can be a sixteenth longer, but at most 50 ms. It ends early only if the task is cancelled.
-    static func pause(atLeast interval: Duration) async {
-        await wait(until: end(notBefore: interval, from: DispatchTime.now().uptimeNanoseconds))
+    /// Opens the latch if `body` takes longer than `limit`. That can be a sixteenth late, but at most 50 ms.
+    static func open<Value>(
+        _ latch: Latch, after limit: Duration, during body: () async -> Value
+    ) async -> Value {
+        await open(latch, at: end(notBefore: limit, from: DispatchTime.now().uptimeNanoseconds), during: body)
     }
 
     static func end(of interval: Duration, from now: UInt64) -> UInt64 {
@@ -37,20 +43,21 @@ package enum SharedTimer {
         UInt64(min(max(1, time.attoseconds / 1_000_000_000), 1 << 62))
     }
 
-    private static func wait(until end: UInt64) async {
-        guard !Task.isCancelled else { return }
-        let (stream, sleeper) = AsyncStream.makeStream(of: Void.self)
+    private static func open<Value>(
+        _ latch: Latch, at end: UInt64, during body: () async -> Value
+    ) async -> Value {
         let isFirst = sleepers.withLock {
             let isFirst = $0[end] == nil
-            $0[end, default: []].insert(sleeper)
+            $0[end, default: [:]][ObjectIdentifier(latch)] = latch
             return isFirst
         }
         if isFirst {
             DispatchQueue.global().asyncAfter(deadline: DispatchTime(uptimeNanoseconds: end)) {
-                for sleeper in sleepers.withLock({ $0.removeValue(forKey: end) }) ?? [] { sleeper.finish() }
+                let due = sleepers.withLock { $0.removeValue(forKey: end) ?? [:] }
+                for latch in due.values { latch.open() }
             }
         }
-        for await _ in stream {}
-        _ = sleepers.withLock { $0[end]?.remove(sleeper) }
+        defer { sleepers.withLock { $0[end]?[ObjectIdentifier(latch)] = nil } }
+        return await body()
     }
 }

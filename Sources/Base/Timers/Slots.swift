@@ -17,14 +17,19 @@ package final class Slots: Sendable {
     package func with<Value: Sendable>(
         waitingAtMost wait: Duration, holdingAtMost hold: Duration, _ body: () async -> Value
     ) async -> Value {
-        guard await Timeout.run(within: wait, { await self.acquire() }) else { return await body() }
-        return await withDiscardingTaskGroup { group in
-            group.addTask {
-                await SharedTimer.pause(atLeast: hold)
-                self.release()
-            }
-            defer { group.cancelAll() }
+        if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire() }) {
             return await body()
+        }
+        let end = Latch { self.release() }
+        defer { end.open() }
+        return await SharedTimer.open(end, after: hold, during: body)
+    }
+
+    private func acquireIfFree() -> Bool {
+        state.withLock { state in
+            guard state.free > 0 else { return false }
+            state.free -= 1
+            return true
         }
     }
 

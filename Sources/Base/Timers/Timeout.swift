@@ -10,20 +10,13 @@ package enum Timeout {
     ) async -> [Value] {
         guard !jobs.isEmpty else { return [] }
         let results = Results<Value>(count: jobs.count)
-        await withTaskGroup(of: Bool.self) { group in
+        await withTaskGroup(of: Void.self) { group in
             for (index, job) in jobs.enumerated() {
-                group.addImmediateTask {
-                    let value = await job()
-                    results.values.withLock { $0[index] = value }
-                    return results.isComplete
-                }
+                group.addImmediateTask { results.set(await job(), at: index) }
             }
-            guard !results.isComplete else { return }
-            group.addImmediateTask {
-                await SharedTimer.pause(atLeast: limit)
-                return true
-            }
-            for await isOver in group where isOver { group.cancelAll() }
+            guard !results.end.isOpen else { return }
+            await SharedTimer.open(results.end, after: limit) { await results.end.wait() }
+            group.cancelAll()
         }
         return results.values.withLock { $0.compactMap { $0 } }
     }
@@ -53,10 +46,18 @@ package enum Timeout {
     }
 
     private final class Results<Value: Sendable>: Sendable {
+        let end = Latch()
         let values: Mutex<[Value?]>
+        private let missing: Atomic<Int>
 
-        init(count: Int) { values = Mutex(Array(repeating: nil, count: count)) }
+        init(count: Int) {
+            values = Mutex(Array(repeating: nil, count: count))
+            missing = Atomic(count)
+        }
 
-        var isComplete: Bool { values.withLock { $0.allSatisfy { $0 != nil } } }
+        func set(_ value: Value, at index: Int) {
+            values.withLock { $0[index] = value }
+            if missing.subtract(1, ordering: .acquiringAndReleasing).newValue == 0 { end.open() }
+        }
     }
 }
