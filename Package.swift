@@ -199,7 +199,9 @@ let inputOutput: [Target] = [
             "Sockets",
         ]),
     // The validating resolver
-    library(5, "DNSResolution", on: ["CUnbound", "MailValues", "DNSRecords", "SmallFiles", "Timers"]),
+    library(
+        5, "DNSResolution",
+        on: ["CLibevent", "CUnbound", "MailValues", "DNSRecords", "SmallFiles", "Threads", "Timers"]),
     // The queue in RocksDB
     library(
         5, "QueueStorage",

@@ -188,7 +188,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     private func lookUpName(_ lane: any Lane) {
         guard let resolver = flow.resolver else { return }
         let address = facts.client
-        nameLookup = Task {
+        nameLookup = Task(executorPreference: lane as? any TaskExecutor) {
             guard let name = await confirmedName(of: address, resolver) else { return nil }
             lane.run { self.clientName = name }
             return name

@@ -63,6 +63,14 @@ package protocol DNSResolver: AnyObject, Sendable {
     func tlsa(_ name: String) async throws(DNSError) -> DNSAnswer<TLSARecord>
     /// The CNAME record of the name itself; the chain is not followed.
     func alias(_ name: String) async throws(DNSError) -> DNSAnswer<String>
+    /// Looks up many names in DNS lists without a task for each. True means that the name has no A record.
+    ///
+    /// It may return at the first record or error. Where the result is false, call `addressesV4`.
+    func areUnlisted(_ names: [String]) async -> [Bool]
+}
+
+extension DNSResolver {
+    package func areUnlisted(_ names: [String]) async -> [Bool] { names.map { _ in false } }
 }
 
 /// A resolver that does not validate has no use for the lookups of DANE.

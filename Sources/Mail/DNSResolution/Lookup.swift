@@ -46,6 +46,15 @@ struct LookupOutcome: Sendable {
     /// From the moment of the answer.
     var timeToLive: Duration = .zero
 
+    /// The name does not exist, or has no record of this type.
+    var isNegative: Bool {
+        switch result {
+        case .success(let records): records.isEmpty
+        case .failure(.noSuchName): true
+        case .failure: false
+        }
+    }
+
     static func temporary(_ detail: String) -> LookupOutcome {
         LookupOutcome(result: .failure(.temporary(detail: detail)))
     }

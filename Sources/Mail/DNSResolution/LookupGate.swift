@@ -23,6 +23,7 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private var provenWaiting = FIFO<ID>()
     private var unknownWaiting = FIFO<ID>()
     private var failingWaiting = FIFO<ID>()
+    private var lastStarted = History.unknown
 
     init(limits: ResolverLimits) { self.limits = limits }
 
@@ -32,8 +33,9 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     mutating func request(_ id: ID, history: History) -> Admission {
         if mayRun(history) && waiting(history).isEmpty { return .run(occupy(history)) }
         // Each kind has a share of the wait queue too: a crowd of the dead must not fill it.
-        let limit = history == .proven ? limits.waitingLookups : limits.waitingLookups / 2
-        guard waitingCount < limit else { return .refuse }
+        let isShareFull =
+            history != .proven && waitingCount - provenWaiting.count >= limits.waitingLookups / 2
+        guard waitingCount < limits.waitingLookups, !isShareFull else { return .refuse }
         switch history {
         case .proven: provenWaiting.append(id)
         case .unknown: unknownWaiting.append(id)
@@ -71,15 +73,22 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
 
     /// The next look-up that may run and its place. Ask again until it is nil.
     ///
-    /// Of unknown names the latest goes first: when more of them are dead than we can try, this gives some a
-    /// good answer instead of all a late one.
+    /// If the node is only busy, proven and unknown names take turns, oldest first, so that none waits long. If many
+    /// names are dead, proven ones go first and then the latest unknown one: some get a good answer instead of all
+    /// a late one.
     mutating func next() -> (id: ID, place: Place)? {
-        for history in [History.proven, .unknown, .failing] where mayRun(history) {
+        let isTurnOfUnknown = lastStarted == .proven && !hasManyDead
+        let order: [History] =
+            isTurnOfUnknown ? [.unknown, .proven, .failing] : [.proven, .unknown, .failing]
+        for history in order where mayRun(history) {
             guard let id = take(history) else { continue }
+            lastStarted = history
             return (id, occupy(history))
         }
         return nil
     }
+
+    private var hasManyDead: Bool { slowCount * 4 >= min(limits.promptLookups, limits.slowLookups) }
 
     private func mayRun(_ history: History) -> Bool {
         switch history {
@@ -100,7 +109,7 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private mutating func take(_ history: History) -> ID? {
         switch history {
         case .proven: provenWaiting.popFirst()
-        case .unknown: unknownWaiting.popLast()
+        case .unknown: hasManyDead ? unknownWaiting.popLast() : unknownWaiting.popFirst()
         case .failing: failingWaiting.popFirst()
         }
     }

@@ -1,30 +1,20 @@
-import CUnbound
 import DNSRecords
-import Glibc
 import MailValues
 import Synchronization
+import Threads
 
-/// The state of a resolver and the thread that waits for libunbound.
+/// The state of a resolver and the thread that runs libunbound.
 ///
 /// A running lookup is a *flight*, which all callers with the same query share. After a timeout the callers
 /// get an error, but the flight counts against the limits until libunbound finishes it.
 final class ResolverCore: Sendable {
     typealias Instant = ContinuousClock.Instant
 
-    /// What libunbound carries for us: which flight an answer belongs to.
-    final class Tag: Sendable {
-        let core: ResolverCore
-        let key: LookupKey
-        init(core: ResolverCore, key: LookupKey) {
-            self.core = core
-            self.key = key
-        }
-    }
+    /// After a turn with work, the thread pauses this long. Queries and answers then share one wake-up.
+    private static let turnPause = Duration.milliseconds(1)
 
-    struct Waiter: Sendable {
-        let id: UInt64
-        let continuation: CheckedContinuation<LookupOutcome, Never>
-    }
+    private typealias Waiter = (batch: LookupBatch, index: Int)
+    private typealias Reply = (waiters: [Waiter], outcome: LookupOutcome)
 
     private struct Flight: Sendable {
         enum Phase: Sendable { case waiting, running(LookupGate<LookupKey>.Place) }
@@ -33,8 +23,8 @@ final class ResolverCore: Sendable {
         /// When its askers hear "later": counted from the beginning of the wait, then anew from the beginning
         /// of the run.
         var deadline: Instant
-        /// Alive as long as the flight is in the table: libunbound holds it unretained.
-        let tag: Tag
+        /// A DNS list has its own health test, so its countless names need no history.
+        let isOfList: Bool
         var phase: Phase
         var waiters: [Waiter]
         var isOverdue = false
@@ -56,11 +46,9 @@ final class ResolverCore: Sendable {
         var patience = FIFO<Timer>()
         var timeouts = FIFO<Timer>()
         var flightNumber: UInt64 = 0
-        var waiterNumber: UInt64 = 0
-        /// When the thread will wake by itself; nil: never.
-        var wakesAt: Instant?
-        /// Flights decided on, whose call of libunbound has not returned yet: the context must outlive it.
-        var startingCount = 0
+        /// Flights that the thread passes to libunbound in its next turn.
+        var starting: [LookupKey] = []
+        var needsWakeUp = false
         var isStopping = false
         var isStopped = false
         var stopWaiters: [CheckedContinuation<Void, Never>] = []
@@ -69,24 +57,16 @@ final class ResolverCore: Sendable {
 
     private let context: UnboundContext
     private let limits: ResolverLimits
-    private let wakeDescriptor: CInt
     private let state: Mutex<State>
 
-    init(_ context: UnboundContext, limits: ResolverLimits) throws(ResolverOpenError) {
+    init(_ context: UnboundContext, limits: ResolverLimits) {
         self.context = context
         self.limits = limits
-        wakeDescriptor = eventfd(0, CInt(EFD_NONBLOCK | EFD_CLOEXEC))
-        guard wakeDescriptor >= 0 else {
-            context.delete()
-            throw .libraryFailed(detail: "cannot create an eventfd: errno \(errno)")
-        }
         state = Mutex(
             State(
                 gate: LookupGate(limits: limits), cache: RecentMap(capacity: limits.cachedAnswers),
                 answered: RecentMap(capacity: limits.rememberedNames)))
     }
-
-    deinit { close(wakeDescriptor) }
 
     var statistics: ResolverStatistics {
         state.withLock { state in
@@ -119,73 +99,47 @@ final class ResolverCore: Sendable {
         return outcome
     }
 
-    /// A number for an asker, so that `withdraw` can name it.
-    func waiterNumber() -> UInt64 {
-        state.withLock { state in
-            state.waiterNumber += 1
-            return state.waiterNumber
-        }
-    }
-
-    /// Asks; the waiter is resumed once, now or later, on any thread.
-    func ask(_ key: LookupKey, _ waiter: Waiter) {
-        let now = Instant.now
-        var begin: Tag?
-        let answer: LookupOutcome? = state.withLock { state in
-            if state.isStopping { return .temporary("the resolver is closed") }
-            if let outcome = Self.cached(key, in: &state, now: now) { return outcome }
-            if let flight = state.flights[key] {
-                if flight.isOverdue { return .temporary("DNS lookup of \(key.name) timed out") }
-                state.statistics.joined += 1
-                state.flights[key]?.waiters.append(waiter)
-                return nil
+    /// Starts the lookups that are neither cached nor running.
+    func ask(_ keys: [LookupKey], isOfList: Bool = false) -> LookupBatch {
+        let batch = LookupBatch(count: keys.count)
+        let mustWake = state.withLock { state in
+            let (now, lastNumber) = (Instant.now, state.flightNumber)
+            for (index, key) in keys.enumerated() {
+                let outcome = admit(key, (batch, index), isOfList: isOfList, in: &state, now: now)
+                if let outcome { batch.finish(index, with: outcome) }
             }
-            return admit(key, waiter, now: now, in: &state, begin: &begin)
+            return state.flightNumber != lastNumber && exchange(&state.needsWakeUp, with: false)
         }
-        if let begin { start([begin]) }
-        if let answer { waiter.continuation.resume(returning: answer) }
+        if mustWake { context.wake() }
+        return batch
     }
 
+    /// Returns nil if the waiter gets the outcome later.
     private func admit(
-        _ key: LookupKey, _ waiter: Waiter, now: Instant, in state: inout State, begin: inout Tag?
+        _ key: LookupKey, _ waiter: Waiter, isOfList: Bool, in state: inout State, now: Instant
     ) -> LookupOutcome? {
-        let history = Self.history(of: key.name, in: state)
-        let admission = state.gate.request(key, history: history)
-        let tag = Tag(core: self, key: key)
+        if state.isStopping { return .temporary("the resolver is closed") }
+        if let outcome = Self.cached(key, in: &state, now: now) { return outcome }
+        if let isOverdue = state.flights[key]?.isOverdue {
+            if isOverdue { return .temporary("DNS lookup of \(key.name) timed out") }
+            state.statistics.joined += 1
+            state.flights[key]?.waiters.append(waiter)
+            return nil
+        }
+        let history = isOfList ? .proven : Self.history(of: key.name, in: state)
         state.flightNumber += 1
         var flight = Flight(
-            number: state.flightNumber, history: history, deadline: now + limits.timeout, tag: tag,
-            phase: .waiting,
-            waiters: [waiter])
-        let timer = Timer(due: flight.deadline, key: key, number: flight.number)
-        switch admission {
+            number: state.flightNumber, history: history, deadline: now + limits.timeout, isOfList: isOfList,
+            phase: .waiting, waiters: [waiter])
+        switch state.gate.request(key, history: history) {
         case .refuse:
             state.statistics.overLimit += 1
             return .temporary("too many DNS lookups are waiting")
-        case .wait:
-            state.timeouts.append(timer)
-        case .run(let place):
-            flight.phase = .running(place)
-            state.timeouts.append(timer)
-            state.patience.append(Timer(due: now + limits.patience, key: key, number: flight.number))
-            state.statistics.lookups += 1
-            state.startingCount += 1
-            begin = tag
+        case .wait: state.timeouts.append(Timer(due: flight.deadline, key: key, number: flight.number))
+        case .run(let place): begin(key, &flight, at: place, in: &state, now: now)
         }
         state.flights[key] = flight
-        wakeIfLate(&state, now: now)
         return nil
-    }
-
-    /// An asker has gone. Its look-up goes on: the answer is worth keeping.
-    func withdraw(_ key: LookupKey, waiter: UInt64) {
-        let found: Waiter? = state.withLock { state in
-            guard let index = state.flights[key]?.waiters.firstIndex(where: { $0.id == waiter }) else {
-                return nil
-            }
-            return state.flights[key]?.waiters.remove(at: index)
-        }
-        found?.continuation.resume(returning: .temporary("the DNS lookup was cancelled"))
     }
 
     /// A name counts as proven if it or the name above it has answered: `mx1.example.org` by `example.org`.
@@ -204,37 +158,33 @@ final class ResolverCore: Sendable {
 
     // MARK: Running
 
-    /// Hands flights to libunbound. Those that it does not take end at once, and others may begin in their
-    /// place.
-    private func start(_ tags: [Tag]) {
-        var tags = tags
-        while let tag = tags.popLast() {
-            let problem = context.resolve(
-                tag.key, context: Unmanaged.passUnretained(tag).toOpaque(), callback: answered)
-            state.withLock { $0.startingCount -= 1 }
-            if let problem { tags += finish(tag.key, .temporary(problem)) }
-        }
+    private func begin(
+        _ key: LookupKey, _ flight: inout Flight, at place: LookupGate<LookupKey>.Place,
+        in state: inout State, now: Instant
+    ) {
+        flight.phase = .running(place)
+        flight.deadline = now + limits.timeout
+        state.timeouts.append(Timer(due: flight.deadline, key: key, number: flight.number))
+        state.patience.append(Timer(due: now + limits.patience, key: key, number: flight.number))
+        state.statistics.lookups += 1
+        state.starting.append(key)
     }
 
-    /// An answer has come, on our own thread.
-    fileprivate func finished(_ key: LookupKey, _ outcome: LookupOutcome) { start(finish(key, outcome)) }
-
-    /// Files the answer and tells who waits. Returns the flights that may begin now.
-    private func finish(_ key: LookupKey, _ outcome: LookupOutcome) -> [Tag] {
-        var begin: [Tag] = []
-        let waiters: [Waiter] = state.withLock { state in
-            guard let flight = state.flights.removeValue(forKey: key) else { return [] }
-            let now = Instant.now
-            if case .running(let place) = flight.phase { state.gate.finished(place) }
-            file(key, outcome, in: &state, now: now)
-            begin = beginNext(in: &state, now: now)
-            return flight.waiters
+    private func finish(
+        _ key: LookupKey, _ outcome: LookupOutcome, in state: inout State, now: Instant
+    ) -> Reply {
+        guard let flight = state.flights.removeValue(forKey: key), case .running(let place) = flight.phase
+        else {
+            preconditionFailure("a running lookup is missing from the table")
         }
-        for waiter in waiters { waiter.continuation.resume(returning: outcome) }
-        return begin
+        state.gate.finished(place)
+        file(key, outcome, remembers: !flight.isOfList, in: &state, now: now)
+        return (flight.waiters, outcome)
     }
 
-    private func file(_ key: LookupKey, _ outcome: LookupOutcome, in state: inout State, now: Instant) {
+    private func file(
+        _ key: LookupKey, _ outcome: LookupOutcome, remembers: Bool, in state: inout State, now: Instant
+    ) {
         let kept: Duration
         switch outcome.result {
         case .success(let records):
@@ -242,7 +192,7 @@ final class ResolverCore: Sendable {
             remember(key.name, answered: true, in: &state)
         case .failure(.noSuchName):
             kept = min(outcome.timeToLive, limits.negativeLongest)
-            remember(key.name, answered: true, in: &state)
+            if remembers { remember(key.name, answered: true, in: &state) }
         case .failure(.bogus(let detail)):
             kept = limits.failureHold
             if DNSError.bogus(detail: detail).isForWantOfSignatures {
@@ -266,53 +216,40 @@ final class ResolverCore: Sendable {
         if answered, let parent = Self.parent(of: name) { state.answered.set(parent, true) }
     }
 
-    private func beginNext(in state: inout State, now: Instant) -> [Tag] {
-        var begin: [Tag] = []
-        while !state.isStopping, let next = state.gate.next() {
+    private func beginNext(in state: inout State, now: Instant) {
+        while let next = state.gate.next() {
             guard var flight = state.flights[next.id], case .waiting = flight.phase else {
                 preconditionFailure("a queued lookup is missing from the table")
             }
-            flight.phase = .running(next.place)
-            flight.deadline = now + limits.timeout
+            begin(next.id, &flight, at: next.place, in: &state, now: now)
             state.flights[next.id] = flight
-            state.timeouts.append(Timer(due: flight.deadline, key: next.id, number: flight.number))
-            state.patience.append(Timer(due: now + limits.patience, key: next.id, number: flight.number))
-            state.statistics.lookups += 1
-            state.startingCount += 1
-            begin.append(flight.tag)
         }
-        if !begin.isEmpty { wakeIfLate(&state, now: now) }
-        return begin
     }
 
     // MARK: Time
 
-    /// Moves flights on whose time has come. Returns when the next one's comes.
-    private func tick(now: Instant) -> Instant? {
-        var given: [Waiter] = []
-        var begin: [Tag] = []
-        let next: Instant? = state.withLock { state in
-            while let timer = state.patience.first, timer.due <= now {
-                _ = state.patience.popFirst()
-                guard let flight = state.flights[timer.key], flight.number == timer.number,
-                    case .running(let place) = flight.phase
-                else { continue }
+    /// Handles the timers that are due. It drops those of finished flights early, so that they wake nothing.
+    private func tick(in state: inout State, now: Instant) -> Reply {
+        var waiters: [Waiter] = []
+        while let timer = state.patience.first {
+            if let flight = state.flights[timer.key], flight.number == timer.number,
+                case .running(let place) = flight.phase
+            {
+                guard timer.due <= now else { break }
                 state.flights[timer.key]?.phase = .running(state.gate.slowed(place))
             }
-            while let timer = state.timeouts.first, timer.due <= now {
-                _ = state.timeouts.popFirst()
-                guard let flight = state.flights[timer.key], flight.number == timer.number,
-                    flight.deadline <= now
-                else { continue }
-                given += expire(timer.key, flight, in: &state, now: now)
-            }
-            begin = beginNext(in: &state, now: now)
-            state.wakesAt = [state.patience.first?.due, state.timeouts.first?.due].compactMap(\.self).min()
-            return state.wakesAt
+            _ = state.patience.popFirst()
         }
-        for waiter in given { waiter.continuation.resume(returning: .temporary("the DNS lookup timed out")) }
-        start(begin)
-        return next
+        while let timer = state.timeouts.first {
+            if let flight = state.flights[timer.key], flight.number == timer.number,
+                flight.deadline == timer.due
+            {
+                guard timer.due <= now else { break }
+                waiters += expire(timer.key, flight, in: &state, now: now)
+            }
+            _ = state.timeouts.popFirst()
+        }
+        return (waiters, .temporary("the DNS lookup timed out"))
     }
 
     private func expire(_ key: LookupKey, _ flight: Flight, in state: inout State, now: Instant) -> [Waiter] {
@@ -332,64 +269,47 @@ final class ResolverCore: Sendable {
         return flight.waiters
     }
 
-    /// Wakes the thread if it would sleep beyond the timer that was just set.
-    private func wakeIfLate(_ state: inout State, now: Instant) {
-        let due = now + min(limits.patience, limits.timeout)
-        if let wakesAt = state.wakesAt, wakesAt <= due { return }
-        state.wakesAt = due
-        wake()
-    }
-
-    private func wake() {
-        var one: UInt64 = 1
-        _ = write(wakeDescriptor, &one, 8)
-    }
-
     // MARK: The thread
 
     /// Starts the thread; it holds the core until `stop()`.
-    func run() throws(ResolverOpenError) {
-        var thread = pthread_t()
-        let code = pthread_create(
-            &thread, nil,
-            { pointer in
-                Unmanaged<ResolverCore>.fromOpaque(pointer!).takeRetainedValue().loop()
-                return nil
-            }, Unmanaged.passRetained(self).toOpaque())
-        guard code == 0 else {
-            Unmanaged.passUnretained(self).release()
-            context.delete()
-            throw .libraryFailed(detail: "cannot create a thread: errno \(code)")
-        }
-        pthread_detach(thread)
-    }
-
-    private func loop() {
-        var next: Instant?
-        // Ends when `stop()` says so.
-        while !state.withLock({ $0.isStopping }) {
-            var descriptors = [
-                pollfd(fd: context.fileDescriptor, events: Int16(POLLIN), revents: 0),
-                pollfd(fd: wakeDescriptor, events: Int16(POLLIN), revents: 0),
-            ]
-            _ = poll(&descriptors, 2, Self.milliseconds(until: next))
-            if descriptors[1].revents != 0 {
-                var count: UInt64 = 0
-                _ = read(wakeDescriptor, &count, 8)
+    func run() {
+        WorkerThread(name: "dns") { [self] in
+            while let (keys, timeout) = nextTurn() {
+                for key in keys { context.resolve(key) }
+                let answers = context.process(timeout: timeout)
+                endTurn(answers)
+                if !keys.isEmpty || !answers.isEmpty { WorkerThread.nap(Self.turnPause) }
             }
-            if descriptors[0].revents != 0 { _ = context.process() }
-            next = tick(now: .now)
-        }
-        // As long as one call to libunbound takes; no new ones begin.
-        while state.withLock({ $0.startingCount > 0 }) { sched_yield() }
-        context.delete()
-        finishStop()
+            context.delete()
+            finishStop()
+        }.letGo()
     }
 
-    private static func milliseconds(until moment: Instant?) -> CInt {
-        guard let moment else { return -1 }
-        let left = Instant.now.duration(to: moment).wholeMilliseconds
-        return CInt(clamping: max(0, left + 1))
+    /// The lookups to start, and how long the thread may wait. Nil after `stop()`.
+    private func nextTurn() -> (keys: [LookupKey], timeout: Duration?)? {
+        state.withLock { state in
+            guard !state.isStopping else { return nil }
+            guard state.starting.isEmpty else { return (exchange(&state.starting, with: []), .zero) }
+            state.needsWakeUp = true
+            let due = [state.patience.first, state.timeouts.first].compactMap { $0?.due }.min()
+            return ([], due.map { max(.zero, $0 - .now) })
+        }
+    }
+
+    private func endTurn(_ answers: [(key: LookupKey, outcome: LookupOutcome)]) {
+        let replies: [Reply] = state.withLock { state in
+            let now = Instant.now
+            state.needsWakeUp = false
+            var replies = answers.map { finish($0.key, $0.outcome, in: &state, now: now) }
+            replies.append(tick(in: &state, now: now))
+            beginNext(in: &state, now: now)
+            return replies
+        }
+        replies.forEach(Self.send)
+    }
+
+    private static func send(_ reply: Reply) {
+        for (batch, index) in reply.waiters { batch.finish(index, with: reply.outcome) }
     }
 
     /// Everybody who waits hears "later"; the thread ends after what it is doing.
@@ -401,11 +321,11 @@ final class ResolverCore: Sendable {
             for key in state.flights.keys { state.flights[key]?.waiters = [] }
             return waiters
         }
-        for waiter in waiters { waiter.continuation.resume(returning: .temporary("the resolver is closed")) }
-        wake()
+        Self.send((waiters, .temporary("the resolver is closed")))
+        context.wake()
     }
 
-    /// Returns when the thread and libunbound's have ended.
+    /// Returns when the thread has ended.
     func stopped() async {
         await withCheckedContinuation { continuation in
             let isStopped = state.withLock { state in
@@ -425,18 +345,4 @@ final class ResolverCore: Sendable {
         }
         for waiter in waiters { waiter.resume() }
     }
-}
-
-/// libunbound's callback. The tag identifies the lookup.
-private func answered(
-    _ pointer: UnsafeMutableRawPointer?, _ code: CInt, _ result: UnsafeMutablePointer<ub_result>?
-) {
-    guard let pointer else { return }
-    let tag = Unmanaged<ResolverCore.Tag>.fromOpaque(pointer).takeUnretainedValue()
-    var outcome = LookupOutcome.temporary(UnboundContext.text(code))
-    if let result {
-        if code == 0 { outcome = LookupOutcome(tag.key, result.pointee) }
-        ub_resolve_free(result)
-    }
-    tag.core.finished(tag.key, outcome)
 }

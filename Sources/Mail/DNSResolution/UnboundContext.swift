@@ -1,50 +1,107 @@
+import CLibevent
 import CUnbound
 import DNSRecords
+import Glibc
 import MailValues
 
-/// One context of libunbound, deleted when its owner is done.
+/// One context of libunbound with its event loop. The library starts no thread (unbound-event.h).
 ///
-/// libunbound(3), "Thread safety": all calls on one context may come from any thread, the work itself is done
-/// by a thread of the library. Callbacks run inside `process()`, on the thread that calls it; after
-/// `delete()` none come.
+/// Only `wake` may be called from any thread. All else belongs to one thread at a time.
 final class UnboundContext: @unchecked Sendable {
-    /// Becomes readable when answers wait for `process()`.
-    let fileDescriptor: CInt
+    /// What libunbound passes to the callback. It calls that exactly once, at the latest in `delete`.
+    private final class Query {
+        let context: UnboundContext
+        let key: LookupKey
+        init(_ context: UnboundContext, _ key: LookupKey) { (self.context, self.key) = (context, key) }
+    }
+
     private let raw: OpaquePointer
+    private let base: OpaquePointer
+    private let wakeDescriptor: CInt
+    private let wakeEvent: UnsafeMutablePointer<event>
+    private var answers: [(key: LookupKey, outcome: LookupOutcome)] = []
 
     init(_ settings: ResolverSettings) throws(ResolverOpenError) {
-        guard let raw = ub_ctx_create() else {
-            throw .libraryFailed(detail: "cannot create a context: out of memory or no random numbers")
+        let options = event_config_new()
+        defer { event_config_free(options) }
+        event_config_require_features(options, CInt(EV_FEATURE_ET.rawValue))
+        event_config_set_flag(
+            options, CInt(EVENT_BASE_FLAG_NOLOCK.rawValue | EVENT_BASE_FLAG_IGNORE_ENV.rawValue))
+        let descriptor = eventfd(0, CInt(EFD_NONBLOCK | EFD_CLOEXEC))
+        let base = descriptor < 0 ? nil : event_base_new_with_config(options)
+        guard let base, let raw = ub_ctx_create_event(base) else {
+            if let base { event_base_free(base) }
+            close(descriptor)
+            throw .libraryFailed(detail: "cannot create a context: too many open files, or out of memory")
         }
-        self.raw = raw
-        fileDescriptor = ub_fd(raw)
-        do {
+        (self.raw, self.base, wakeDescriptor) = (raw, base, descriptor)
+        // Edge-triggered, each write is an event, so the counter needs no read.
+        wakeEvent = event_new(base, descriptor, Int16(EV_READ | EV_ET | EV_PERSIST), { _, _, _ in }, nil)
+        do throws(ResolverOpenError) {
+            guard event_add(wakeEvent, nil) == 0 else {
+                throw .libraryFailed(detail: "cannot start an event loop: raise fs.epoll.max_user_watches")
+            }
             try configure(settings)
         } catch {
-            ub_ctx_delete(raw)
+            delete()
             throw error
         }
     }
 
-    /// Ends the library's thread. Nothing may be called afterwards.
-    func delete() { ub_ctx_delete(raw) }
+    deinit { close(wakeDescriptor) }
 
-    /// Begins a look-up. `context` comes back in the callback, exactly once unless the context is deleted
-    /// before.
-    ///
-    /// Nil on success, else the library's word for what went wrong; then no callback comes.
-    func resolve(_ key: LookupKey, context: UnsafeMutableRawPointer, callback: ub_callback_type) -> String? {
-        // The library reads a name as in a zone file, where a backslash begins an escape.
-        let parts = key.name.split(separator: "\\", omittingEmptySubsequences: false)
-        let name = parts.joined(separator: "\\\\") + "."
-        let code = ub_resolve_async(raw, name, CInt(key.type.rawValue), 1, context, callback, nil)
-        return code == 0 ? nil : Self.text(code)
+    /// Ends all lookups. Only `wake` may be called afterwards.
+    func delete() {
+        ub_ctx_delete(raw)
+        event_free(wakeEvent)
+        event_base_free(base)
     }
 
-    /// Runs the callbacks of all answers that have come.
-    func process() -> String? {
-        let code = ub_process(raw)
-        return code == 0 ? nil : Self.text(code)
+    /// Ends the wait of the current or the next `process`.
+    func wake() { eventfd_write(wakeDescriptor, 1) }
+
+    /// Begins a lookup. `process` returns its outcome exactly once.
+    func resolve(_ key: LookupKey) {
+        // The library reads a name as in a zone file, where a backslash begins an escape.
+        let name =
+            key.name.utf8.contains(0x5C)
+            ? key.name.split(separator: "\\", omittingEmptySubsequences: false).joined(separator: "\\\\")
+            : key.name
+        let callback: ub_event_callback_type = { pointer, code, packet, length, security, whyBogus, _ in
+            let query = Unmanaged<Query>.fromOpaque(pointer!).takeRetainedValue()
+            let outcome: LookupOutcome
+            if security == 1 || whyBogus != nil {
+                let why = whyBogus.map { String(cString: $0).printable(limit: 500) }
+                outcome = LookupOutcome(result: .failure(.bogus(detail: why ?? "validation failed")))
+            } else if code == 0 {
+                let octets = Array(UnsafeRawBufferPointer(start: packet, count: Int(length)))
+                outcome = LookupOutcome(query.key, DNSResponse(octets), isSecure: security == 2)
+            } else {
+                outcome = .failed(query.key, code: Int(code))
+            }
+            query.context.answers.append((query.key, outcome))
+        }
+        let query = Unmanaged.passRetained(Query(self, key))
+        let code = ub_resolve_event(
+            raw, name + ".", CInt(key.type.rawValue), 1, query.toOpaque(), callback, nil)
+        guard code != 0 else { return }
+        query.release()
+        answers.append((key, .temporary(Self.text(code))))
+    }
+
+    /// Sends and receives what is due, and returns the lookups that have ended.
+    ///
+    /// - Parameter timeout: The longest wait for an event; nil for no limit.
+    func process(timeout: Duration?) -> [(key: LookupKey, outcome: LookupOutcome)] {
+        let waits = answers.isEmpty && timeout != .zero
+        if waits, let timeout {
+            let (seconds, rest) = Int(timeout.wholeMilliseconds + 1).quotientAndRemainder(dividingBy: 1_000)
+            var delay = timeval(tv_sec: seconds, tv_usec: rest * 1_000)
+            event_add(wakeEvent, &delay)
+        }
+        event_base_loop(base, waits ? EVLOOP_ONCE : EVLOOP_ONCE | EVLOOP_NONBLOCK)
+        event_remove_timer(wakeEvent)
+        return exchange(&answers, with: [])
     }
 
     static func text(_ code: CInt) -> String {
@@ -77,7 +134,6 @@ final class UnboundContext: @unchecked Sendable {
         try configureServers(settings)
         try configurePatience(settings.mode)
         try configureTrust(settings)
-        try check(ub_ctx_async(raw, 1), "threads")
         try finish(settings)
     }
 
@@ -122,6 +178,9 @@ final class UnboundContext: @unchecked Sendable {
             // third.
             try set("infra-host-ttl:", "1")
             try set("unknown-server-time-limit:", "1000")
+            // Its cached answers would lower the timeout to 50 ms. Each other answer would then come too late, and
+            // be asked for again until the lookup fails.
+            try set("infra-cache-min-rtt:", "400")
         }
     }
 
@@ -140,9 +199,7 @@ final class UnboundContext: @unchecked Sendable {
     /// Asks a first question, which makes the library look at its configuration: a bad one shows here and not
     /// in the night.
     private func finish(_ settings: ResolverSettings) throws(ResolverOpenError) {
-        var result: UnsafeMutablePointer<ub_result>?
-        try check(ub_resolve(raw, "localhost.", 1, 1, &result), "start")
-        ub_resolve_free(result)
+        try check(ub_resolve_event(raw, "localhost.", 1, 1, nil, { _, _, _, _, _, _, _ in }, nil), "start")
         // RFC 6761 §6.2 keeps "test." for labs: whoever names servers for it means it.
         var own = settings.stubZones.compactMap { DNSName.normalized($0.name) }
         if case .forward = settings.mode { own.append("test") }
@@ -175,49 +232,25 @@ package enum ResolverOpenError: Error, Sendable, Equatable, CustomStringConverti
 }
 
 extension LookupOutcome {
-    /// Reads a result; it stays the library's.
-    init(_ key: LookupKey, _ result: ub_result) {
-        self.init(result: Self.result(key, result))
-        isSecure = result.secure != 0
-        canonicalName = result.canonname.flatMap { DNSName.normalized(String(cString: $0)) }
-        if canonicalName == key.name { canonicalName = nil }
-        timeToLive = .seconds(max(0, Int(result.ttl)))
-    }
-
-    private static func result(_ key: LookupKey, _ result: ub_result) -> Result<Records, DNSError> {
-        if result.bogus != 0 {
-            let why = result.why_bogus.map { String(cString: $0).printable(limit: 500) }
-            return .failure(.bogus(detail: why ?? "validation failed"))
+    fileprivate init(_ key: LookupKey, _ response: DNSResponse?, isSecure: Bool) {
+        guard let response, response.code == 0 || response.code == 3 else {
+            self = .failed(key, code: response?.code ?? 2)
+            return
         }
-        if result.nxdomain != 0 { return .failure(.noSuchName(isSecure: result.secure != 0)) }
-        guard result.rcode == 0 else {
-            let cause =
-                result.rcode == 2
-                ? "SERVFAIL: no name server could be reached, or none gave a valid answer"
-                : "response code \(result.rcode)"
-            return .failure(.temporary(detail: "DNS lookup of \(key.name) failed (\(cause))"))
-        }
-        let data = octets(of: result)
-        let records = Records(key.type, data: data)
+        let records = Records(key.type, data: response.data)
+        self.init(
+            result: response.code == 0 ? .success(records) : .failure(.noSuchName(isSecure: isSecure)),
+            isSecure: isSecure, canonicalName: response.canonicalName, timeToLive: response.timeToLive)
         // "Nothing that we can read" is not "nothing": an implicit MX in its place would send mail to the
         // wrong host.
-        guard !records.isEmpty || data.isEmpty else {
-            return .failure(.temporary(detail: "no valid record for \(key.name)"))
-        }
-        return .success(records)
+        if records.isEmpty && !response.data.isEmpty { self = .temporary("no valid record for \(key.name)") }
     }
 
-    /// Records of one answer that are read; no honest set of mail hosts or keys comes near.
-    private static let recordLimit = 256
-
-    private static func octets(of result: ub_result) -> [[UInt8]] {
-        guard result.havedata != 0, let items = result.data, let lengths = result.len else { return [] }
-        var data: [[UInt8]] = []
-        var index = 0
-        while index < recordLimit, let item = items[index] {
-            data.append(Array(UnsafeRawBufferPointer(start: item, count: Int(lengths[index]))))
-            index += 1
-        }
-        return data
+    fileprivate static func failed(_ key: LookupKey, code: Int) -> LookupOutcome {
+        let cause =
+            code == 2
+            ? "SERVFAIL: no name server could be reached, or none gave a valid answer"
+            : "response code \(code)"
+        return .temporary("DNS lookup of \(key.name) failed (\(cause))")
     }
 }

@@ -17,13 +17,13 @@ package final class UnboundResolver: DNSResolver {
         warnings = Self.mend(&settings)
         hosts = settings.hosts
         if case .forward(let servers) = settings.mode { forwarders = servers } else { forwarders = [] }
-        core = try ResolverCore(try UnboundContext(settings), limits: settings.limits)
-        try core.run()
+        core = ResolverCore(try UnboundContext(settings), limits: settings.limits)
+        core.run()
     }
 
     deinit { core.stop() }
 
-    /// Everybody who waits hears "later"; returns when the threads have ended.
+    /// Everybody who waits hears "later"; returns when the thread has ended.
     package func close() async {
         core.stop()
         await core.stopped()
@@ -95,6 +95,16 @@ package final class UnboundResolver: DNSResolver {
         try await answer(name, .tlsa) { if case .tlsa(let values) = $0 { values } else { [] } }
     }
 
+    package func areUnlisted(_ names: [String]) async -> [Bool] {
+        let keys = names.map { name in
+            DNSName.queried(name).flatMap {
+                hosts.addresses(of: $0) == nil ? LookupKey(name: $0, type: .a) : nil
+            }
+        }
+        var outcomes = await core.ask(keys.compactMap { $0 }, isOfList: true).outcomes().makeIterator()
+        return keys.map { $0 != nil && outcomes.next()??.isNegative == true }
+    }
+
     private func addresses(
         _ name: String, _ type: RecordType, isWanted: (IPAddress) -> Bool
     ) async throws(DNSError) -> DNSAnswer<IPAddress> {
@@ -125,16 +135,6 @@ package final class UnboundResolver: DNSResolver {
 
     private func outcome(of key: LookupKey) async -> LookupOutcome {
         if let outcome = core.cached(key) { return outcome }
-        let core = core
-        let number = core.waiterNumber()
-        return await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                core.ask(key, ResolverCore.Waiter(id: number, continuation: continuation))
-                // The handler may have run before there was anybody to withdraw.
-                if Task.isCancelled { core.withdraw(key, waiter: number) }
-            }
-        } onCancel: {
-            core.withdraw(key, waiter: number)
-        }
+        return await core.ask([key]).outcomes()[0] ?? .temporary("the DNS lookup was cancelled")
     }
 }

@@ -18,6 +18,9 @@ private final class ListServer: DNSResolver {
             values: text.split(separator: " ").compactMap { IPAddress($0) }, isSecure: false,
             timeToLive: .seconds(900))
     }
+    func areUnlisted(_ names: [String]) -> [Bool] {
+        names.map { name in answer.withLock { $0(name).isEmpty } }
+    }
     func mx(_ name: String) throws(DNSError) -> DNSAnswer<MXRecord> { throw .badName }
     func addressesV6(_ name: String) throws(DNSError) -> DNSAnswer<IPAddress> { throw .badName }
     func names(of address: IPAddress) throws(DNSError) -> DNSAnswer<String> { throw .badName }
@@ -78,6 +81,16 @@ struct ListClientTests {
             #expect(await lookup(client()) == expected)
         }
         #expect(!"\(client().list)".contains("secret"))
+    }
+
+    @Test("a batch counts each miss as one query, and leaves the hits open")
+    func batch() async {
+        let client = client()
+        let hosts: [UInt32] = [0xC633_6407, 0x7F00_0002, 0xC633_6407, 0xC633_6408]
+        let misses = await ListClient.misses(among: hosts.map { (client, .host(.v4($0))) })
+        #expect(misses.map { try? $0?.get().count } == [0, nil, 0, 0])
+        #expect(await lookup(client) == "")
+        #expect(client.state.withLock { $0.queries.own } == 2)
     }
 
     @Test("the health test finds each kind of broken list")

@@ -17,6 +17,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     _ = RecordData.aaaa(octets)?.isPubliclyDialable
     _ = RecordData.name(octets)
     _ = RecordData.tlsa(octets)
+    if let response = DNSResponse(octets) { precondition(response.data.count <= DNSResponse.recordsMost) }
 
     let text = String(decoding: octets, as: UTF8.self)
     if let name = DNSName.normalized(text) {

@@ -57,9 +57,23 @@ import Testing
         #expect(gate.waitingCount == 6)
     }
 
-    @Test("of the unknown the latest goes first, and the one that waited longest gives up first")
+    @Test("on a busy node, newer lookups cannot keep an unknown name waiting")
+    func busy() {
+        var gate = LookupGate<Int>(limits: Self.limits)
+        for id in 0..<7 { _ = gate.request(id, history: .proven) }
+        for id in 10..<13 { #expect(gate.request(id, history: .unknown) == .wait) }
+        for id in [4, 10, 5, 11, 6, 12] {
+            gate.finished(.prompt)
+            #expect(gate.next()?.id == id)
+        }
+    }
+
+    @Test(
+        "among dead names the latest unknown one goes first, and the one that waited longest gives up first")
     func unknownOrder() {
         var gate = LookupGate<Int>(limits: Self.limits)
+        _ = gate.request(99, history: .unknown)
+        _ = gate.slowed(.prompt)
         for id in 0..<4 { #expect(gate.request(id, history: .unknown) == .run(.prompt)) }
         for id in 4..<7 { #expect(gate.request(id, history: .unknown) == .wait) }
         gate.gaveUp(4, history: .unknown)

@@ -145,6 +145,39 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test("a batch reports the names without an address, and a silent list does not delay a hit")
+    func batch() async throws {
+        try await withResolver {
+            $0.hosts.insert("own.example", .v4(0x7F00_0002))
+            $0.limits.timeout = .seconds(600)
+        } asking: { resolver, server in
+            fill(server)
+            server.setAll(below: "dead.example", .silence)
+            expectEqual(await resolver.areUnlisted([]), [])
+            let names = ["a..b", "absent.example", "own.example", "site.example", "absent.example"]
+            expectEqual(await resolver.areUnlisted(names), [false, true, false, true, true])
+            expectEqual(
+                await resolver.areUnlisted(["a.dead.example", "mx1.site.example", "absent.example"]),
+                [false, false, true])
+            expectEqual(try await resolver.addressesV4("mx1.site.example").values.count, 2)
+            #expect(resolver.statistics.lookups == 4 && resolver.statistics.failures == 0)
+        }
+    }
+
+    @Test("an alias has its canonical name, and libunbound's own zones are answered without a query")
+    func aliasesAndLocalZones() async throws {
+        try await withResolver { resolver, server in
+            fill(server)
+            expectEqual(try await resolver.addressesV4("alias.example").canonicalName, "mx1.site.example")
+            expectEqual(try await resolver.alias("alias.example").values, ["mx1.site.example"])
+            expectEqual(try await resolver.addressesV4("localhost").values, [.v4(0x7F00_0001)])
+            expectEqual(
+                await error { () throws(DNSError) in try await resolver.mx("a.invalid") },
+                .noSuchName(isSecure: false))
+            #expect(server.count("a.invalid") == 0)
+        }
+    }
+
     @Test("names that never answer keep no other name from its answer")
     func deadZones() async throws {
         func limits(_ settings: inout ResolverSettings) {

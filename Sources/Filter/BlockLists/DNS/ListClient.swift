@@ -83,6 +83,28 @@ package final class ListClient: Sendable {
         return listings.map { list.hit(subject, $0) }
     }
 
+    /// Queries lists that share a resolver in one batch. Where the result is nil, call `hits(for:)`.
+    package static func misses(
+        among questions: [(client: ListClient, subject: ListSubject)]
+    ) async -> [Result<[ListHit], ListFault>?] {
+        guard let first = questions.first?.client else { return [] }
+        let areUnlisted = await first.resolver.areUnlisted(
+            questions.map { $0.client.list.queryName($0.subject) })
+        let now = first.clock()
+        return zip(questions, areUnlisted).map { $1 ? $0.client.countMiss(of: $0.subject, now: now) : nil }
+    }
+
+    private func countMiss(of subject: ListSubject, now: Timestamp) -> Result<[ListHit], ListFault> {
+        state.withLock { state in
+            state.timeoutsInRow = 0
+            if beginLookup(of: subject, in: &state, now: now).answer?.records.isEmpty != true {
+                state.recent[subject]?.answer = ([], .success([]))
+                count(.success([]), in: &state)
+            }
+            return state.hitRate.fault.map { .failure($0) } ?? .success([])
+        }
+    }
+
     private func listings(of subject: ListSubject) async throws(ListFault) -> [Listing] {
         let earlier = beginLookup(of: subject)
         let answer = try await records(of: subject)
@@ -105,14 +127,16 @@ package final class ListClient: Sendable {
 
     func beginLookup(of subject: ListSubject) -> RecentLookup {
         let now = clock()
-        return state.withLock { state in
-            if let recent = state.recent[subject], now < recent.expires { return recent }
-            if state.recent.count >= Self.recentMost { state.recent.removeAll(keepingCapacity: true) }
-            let lookup = RecentLookup(expires: now + Self.repeatInterval)
-            state.recent[subject] = lookup
-            state.queries.own += 1
-            return lookup
-        }
+        return state.withLock { beginLookup(of: subject, in: &$0, now: now) }
+    }
+
+    private func beginLookup(of subject: ListSubject, in state: inout State, now: Timestamp) -> RecentLookup {
+        if let recent = state.recent[subject], now < recent.expires { return recent }
+        if state.recent.count >= Self.recentMost { state.recent.removeAll(keepingCapacity: true) }
+        let lookup = RecentLookup(expires: now + Self.repeatInterval)
+        state.recent[subject] = lookup
+        state.queries.own += 1
+        return lookup
     }
 
     private func count(_ result: Result<[Listing], ListFault>, in state: inout State) {

@@ -200,13 +200,23 @@ package final class ListPart: FilterPart {
         }
     }
 
+    /// Most subjects are in no list. Only the other questions get a task each.
     func answers(to questions: [Question]) async -> [Result<[ListHit], ListFault>] {
-        await Timeout.map(questions, within: plan.settings.timeout) { question in
-            do throws(ListFault) {
-                return .success(try await question.client.hits(for: question.subject))
-            } catch {
-                return .failure(error)
-            }
+        let timeout = current.withLock { $0.settings.timeout }
+        return await Timeout.run(within: timeout) {
+            let misses = await ListClient.misses(among: questions)
+            let open = zip(questions, misses).compactMap { $1 == nil ? $0 : nil }
+            var others = await Timeout.map(open, within: timeout) { await Self.answer(to: $0) }[...]
+            return misses.map { $0 ?? others.removeFirst() }
+        }
+    }
+
+    private static func answer(to question: Question) async -> Result<[ListHit], ListFault> {
+        do {
+            let hits = try await question.client.hits(for: question.subject)
+            return .success(hits)
+        } catch {
+            return .failure(error)
         }
     }
 

@@ -312,8 +312,11 @@ package struct NodePlan: Sendable {
 extension Configuration {
     /// Nil if the sender checks are disabled.
     package var senderJudge: MailAuthenticationJudge? {
-        MailAuthenticationJudge(filter.authentication, hostname: hostname) {
-            await Timeout.run(within: $0, $1)
+        MailAuthenticationJudge(filter.authentication, hostname: hostname) { limit, checks in
+            // Crafted signatures take milliseconds to check, which is too long for an event loop.
+            await withTaskExecutorPreference(globalConcurrentExecutor) {
+                await Timeout.run(within: limit, checks)
+            }
         }
     }
 }
