@@ -1,12 +1,10 @@
-import MailValues
-
-/// Where a milter or rspamd listens.
+/// Where a program that the node asks listens, such as a milter or a virus scanner.
 package enum NeighbourAddress: Sendable, Hashable, CustomStringConvertible {
     case unix(path: String)
     case tcp(host: String, port: UInt16)
 
     /// `sockaddr_un` has room for this and a NUL.
-    static let pathOctetsLongest = 107
+    package static let pathOctetsLongest = 107
 
     /// Reads `/path` and `host:port`, also as Postfix (`unix:/path`, `inet:host:port`) and Sendmail (`local:/path`,
     /// `inet:port@host`) write them.
@@ -47,5 +45,9 @@ package enum NeighbourAddress: Sendable, Hashable, CustomStringConvertible {
 /// Why a conversation with a neighbour cannot go on.
 package struct NeighbourFailure: Error, Sendable, Equatable, CustomStringConvertible {
     package let description: String
-    package init(_ description: String) { self.description = description }
+    package let isTimeout: Bool
+
+    package init(_ description: String, isTimeout: Bool = false) {
+        (self.description, self.isTimeout) = (description, isTimeout)
+    }
 }

@@ -1,53 +1,70 @@
 import Glibc
-import MailValues
-import MilterAndSpamdProtocols
-import NIOCore
+package import MailValues
+package import NIOCore
 import NIOPosix
 import Synchronization
 
-/// A connection to or from a neighbour. One task uses it at a time, and it reads only when asked.
-final class PeerSocket: Sendable {
-    static let closed = NeighbourFailure("it closed the connection")
+/// A TCP or Unix connection to or from a neighbour, such as a milter or a virus scanner.
+///
+/// It reads only when asked. One task may read while another writes.
+package final class PeerSocket: Sendable {
+    package static let closed = NeighbourFailure("it closed the connection")
 
     private let channel: any Channel
-    private let input: AsyncStream<[UInt8]>
+    private let feeder: Feeder
 
-    private init(_ channel: any Channel, input: AsyncStream<[UInt8]>) {
-        self.channel = channel
-        self.input = input
+    fileprivate init(_ channel: any Channel, _ feeder: Feeder) {
+        (self.channel, self.feeder) = (channel, feeder)
     }
 
     deinit { close() }
 
-    var peerAddress: String? { channel.remoteAddress?.ipAddress }
+    package var peerAddress: String? { channel.remoteAddress?.ipAddress }
 
-    static func connect(
+    /// False if the peer has closed the connection, or has sent something that nobody has read.
+    ///
+    /// Asking starts a read. So a pool asks when it stores a connection, and again before it uses it.
+    package var isQuiet: Bool {
+        guard channel.isActive, feeder.unread.withLock({ $0.isEmpty }) else { return false }
+        channel.read()
+        return true
+    }
+
+    /// Neighbours have internal names, so this uses the system's resolver and not the one for mail.
+    package static func connect(
         to address: NeighbourAddress, timeout: Duration
     ) async throws(NeighbourFailure) -> PeerSocket {
-        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(
-            TimeAmount(timeout)
-        )
-        .channelOption(.autoRead, value: false)
-        do {
-            let channel =
-                switch address {
-                case .unix(let path): try await bootstrap.connect(unixDomainSocketPath: path).get()
-                case .tcp(let host, let port): try await bootstrap.connect(host: host, port: Int(port)).get()
-                }
-            let (input, feed) = AsyncStream.makeStream(of: [UInt8].self)
-            try await channel.pipeline.addHandler(Feeder(feed)).get()
-            return PeerSocket(channel, input: input)
-        } catch {
-            let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
-            let text = (cause as? IOError).map { String(cString: strerror($0.errnoCode)) }
-            throw NeighbourFailure(
-                "cannot connect: "
-                    + (text ?? (cause is ChannelError ? "timed out" : "the name cannot be resolved")))
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .connectTimeout(TimeAmount(timeout)).channelOption(.autoRead, value: false)
+        let connecting =
+            switch address {
+            case .unix(let path): bootstrap.connect(unixDomainSocketPath: path)
+            case .tcp(let host, let port): bootstrap.connect(host: host, port: Int(port))
+            }
+        // Unlike a future, a stream ends when the task is cancelled.
+        let (results, feed) = AsyncStream.makeStream(of: Result<PeerSocket, any Error>.self)
+        let feeder = Feeder()
+        connecting.flatMap { channel in
+            channel.pipeline.addHandler(feeder).map { PeerSocket(channel, feeder) }
+        }.whenComplete { feed.yield($0) }
+        for await result in results { return try result.mapError(failure).get() }
+        throw closed
+    }
+
+    private static func failure(ofConnecting error: any Error) -> NeighbourFailure {
+        let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
+        if case ChannelError.connectTimeout = cause {
+            return .init("cannot connect: timed out", isTimeout: true)
         }
+        guard let code = (cause as? IOError)?.errnoCode else {
+            return cause is ChannelError ? closed : .init("cannot connect: the name cannot be resolved")
+        }
+        // EAGAIN: the backlog of a Unix socket is full, so the peer hangs.
+        return .init("cannot connect: " + String(cString: strerror(code)), isTimeout: code == EAGAIN)
     }
 
     /// Accepts connections at a listening socket, which it then owns, until the result is closed.
-    static func accept(
+    package static func accept(
         at descriptor: CInt, _ accepted: @escaping @Sendable (PeerSocket) -> Void
     ) async throws -> any Channel {
         try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).childChannelOption(
@@ -61,25 +78,38 @@ final class PeerSocket: Sendable {
         }
         // spamc and Exim close their side after the request.
         .childChannelOption(.allowRemoteHalfClosure, value: true)
-        .childChannelInitializer { channel in
-            let (input, feed) = AsyncStream.makeStream(of: [UInt8].self)
-            return channel.pipeline.addHandler(Feeder(feed) { accepted(PeerSocket($0, input: input)) })
-        }.withBoundSocket(descriptor).get()
+        .childChannelInitializer { $0.pipeline.addHandler(Feeder(accepted: accepted)) }
+        .withBoundSocket(descriptor).get()
     }
 
     /// Nil at the end of the connection, and if the task is cancelled.
-    func read() async -> [UInt8]? {
+    package func read() async -> [UInt8]? {
+        if let octets = feeder.take() { return octets }
         channel.read()
-        for await octets in input { return octets }
-        return nil
+        for await _ in feeder.arrivals.stream { if let octets = feeder.take() { return octets } }
+        return feeder.take()
     }
 
-    func write(_ octets: [UInt8]) async throws(NeighbourFailure) {
+    /// The next line without its LF or CRLF. `octetsLongest` includes the line's end.
+    package func readLine(octetsLongest: Int) async throws(NeighbourFailure) -> [UInt8] {
+        var line: [UInt8] = []
+        while line.count < octetsLongest {
+            guard let octets = await read() else { throw Self.closed }
+            let end = octets.prefix(octetsLongest - line.count).firstIndex(of: 0x0A)
+            line += octets.prefix(end ?? octets.count)
+            guard let end else { continue }
+            feeder.unread.withLock { $0.insert(contentsOf: octets[(end + 1)...], at: 0) }
+            return line.last == 0x0D ? line.dropLast() : line
+        }
+        throw NeighbourFailure("it sent a line that is longer than \(octetsLongest) bytes")
+    }
+
+    package func write(_ octets: [UInt8]) async throws(NeighbourFailure) {
         do { try await channel.writeAndFlush(ByteBuffer(bytes: octets)).get() } catch { throw Self.closed }
     }
 
     /// Closes the connection if `body` takes longer, which ends its reads and writes.
-    func within<Value>(
+    package func within<Value>(
         _ limit: Duration, _ body: () async throws(NeighbourFailure) -> Value
     ) async throws(NeighbourFailure) -> Value {
         let end = NIODeadline.now() + TimeAmount(limit)
@@ -87,58 +117,46 @@ final class PeerSocket: Sendable {
         defer { timer.cancel() }
         do { return try await body() } catch {
             throw NIODeadline.now() < end
-                ? error : NeighbourFailure("no answer within \(limit.wholeMilliseconds) ms")
+                ? error : NeighbourFailure("no answer within \(limit.wholeMilliseconds) ms", isTimeout: true)
         }
     }
 
-    func close() { channel.close(promise: nil) }
+    package func close() { channel.close(promise: nil) }
 }
 
 private final class Feeder: ChannelInboundHandler, Sendable {
     typealias InboundIn = ByteBuffer
 
-    private let feed: AsyncStream<[UInt8]>.Continuation
-    private let onActive: @Sendable (any Channel) -> Void
-    private let pending = Mutex<[UInt8]>([])
+    let unread = Mutex<[UInt8]>([])
+    let arrivals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    private let hasRead = Atomic(false)
+    private let accepted: (@Sendable (PeerSocket) -> Void)?
 
-    init(
-        _ feed: AsyncStream<[UInt8]>.Continuation,
-        onActive: @escaping @Sendable (any Channel) -> Void = { _ in }
-    ) {
-        self.feed = feed
-        self.onActive = onActive
-    }
+    init(accepted: (@Sendable (PeerSocket) -> Void)? = nil) { self.accepted = accepted }
+
+    func take() -> [UInt8]? { unread.withLock { $0.isEmpty ? nil : exchange(&$0, with: []) } }
 
     func handlerAdded(context: ChannelHandlerContext) {
-        context.channel.closeFuture.whenComplete { [self] _ in finish() }
+        context.channel.closeFuture.whenComplete { [self] _ in arrivals.continuation.finish() }
     }
 
-    func channelActive(context: ChannelHandlerContext) { onActive(context.channel) }
+    func channelActive(context: ChannelHandlerContext) { accepted?(PeerSocket(context.channel, self)) }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let buffer = Self.unwrapInboundIn(data)
-        pending.withLock { $0 += buffer.readableBytesView }
+        unread.withLock { $0 += buffer.readableBytesView }
+        hasRead.store(true, ordering: .relaxed)
     }
 
-    /// One element for each `read`.
+    /// A read that found nothing is repeated.
     func channelReadComplete(context: ChannelHandlerContext) {
-        if !deliver() { context.read() }
+        guard hasRead.exchange(false, ordering: .relaxed) else { return context.read() }
+        arrivals.continuation.yield()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event as? ChannelEvent == .inputClosed { finish() }
+        if event as? ChannelEvent == .inputClosed { arrivals.continuation.finish() }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
-
-    private func finish() {
-        _ = deliver()
-        feed.finish()
-    }
-
-    private func deliver() -> Bool {
-        let octets = pending.withLock { exchange(&$0, with: []) }
-        if !octets.isEmpty { feed.yield(octets) }
-        return !octets.isEmpty
-    }
 }

@@ -6,6 +6,7 @@ import Foundation
 import MailValues
 import MilterAndSpamdProtocols
 package import NodeConfiguration
+import PeerSockets
 import Synchronization
 
 /// Asks rspamd about each message (`POST /checkv2`), and adds a part of its score.

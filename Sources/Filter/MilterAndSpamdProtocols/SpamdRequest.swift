@@ -1,3 +1,5 @@
+package import MailValues
+
 /// A request of SpamAssassin's spamd protocol, as its `spamd/PROTOCOL` file describes it.
 package struct SpamdRequest: Sendable, Equatable {
     package enum Method: String, Sendable {

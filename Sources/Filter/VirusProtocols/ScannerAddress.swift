@@ -1,17 +1,9 @@
-import MailValues
+package import MailValues
 
 /// Where a scanner listens, and which protocol it uses.
 package struct ScannerAddress: Sendable, Hashable, CustomStringConvertible {
-    package enum Socket: Sendable, Hashable {
-        case unix(path: String)
-        case tcp(host: String, port: UInt16)
-    }
-
-    /// `sockaddr_un` has room for this and a NUL.
-    static let pathOctetsLongest = 107
-
     package let description: String
-    package let socket: Socket
+    package let socket: NeighbourAddress
     package let isICAP: Bool
     /// The host and port as written.
     let authority: String
@@ -22,10 +14,8 @@ package struct ScannerAddress: Sendable, Hashable, CustomStringConvertible {
         isICAP = text.hasPrefix("icap://")
         authority = isICAP ? String(text.dropFirst(7).prefix { $0 != "/" }) : text
         if text.hasPrefix("/") {
-            guard text.utf8.count <= Self.pathOctetsLongest, text.utf8.allSatisfy({ $0 >= 0x20 }) else {
-                return nil
-            }
-            socket = .unix(path: text)
+            guard let unix = NeighbourAddress(text) else { return nil }
+            socket = unix
         } else {
             guard text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }),
                 let tcp = Self.tcp(authority[...], defaultPort: isICAP ? 1344 : 3310)
@@ -34,7 +24,7 @@ package struct ScannerAddress: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    private static func tcp(_ text: Substring, defaultPort: UInt16) -> Socket? {
+    private static func tcp(_ text: Substring, defaultPort: UInt16) -> NeighbourAddress? {
         var (host, port) = (text, defaultPort)
         if text.last != "]", let colon = text.lastIndex(of: ":") {
             guard let number = UInt16(text[colon...].dropFirst()), number > 0 else { return nil }

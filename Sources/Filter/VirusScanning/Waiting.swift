@@ -22,7 +22,7 @@ final class Cancellation: Sendable {
     }
 }
 
-/// Runs code that waits for a socket, a disk or a process outside Swift's shared thread pool.
+/// Runs code that waits for a disk or a process outside Swift's shared thread pool.
 func blocking<Value: Sendable>(
     _ body: @escaping @Sendable (Cancellation) throws -> Value
 ) async throws -> Value {
@@ -62,7 +62,7 @@ extension Array where Element: Sendable {
 }
 
 extension ScannerFailure {
-    static func system(_ action: @autoclosure () -> String, code: CInt = errno, kind: Kind = .other) -> Self {
-        Self("cannot \(action()): \(String(cString: strerror(code)))", kind: kind)
+    static func system(_ action: @autoclosure () -> String, code: CInt = errno) -> Self {
+        Self("cannot \(action()): \(String(cString: strerror(code)))")
     }
 }

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import MilterAndSpamdProtocols
+@testable import MailValues
 
 @Test(
     "a neighbour's address can be written as for Postfix or Sendmail",

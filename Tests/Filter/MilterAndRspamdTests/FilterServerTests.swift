@@ -6,6 +6,7 @@ import MessageFormat
 import MilterAndSpamdProtocols
 import NIOCore
 import NodeConfiguration
+import PeerSockets
 import Testing
 
 @testable import MilterAndRspamd

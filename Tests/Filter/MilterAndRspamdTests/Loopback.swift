@@ -1,4 +1,5 @@
 import Glibc
+import MailValues
 import MilterAndSpamdProtocols
 
 @testable import MilterAndRspamd

@@ -5,6 +5,7 @@ import Intake
 import MailValues
 import MilterAndSpamdProtocols
 import NIOCore
+import PeerSockets
 import SMTPProtocol
 import Synchronization
 import Telemetry

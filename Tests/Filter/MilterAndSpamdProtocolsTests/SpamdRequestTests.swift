@@ -1,3 +1,4 @@
+import MailValues
 import MilterAndSpamdProtocols
 import Testing
 

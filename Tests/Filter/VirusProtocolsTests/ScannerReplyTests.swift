@@ -27,7 +27,7 @@ struct ScannerReplyTests {
 
     @Test("an address is a path, a host or an ICAP URL")
     func addresses() throws {
-        let tooLong = String(repeating: "/", count: ScannerAddress.pathOctetsLongest + 1)
+        let tooLong = String(repeating: "/", count: NeighbourAddress.pathOctetsLongest + 1)
         for row in try rows("addresses") + [[tooLong, "invalid"]] {
             let found =
                 switch ScannerAddress(row[0])?.socket {

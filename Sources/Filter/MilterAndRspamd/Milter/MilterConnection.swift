@@ -1,4 +1,6 @@
+import MailValues
 import MilterAndSpamdProtocols
+import PeerSockets
 
 /// An open connection to a milter, after the negotiation.
 final class MilterConnection {

@@ -2,6 +2,7 @@ import FilterValues
 import Intake
 import MailValues
 import MilterAndSpamdProtocols
+import PeerSockets
 import SMTPProtocol
 import Timers
 

@@ -1,5 +1,6 @@
 internal import CZlib
 internal import CZstd
+import MailValues
 import MilterAndSpamdProtocols
 
 /// Unpacks a message that a client has compressed. Only the pages of the buffer that get filled use memory.

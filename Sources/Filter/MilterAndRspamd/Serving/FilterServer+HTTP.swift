@@ -14,6 +14,7 @@ import MessageFormat
 import MilterAndSpamdProtocols
 import NIOCore
 import NodeConfiguration
+import PeerSockets
 
 /// rspamd's HTTP protocol. The fields `File`, `Path` and `Shm` are ignored, because they would let a client read files.
 extension FilterServer {

@@ -3,6 +3,7 @@ import FilterValues
 import MailValues
 import MessageFormat
 import MilterAndSpamdProtocols
+import PeerSockets
 
 extension FilterServer {
     func serveMilter(_ socket: PeerSocket, name: String) async throws(NeighbourFailure) {

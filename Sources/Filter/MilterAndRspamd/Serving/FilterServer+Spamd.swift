@@ -8,6 +8,7 @@ import MessageAnalysis
 import MessageFormat
 import MilterAndSpamdProtocols
 import NodeConfiguration
+import PeerSockets
 import SpamModel
 
 extension FilterServer {

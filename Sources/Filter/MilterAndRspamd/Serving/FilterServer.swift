@@ -6,6 +6,7 @@ import MessageFormat
 import MilterAndSpamdProtocols
 import NIOCore
 package import NodeConfiguration
+import PeerSockets
 import SMTPProtocol
 import Synchronization
 

@@ -1,3 +1,5 @@
+package import MailValues
+
 /// What the two sides agree on at the start of a connection.
 package struct MilterOptions: Sendable, Equatable {
     /// Stages that the milter does not want, or does not answer (`SMFIP_…`).

@@ -1,4 +1,4 @@
-import MailValues
+package import MailValues
 
 /// One command or reply of the milter protocol: a length of 32 bits, a letter and data.
 ///

@@ -1,4 +1,5 @@
 package import FilterValues
+package import MailValues
 
 /// One milter that the node calls.
 package struct MilterSettings: Sendable, Equatable {

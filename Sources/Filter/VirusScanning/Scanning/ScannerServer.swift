@@ -64,7 +64,7 @@ final class ScannerServer: Sendable {
             // Clients do not wait for a server that is known to hang.
             if let failure = health.failure, failure.kind == .timedOut { throw failure }
             let reports = try await withTimeout(settings.timeout) {
-                try await self.slots.with { try await blocking { try self.scan(stream, $0) } }
+                try await self.slots.with { try await self.scan(stream) }
             }
             state.withLock { $0.scanFailure = nil }
             return reports
@@ -83,7 +83,7 @@ final class ScannerServer: Sendable {
         idle.withLock { $0.removeAll() }
         var failure: ScannerFailure?
         do {
-            _ = try await withTimeout(settings.timeout) { try await blocking { try self.readInfo($0) } }
+            _ = try await withTimeout(settings.timeout) { try await self.readInfo() }
         } catch {
             failure = ScannerFailure(from: error)
         }
@@ -96,31 +96,31 @@ final class ScannerServer: Sendable {
 
     func reloadDatabase() async throws {
         try await withTimeout(settings.timeout) {
-            try await blocking { try ScannerSession(self.address, $0).send(.reload, $0).confirmReload() }
+            try await ScannerSession(self.address).send(.reload).confirmReload()
         }
     }
 
-    private func readInfo(_ cancellation: Cancellation) throws -> ScannerInfo {
-        let info = try ScannerSession(address, cancellation).info(cancellation)
+    private func readInfo() async throws -> ScannerInfo {
+        let info = try await ScannerSession(address).info()
         let history = health.history.updated(with: info, of: address, environment)
         state.withLock { ($0.info, $0.history) = (info, history) }
         return info
     }
 
-    private func scan(_ message: MessageStream, _ cancellation: Cancellation) throws -> [ScanReport] {
-        let info = try health.info ?? readInfo(cancellation)
-        func scan(in session: ScannerSession) throws -> [ScanReport] {
+    private func scan(_ message: MessageStream) async throws -> [ScanReport] {
+        let info = if let known = health.info { known } else { try await readInfo() }
+        func scan(in session: ScannerSession) async throws -> [ScanReport] {
             var session = session
-            let reports = try session.scan(message, info: info, cancellation)
+            let reports = try await session.scan(message, info: info)
             if session.isReusable { idle.withLock { $0.append(session) } }
             return reports
         }
         if let session = idle.withLock({ $0.popLast() }), session.isReusable {
             // The scanner may close an idle connection at any moment.
-            do { return try scan(in: session) } catch let failure as ScannerFailure
+            do { return try await scan(in: session) } catch let failure as ScannerFailure
                 where failure.kind == .closed
             {}
         }
-        return try scan(in: ScannerSession(address, cancellation))
+        return try await scan(in: ScannerSession(address))
     }
 }
