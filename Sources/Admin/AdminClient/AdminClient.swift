@@ -1,6 +1,7 @@
 package import AdminProtocol
 import FoundationEssentials
-import Glibc
+import HTTPClient
+import TransportSecurity
 
 /// Client of the admin socket. Each request uses its own connection and blocks until it is answered.
 package struct AdminClient: Sendable {
@@ -32,6 +33,8 @@ package struct AdminClient: Sendable {
 
     package static let timeoutDefault: Duration = .seconds(60)
     package static let frozenAfterDefault: Duration = .seconds(5)
+    /// It is above the largest message, and keeps a broken peer from filling the memory.
+    private static let answerOctetsLongest = 1 << 30
 
     package let path: String
     /// How long a running node may stay silent.
@@ -48,12 +51,24 @@ package struct AdminClient: Sendable {
         self.frozenAfter = frozenAfter
     }
 
-    package func get<Answer: Decodable>(_ resource: String, query: Query = []) throws(Failure) -> Answer {
-        try decoded(octets(resource, query: query))
+    package typealias Query = [(name: String, value: String)]
+
+    /// - Parameter argument: The value of the path's parameter.
+    package func get<Answer: Decodable>(
+        _ route: Get<Answer>, _ argument: String = "", query: Query = []
+    ) throws(Failure) -> Answer {
+        try decoded(octets(route, argument, query: query))
     }
 
-    package func send<Answer: Decodable>(
-        _ body: some Encodable, to resource: String, method: String = "POST", query: Query = []
+    /// The body of the answer as it came.
+    package func octets(
+        _ route: Get<some Any>, _ argument: String = "", query: Query = []
+    ) throws(Failure) -> [UInt8] {
+        try answer(route.outline, argument, query: query)
+    }
+
+    package func send<Body, Answer: Decodable>(
+        _ body: Body, to route: AdminRoute<Body, Answer>, query: Query = []
     ) throws(Failure) -> Answer {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.withoutEscapingSlashes]
@@ -61,9 +76,9 @@ package struct AdminClient: Sendable {
             throw .notUnderstood(path: path, detail: "the request cannot be written as JSON")
         }
         // A change sent to a frozen node would wait in the socket and take effect long after the command has failed.
-        _ = try answer("GET", Routes.version.outline.path, query: [], body: [])
+        _ = try answer(Routes.version.outline)
         do throws(Failure) {
-            return try decoded(answer(method, resource, query: query, body: Array(octets)))
+            return try decoded(answer(route.outline, query: query, body: Array(octets)))
         } catch {
             switch error {
             case .frozen, .unreachable: throw .unconfirmed(error)
@@ -72,39 +87,19 @@ package struct AdminClient: Sendable {
         }
     }
 
-    /// Percent-encodes a text for use as one path segment.
-    package static func escaped(_ text: String) -> String { HTTPRequestText.escaped(text) }
-
-    /// The body of the answer as it came.
-    package func octets(_ resource: String, query: Query = []) throws(Failure) -> [UInt8] {
-        try answer("GET", resource, query: query, body: [])
-    }
-
     private func answer(
-        _ method: String, _ resource: String, query: Query, body: [UInt8]
+        _ route: RouteOutline, _ argument: String = "", query: Query = [], body: [UInt8]? = nil
     ) throws(Failure) -> [UInt8] {
-        let request = HTTPRequestText.octets(
-            method: method, path: AdminAPI.root + "/" + resource, query: query, body: body)
-        let received = try UnixConnection(path: path, timeout: timeout, frozenAfter: frozenAfter).exchange(
-            request)
-        guard !received.isEmpty else {
-            throw .unreachable(path: path, reason: "it closed the connection without an answer")
-        }
-        let response: HTTPAnswer
-        do {
-            response = try HTTPAnswer(received)
-        } catch {
-            throw .notUnderstood(path: path, detail: "\(error)")
-        }
-        guard response.status == 200 else { throw failure(response) }
-        return response.body
-    }
-
-    private func failure(_ response: HTTPAnswer) -> Failure {
-        if let problem = try? JSONDecoder().decode(AdminProblem.self, from: Data(response.body)) {
-            return .problem(problem)
-        }
-        return .notUnderstood(path: path, detail: "status \(response.status) without a reason")
+        let pairs = query.map { HTTPCall.escaped($0.name) + "=" + HTTPCall.escaped($0.value) }
+        var url = "http://chappe\(AdminAPI.root)/" + route.path { _ in HTTPCall.escaped(argument) }
+        if !pairs.isEmpty { url += "?" + pairs.joined(separator: "&") }
+        var call = HTTPCall(url, timeout: nil, answerOctetsLongest: Self.answerOctetsLongest)
+        (call.method, call.body, call.socketPath) = (route.method.rawValue, body, path)
+        if body != nil { call.fields = [("Content-Type", "application/json")] }
+        let response = try exchange(call)
+        if response.status == 200 { return response.body }
+        if let problem: AdminProblem = try? decoded(response.body) { throw .problem(problem) }
+        throw .notUnderstood(path: path, detail: "status \(response.status) without a reason")
     }
 
     package func decoded<Answer: Decodable>(_ octets: [UInt8]) throws(Failure) -> Answer {

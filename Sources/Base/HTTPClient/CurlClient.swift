@@ -1,54 +1,78 @@
-internal import CCurl
 import MailValues
 import Synchronization
 import Threads
+import Timers
 package import TransportSecurity
 
-/// HTTPS with libcurl. Each request has a thread of its own, because requests are rare and may take seconds.
+/// Concurrent HTTP requests. Each has a thread while it runs, and an idle client has none.
 package final class CurlClient: WebClient {
-    package static let requestsMost = 64
-
     private let authoritiesFile: String?
     private let userAgent: String
-    private let state = Mutex((runningCount: 0, isClosed: false))
+    private let requestsMost: Int
+    private let slots: Slots
+    private let strangerCount = Atomic(0)
+    private let isClosed = Atomic(false)
+    private let idle = Mutex<[HTTPSession]>([])
 
     /// - Parameter authoritiesFile: The only CA certificates to trust, in PEM. Nil means those of the system.
-    package init(authoritiesFile: String?, userAgent: String) {
-        self.authoritiesFile = authoritiesFile
-        self.userAgent = userAgent
+    package init(authoritiesFile: String?, userAgent: String, requestsMost: Int = 64) {
+        (self.authoritiesFile, self.userAgent) = (authoritiesFile, userAgent)
+        (self.requestsMost, slots) = (requestsMost, Slots(requestsMost))
     }
 
     /// Running requests end within a second, and later ones at once.
-    package func close() { state.withLock { $0.isClosed = true } }
+    package func close() { isClosed.store(true, ordering: .relaxed) }
 
-    package func answer(to request: WebRequest) async throws(WebError) -> WebAnswer {
-        let isAdmitted = state.withLock { state in
-            guard !state.isClosed, state.runningCount < Self.requestsMost else { return false }
-            state.runningCount += 1
-            return true
-        }
-        guard isAdmitted else { throw .notTried }
-        defer { state.withLock { $0.runningCount -= 1 } }
-        let result: Result<WebAnswer, WebError> = await withCheckedContinuation { continuation in
-            WorkerThread(name: "https") { continuation.resume(returning: self.result(of: request)) }.letGo()
-        }
+    /// Asks a server that the operator has named, and keeps the connection. So a request must be safe to repeat.
+    ///
+    /// Requests beyond `requestsMost` wait, within their timeout. An error can quote the server.
+    package func send(_ call: HTTPCall) async throws(WebError) -> WebAnswer {
+        let job = { @Sendable in try? await self.slots.with { await self.result(of: call) } }
+        let result =
+            if let limit = call.timeout { await Timeout.run(within: limit, job) } else { await job() }
+        guard let result else { throw .failed(detail: "no answer in time") }
         return try result.get()
     }
 
-    private func result(of request: WebRequest) -> Result<WebAnswer, WebError> {
-        let handle = CurlHandle(
-            authoritiesFile: authoritiesFile, timeout: request.timeout,
-            answerOctetsLongest: request.answerOctetsLongest
-        ) { self.state.withLock { $0.isClosed } }
-        guard let handle, !request.addresses.isEmpty else { return .failure(.notTried) }
+    package func answer(to request: WebRequest) async throws(WebError) -> WebAnswer {
+        let (count, url) = (strangerCount.add(1, ordering: .relaxed).newValue, request.url)
+        defer { strangerCount.subtract(1, ordering: .relaxed) }
+        guard count <= requestsMost, !request.addresses.isEmpty else { throw .notTried }
+        var call = HTTPCall(
+            "\(url)", timeout: request.timeout, answerOctetsLongest: request.answerOctetsLongest)
         let addresses = request.addresses.map { $0.isV4 ? "\($0)" : "[\($0)]" }.joined(separator: ",")
-        handle.set(CURLOPT_URL, request.url.description)
-        handle.set(CURLOPT_RESOLVE, list: ["\(request.url.host):\(request.url.port):\(addresses)"])
-        handle.set(CURLOPT_USERAGENT, userAgent)
-        if let upload = request.upload {
-            handle.setUpload(upload.octets)
-            handle.setUploadType(upload.type)
+        call.stranger = "\(url.host):\(url.port):\(addresses)"
+        if let (type, octets) = request.upload {
+            (call.body, call.fields) = (octets, [("Content-Type", type)])
         }
-        return handle.perform()
+        // A download that has begun is finished, also if its caller is cancelled.
+        return try await (Task { [call] in await result(of: call) }.value ?? .failure(.notTried)).get()
+    }
+
+    /// Nil if the task was cancelled before the answer.
+    private func result(of call: HTTPCall) async -> Result<WebAnswer, WebError>? {
+        guard !isClosed.load(ordering: .relaxed) else { return .failure(.notTried) }
+        var call = call
+        call.fields.append(("User-Agent", userAgent))
+        let isKept = call.stranger == nil && call.pieces == nil
+        let session =
+            idle.withLock { isKept ? $0.popLast() : nil } ?? HTTPSession(authoritiesFile: authoritiesFile)
+        defer { if isKept { idle.withLock { $0.append(session) } } }
+        let isCancelled = Atomic(false)
+        let result: Result<WebAnswer, WebError> = await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                WorkerThread(name: "https") { [self, call] in
+                    let goesOn = { (_: Bool) in
+                        !isCancelled.load(ordering: .relaxed) && !self.isClosed.load(ordering: .relaxed)
+                    }
+                    continuation.resume(
+                        returning: Result { () throws(WebError) in try session.send(call, goesOn: goesOn) })
+                }.letGo()
+            }
+        } onCancel: {
+            isCancelled.store(true, ordering: .relaxed)
+            session.wake()
+        }
+        return Task.isCancelled && result == .failure(.notTried) ? nil : result
     }
 }

@@ -12,12 +12,9 @@ static inline CURLcode chappe_curl_set_pointer(CURL *handle, CURLoption option, 
     return curl_easy_setopt(handle, option, value);
 }
 
-static inline CURLcode chappe_curl_set_writer(CURL *handle, curl_write_callback writer) {
-    return curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, writer);
-}
-
-static inline CURLcode chappe_curl_set_progress(CURL *handle, curl_xferinfo_callback progress) {
-    return curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, progress);
+// The callbacks for reading and writing have the same type. Setting one cannot fail.
+static inline void chappe_curl_set_callback(CURL *handle, CURLoption option, curl_write_callback callback) {
+    curl_easy_setopt(handle, option, callback);
 }
 
 static inline long chappe_curl_status(CURL *handle) {

@@ -7,13 +7,12 @@ import TransportSecurity
 struct EtcdAPI {
     private static let timeout = Duration.seconds(2)
 
-    private let session: JSONSession
+    private let session: HTTPSession
 
     /// Make a new one after the files have changed, because libcurl keeps what it has read.
     init(_ folder: EtcdFolder) {
-        session = JSONSession(
-            authoritiesFile: folder.trustFile, certificateFile: folder.ownFile, keyFile: folder.ownFile,
-            timeout: Self.timeout)
+        session = HTTPSession(
+            authoritiesFile: folder.trustFile, certificateFile: folder.ownFile, keyFile: folder.ownFile)
     }
 
     /// Fails without a quorum.
@@ -24,7 +23,9 @@ struct EtcdAPI {
     }
 
     /// Whether the port gives any answer over TLS.
-    func reaches(_ url: String) -> Bool { (try? session.post([], to: url + "/version")) != nil }
+    func reaches(_ url: String) -> Bool {
+        (try? session.send(HTTPCall(url + "/version", json: [], timeout: Self.timeout))) != nil
+    }
 
     /// With an alarm, etcd answers reads but refuses writes.
     func alarm(at url: String) -> String? {
@@ -58,9 +59,8 @@ struct EtcdAPI {
 
     private func post(_ call: String, _ body: String, to url: String) throws(EtcdFailure) -> [UInt8] {
         let answer: [UInt8]
-        do { answer = try session.post(Array(body.utf8), to: "\(url)/v3/\(call)").body } catch {
-            throw EtcdFailure("\(error)")
-        }
+        let request = HTTPCall("\(url)/v3/\(call)", json: Array(body.utf8), timeout: Self.timeout)
+        do { answer = try session.send(request).body } catch { throw EtcdFailure("\(error)") }
         _ = try Self.reply(answer)
         return answer
     }

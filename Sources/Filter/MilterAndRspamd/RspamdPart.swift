@@ -1,13 +1,13 @@
-import AdminClient
 package import AdminProtocol
 package import FilterService
 import FilterValues
 import Foundation
+import HTTPClient
 import MailValues
 import MilterAndSpamdProtocols
 package import NodeConfiguration
-import PeerSockets
 import Synchronization
+import TransportSecurity
 
 /// Asks rspamd about each message (`POST /checkv2`), and adds a part of its score.
 package final class RspamdPart: FilterPart {
@@ -23,7 +23,9 @@ package final class RspamdPart: FilterPart {
     private static let pointsLowest = -3.0
     private static let answerOctetsMost = 4 << 20
     private static let recipientsMost = 100
+    private static let requestsMost = 256
 
+    private let client = CurlClient(authoritiesFile: nil, userAgent: "chappe", requestsMost: requestsMost)
     private let settings = Mutex(RspamdConfiguration())
     private let lastFailure = Mutex<NeighbourFailure?>(nil)
 
@@ -53,7 +55,7 @@ package final class RspamdPart: FilterPart {
         return { [self] in
             do throws(NeighbourFailure) {
                 var finding = Self.finding(
-                    try await Self.ask(address, about: message, timeout: settings.timeout))
+                    try await ask(address, about: message, timeout: settings.timeout))
                 finding.isWatched = settings.mode == .watch
                 lastFailure.withLock { $0 = nil }
                 return CheckResult(findings: [finding])
@@ -80,25 +82,18 @@ package final class RspamdPart: FilterPart {
         )
     }
 
-    private static func ask(
+    private func ask(
         _ address: NeighbourAddress, about message: ExaminedMessage, timeout: Duration
     ) async throws(NeighbourFailure) -> Answer {
-        let socket = try await PeerSocket.connect(to: address, timeout: timeout)
-        let response = try await socket.within(timeout) { () async throws(NeighbourFailure) -> HTTPAnswer in
-            try await socket.write(head(for: message))
-            for number in 0..<message.octets.pieceCount {
-                guard let piece = message.octets.piece(number) else {
-                    throw NeighbourFailure("the message cannot be read")
-                }
-                if !piece.isEmpty {
-                    try await socket.write(
-                        Array((String(piece.count, radix: 16) + "\r\n").utf8) + piece + [0x0D, 0x0A])
-                }
-            }
-            try await socket.write(Array("0\r\n\r\n".utf8))
-            var octets: [UInt8] = []
-            while octets.count <= answerOctetsMost, let more = await socket.read() { octets += more }
-            do { return try HTTPAnswer(octets) } catch { throw NeighbourFailure("\(error)") }
+        var call = HTTPCall(
+            "http://\(address)/checkv2", timeout: timeout, answerOctetsLongest: Self.answerOctetsMost)
+        if case .unix(let path) = address { (call.url, call.socketPath) = ("http://rspamd/checkv2", path) }
+        (call.fields, call.pieces) = (
+            Self.fields(message.context), (message.octets.pieceCount, message.octets.piece)
+        )
+        let response: WebAnswer
+        do { response = try await client.send(call) } catch {
+            throw NeighbourFailure("\(error)".printable(limit: 200))
         }
         guard response.status == 200,
             let answer = try? JSONDecoder().decode(Answer.self, from: Data(response.body))
@@ -110,19 +105,14 @@ package final class RspamdPart: FilterPart {
         return answer
     }
 
-    private static func head(for message: ExaminedMessage) -> [UInt8] {
-        let context = message.context
+    private static func fields(_ context: MailContext) -> [(name: String, value: String)] {
         var fields: [(String, String?)] = [
-            ("Host", "rspamd"), ("Connection", "close"), ("Transfer-Encoding", "chunked"),
-            ("Queue-Id", context.id?.description),
+            ("Host", "rspamd"), ("Connection", "close"), ("Queue-Id", context.id?.description),
             ("IP", context.client?.description), ("Helo", context.helloName), ("User", context.account),
             ("From", context.reversePath.map { "<\($0)>" }),
         ]
         if case .confirmed(let name) = context.reverseName { fields.append(("Hostname", name)) }
         fields += context.recipients.prefix(recipientsMost).map { ("Rcpt", "<\($0)>") }
-        let lines = fields.compactMap { name, value in
-            value.map { Array("\(name): \($0)".utf8.filter { $0 >= 0x20 }) }
-        }
-        return ([Array("POST /checkv2 HTTP/1.1".utf8)] + lines + [[]]).flatMap { $0 + [0x0D, 0x0A] }
+        return fields.compactMap { name, value in value.map { (name, $0) } }
     }
 }

@@ -15,17 +15,16 @@ struct EtcdClient {
     /// Of the files that the settings name.
     let version: Int
     private let messages: EtcdMessages
-    private let session: JSONSession
+    private let session: HTTPSession
     private var current: Int
 
     init(_ settings: EtcdSettings, version: Int = 0) {
         (self.settings, self.version) = (settings, version)
         messages = EtcdMessages(prefix: settings.prefix + "/")
         current = settings.endpoints.indices.randomElement() ?? 0
-        session = JSONSession(
+        session = HTTPSession(
             authoritiesFile: settings.authoritiesFile, certificateFile: settings.certificateFile,
-            keyFile: settings.keyFile,
-            timeout: Self.timeout)
+            keyFile: settings.keyFile)
     }
 
     mutating func send(_ request: GrantMachine.Request) -> GrantMachine.Answer {
@@ -33,7 +32,8 @@ struct EtcdClient {
         guard !endpoints.isEmpty else { return .failed }
         let (endpoint, post) = (endpoints[current], messages.post(for: request))
         do {
-            let reply = try session.post(Array(post.body.utf8), to: endpoint + post.path)
+            let reply = try session.send(
+                HTTPCall(endpoint + post.path, json: Array(post.body.utf8), timeout: Self.timeout))
             let answer = try messages.answer(to: request, from: reply.body)
             failures[endpoint] = nil
             return answer

@@ -26,7 +26,7 @@ private func codeOf(_ body: () throws -> Void) -> AdminProblem.Code? {
 
 @Suite("The admin socket, about the cluster")
 struct ClusterRouteTests {
-    private struct Empty: Encodable {}
+    private struct Empty: Codable {}
 
     @Test("carries each command to the node with who asks")
     func carries() async throws {

@@ -3,6 +3,7 @@ import AdminProtocol
 import AdminServer
 import AdminSupport
 import Glibc
+import HTTPClient
 import MailValues
 import Testing
 
@@ -141,7 +142,7 @@ struct RouteTests {
 
     @Test("a filter with a name that it does not know changes nothing")
     func unknownFilter() async throws {
-        struct Newer: Encodable {
+        struct Newer: Codable {
             var schema = 1
             var filter = ["sender": "a@example.com", "campaign": "c91f"]
             var reason = "why"
@@ -217,7 +218,7 @@ struct RouteTests {
             }
         }
         let found: Explanations = try await AdminHarness.serving(backend) { client in
-            try client.get("explain/\(AdminClient.escaped(name))")
+            try client.get("explain/\(HTTPCall.escaped(name))")
         }
         #expect(found.messageID == "a/b+c@d" && found.omitted == 0)
         #expect(found.messages.map(\.id) == ids)
@@ -230,7 +231,7 @@ struct RouteTests {
 
     @Test("carries reload, drain and the tasks of the store to the node")
     func maintenance() async throws {
-        struct Empty: Encodable {}
+        struct Empty: Codable {}
         let backend = backend()
         try await AdminHarness.serving(backend) { client in
             _ = try client.send(Empty(), to: "configuration/reload") as ConfigurationReport
