@@ -17,7 +17,7 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
     /// Rows that are searched for the titles. An export may begin with a caption.
     private static var captionRowsMost: Int { 10 }
 
-    private typealias Row = (number: Int, octets: ArraySlice<UInt8>)
+    package typealias Row = (number: Int, octets: ArraySlice<UInt8>)
 
     package private(set) var addresses: [Value] = []
     /// The numbers of the lines that have no address, or several.
@@ -70,7 +70,7 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
     /// Line breaks in one cell.
     static var cellLinesMost: Int { 20 }
 
-    private static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] {
+    package static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] {
         var text = try FileText(file)
         if let joined = try CSV.joiningRows(of: file, breaksMost: cellLinesMost) { text = joined }
         return text.lines.filter { line in

@@ -37,12 +37,14 @@ struct SenderFileTests {
         #expect(file.badLines == [1, 3, 4, 5] && file.addresses.count == 1)
     }
 
-    @Test("a table with allowed and blocked senders is refused")
-    func mixed() throws {
+    @Test(
+        "a table with allowed and blocked senders is refused",
+        arguments: ["", "\"Doe, Jo\"", "\"a\nb\"", "#N/A", "a;b"])
+    func mixed(name: String) throws {
         let text = "Name,Sender,Action\nBlock,a.example,Allow\n"
         try ListedSender.refuseMixedActions(in: Array(text.utf8))
         let problem = #expect(throws: FileText.Problem.self) {
-            try ListedSender.refuseMixedActions(in: Array((text + ",b.example,\"Block\"\n").utf8))
+            try ListedSender.refuseMixedActions(in: Array((text + name + ",b.example,\"Block\"\n").utf8))
         }
         #expect(problem?.line == 3)
     }

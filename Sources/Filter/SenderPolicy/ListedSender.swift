@@ -1,0 +1,60 @@
+package import Bounces
+package import MailValues
+
+/// The file of `chappe allow add --file`.
+package typealias SenderFile = ColumnFile<ListedSender>
+
+package struct ListedSender: ColumnValue {
+    package static let columnTitles = [
+        "sender", "senderaddress", "senderemail", "absender", "expéditeur", "email", "emailaddress",
+        "emailadresse",
+        "mailaddress", "mailadresse", "adresseemail", "courriel", "senderdomain", "domain", "domaine",
+        "address", "mail",
+    ]
+
+    package let scope: AddressScope
+
+    package init?(cell: String) {
+        let words = cell.split(whereSeparator: \.isWhitespace)
+        let text = words.count > 1 && words[1].first == "#" && cell.last != ">" ? String(words[0]) : cell
+        let written =
+            AddressFile.address(text)?.description ?? String(text.dropFirst(text.hasPrefix("*.") ? 2 : 0))
+        guard !written.unicodeScalars.contains("\u{FFFD}"), let scope = AddressScope(written),
+            Self.endsLikeDomain(scope.description)
+        else { return nil }
+        self.scope = scope
+    }
+
+    package static func isResembled(by cell: String) -> Bool {
+        cell.utf8.contains(0x40) || endsLikeDomain(cell)
+    }
+
+    /// Other gateways export allowed and blocked senders as one table. All of its rows would get the same action.
+    package static func refuseMixedActions(in file: [UInt8]) throws(FileText.Problem) {
+        let kinds: [Set<String>] = [
+            ["allow", "allowed", "accept", "permit", "whitelist", "allowlist"],
+            ["block", "blocked", "deny", "reject", "blacklist", "blocklist"],
+        ]
+        let rows = try SenderFile.rows(of: file)
+        for separator in ",;\t".utf8 {
+            var seen: [Int: Int] = [:]
+            for line in rows {
+                for (column, cell) in CSV.cells(of: line.octets, separator: separator).enumerated()
+                where !cell.contains(0x2E) {
+                    let word = String(decoding: cell, as: UTF8.self).lowercased().filter(\.isLetter)
+                    guard let kind = kinds.firstIndex(where: { $0.contains(word) }) else { continue }
+                    guard seen.updateValue(kind, forKey: column) ?? kind == kind else {
+                        throw FileText.Problem(
+                            line: line.number,
+                            message: "the table has both allowed and blocked senders; save them as two files")
+                    }
+                }
+            }
+        }
+    }
+
+    /// False for a number or a date, which another column may have.
+    private static func endsLikeDomain(_ text: String) -> Bool {
+        text.lastIndex(of: ".").map { text[$0...].dropFirst().first?.isLetter == true } ?? false
+    }
+}
