@@ -1,5 +1,5 @@
 /// Stores values under small numbers that are reused. Queues refer to sites and workers by these numbers.
-struct Slots<Value: Sendable>: Sendable {
+struct NumberedValues<Value: Sendable>: Sendable {
     /// Not an `Optional`: looking into one copies all of it.
     private struct Place: Sendable {
         var value: Value
