@@ -83,8 +83,6 @@ let engines: [Target] = [
     library(
         2, "BlockLists",
         on: ["MailValues", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol"]),
-    // Allow and block entries, greylisting
-    library(2, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues"]),
     // The clamd and ICAP protocols
     library(2, "VirusProtocols", on: ["MailValues", "FilterValues", "AdminProtocol"]),
     // Spam campaigns
@@ -139,6 +137,8 @@ let checks: [Target] = [
             "MailValues", "DNSRecords", "ReplicatedFacts", "FilterValues", "AdminProtocol", "MessageAnalysis",
             "BlockLists", "Reputation",
         ]),
+    // Allow and block entries, greylisting
+    library(3, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues", "Bounces"]),
     // Scores, thresholds, actions
     library(3, "FilterPolicy", on: ["MailValues", "MessageFormat", "FilterValues"]),
 ]
@@ -173,6 +173,8 @@ let system: [Target] = [
         on: ["MailValues", "HTTPMessages", nioCore, nioPosix, nioEmbedded, nioHTTP1, hummingbird, log]),
     // Socket addresses for system calls
     library(4, "Sockets", on: ["MailValues"]),
+    // Connections to milters, scanners and other programs
+    library(4, "PeerSockets", on: ["MailValues", nioCore, nioPosix]),
     // Named threads
     library(4, "Threads"),
     // Periodic loops, wake-ups and timeouts
@@ -223,11 +225,11 @@ let inputOutput: [Target] = [
         5, "VirusScanning",
         on: [
             "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
-            "SmallFiles", "ChildProcesses", "MessageAnalysis",
+            "SmallFiles", "ChildProcesses", "MessageAnalysis", "PeerSockets",
             "Timers",
         ]),
-    // HTTPS requests
-    library(5, "HTTPClient", on: ["CCurl", "MailValues", "TransportSecurity", "Threads"]),
+    // HTTP requests with libcurl
+    library(5, "HTTPClient", on: ["CCurl", "MailValues", "TransportSecurity", "Threads", "Timers"]),
     // From a DNS list's answer to an address that is no longer used
     library(
         5, "SourceWatch",
@@ -255,8 +257,6 @@ let inputOutput: [Target] = [
     library(
         5, "AdminServer",
         on: ["MailValues", "AdminProtocol", "HTTPServing", nioCore, hummingbird, log, lifecycle]),
-    // The client of the admin socket
-    library(5, "AdminClient", on: ["MailValues", "AdminProtocol"]),
     // Clock, privileges, interfaces, key and account files
     library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles", "Sockets"]),
 ]
@@ -276,6 +276,8 @@ let services: [Target] = [
             "Injection", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
             yams,
         ]),
+    // The client of the admin socket
+    library(6, "AdminClient", on: ["MailValues", "AdminProtocol", "TransportSecurity", "HTTPClient"]),
     // Moving a queue between running nodes
     library(
         6, "QueueHandover",
@@ -403,9 +405,9 @@ let filterUsers: [Target] = [
             "CZlib", "CZstd", "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues",
             "HTTPMessages",
             "Telemetry", "AdminProtocol", "MessageAnalysis", "MilterAndSpamdProtocols", "SpamModel",
-            "FilterPolicy", "Intake", "SMTPTransport",
-            "AdminClient", "HostSystem", "NodeConfiguration", "FilterService", "HTTPServing", nioCore,
-            nioPosix, hummingbird,
+            "FilterPolicy", "Intake", "SMTPTransport", "TransportSecurity",
+            "HTTPClient", "HostSystem", "NodeConfiguration", "FilterService", "HTTPServing", nioCore,
+            "PeerSockets", hummingbird,
             "Timers", "Services",
         ]),
 ]
@@ -531,6 +533,7 @@ let suites: [Target] = [
     tests("HandoverProtocolTests", on: ["HandoverProtocol"]),
     tests("HTTPServingTests", on: ["HTTPServing"]),
     tests("SocketsTests", on: ["Sockets"]),
+    tests("PeerSocketsTests", on: ["PeerSockets", "Sockets"]),
     tests("ThreadsTests", on: ["Threads"]),
     tests("TimersTests", on: ["Timers"]),
     tests("ChildProcessesTests", on: ["ChildProcesses"]),
@@ -544,7 +547,7 @@ let suites: [Target] = [
     tests("GossipTransportTests", on: ["GossipTransport"]),
     tests("FileInspectionTests", on: ["FileInspection"]),
     tests("VirusScanningTests", on: ["Threads", "VirusScanning", "TestSupport"]),
-    tests("HTTPClientTests", on: ["HTTPClient", "TestSupport"]),
+    tests("HTTPClientTests", on: ["HTTPClient", "PeerSockets", "Sockets", "TestSupport"]),
     tests("TLSPoliciesTests", on: ["TLSPolicies", "TestSupport"]),
     tests("LocalMailTests", on: ["LocalMail", "TestSupport"]),
     tests("EventRecordingTests", on: ["EventRecording"]),

@@ -1,6 +1,6 @@
 package import FilterValues
 package import MailValues
-package import MilterAndSpamdProtocols
+import MilterAndSpamdProtocols
 
 /// rspamd as one more opinion.
 package struct RspamdConfiguration: Sendable, Equatable {

@@ -29,9 +29,9 @@ struct DispatchState: ~Copyable, Sendable {
 
     /// By `DomainIndex`.
     var domains: [DomainKnowledge] = []
-    var sites = Slots<Site>()
+    var sites = NumberedValues<Site>()
     var siteNumbers: [SiteKey: Int] = [:]
-    var workers = Slots<Worker>()
+    var workers = NumberedValues<Worker>()
     var sources: SourceTable
     var pacer: Pacer
     var tenants: Tenants

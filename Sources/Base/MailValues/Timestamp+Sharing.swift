@@ -1,5 +1,3 @@
-package import MailValues
-
 /// The rule for clocks that are ahead: a change is dated after the one that it replaces, and an implausible time loses.
 extension Timestamp {
     /// This time, or a later one if that is needed to replace a change of the time `old`.
