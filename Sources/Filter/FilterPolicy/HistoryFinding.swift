@@ -9,6 +9,7 @@ package enum HistoryFinding: String, Sendable, CaseIterable {
     case similarDomain = "history.similar-domain"
     case knownName = "history.known-name"
     case unknownThread = "history.unknown-thread"
+    case backscatter = "history.backscatter"
     case strangerRequest = "history.stranger-request"
     case impostorRequest = "history.impostor-request"
 
@@ -38,6 +39,7 @@ package enum HistoryFinding: String, Sendable, CaseIterable {
             (1.5, "look-alike", "The domain in From or Reply-To looks like a correspondent's")
         case .knownName: (1, "sender-name", "A new address has the name of a correspondent")
         case .unknownThread: (0.5, nil, "A new sender replies to a message that this site did not send")
+        case .backscatter: (3, nil, "A bounce returns a message that this site did not send")
         case .strangerRequest: (2.5, "history-request", "A first contact asks for money, a login or a favour")
         case .impostorRequest:
             (

@@ -166,7 +166,8 @@ extension LocalQuarantine {
                     "it may be dangerous (\(record.reason)); to release it, add --allow-dangerous"
                 return result
             }
-            let copy = released(envelope, to: chosen, now: now)
+            var copy = released(envelope, to: chosen, now: now)
+            copy.addArchiveCopies()
             changes += acceptance(
                 of: copy, try store.requiredPiece(envelope.id, number: 0), copyOf: envelope.id)
             event.add("copies", .list([copy.id.description]))

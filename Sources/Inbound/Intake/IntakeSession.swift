@@ -64,7 +64,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     /// What the session has proved about its client.
     var clientIdentity: ClientIdentity {
         ClientIdentity(
-            address: facts.client, listener: kind, account: account,
+            address: facts.client, listener: kind, listenerName: listener, account: account,
             certificateFingerprint: facts.tls?.peerFingerprint,
             certificateNames: facts.tls?.verifiedPeerNames ?? [])
     }
@@ -216,6 +216,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .mail)
         }
         transaction = Transaction(command, clientIdentity: clientIdentity)
+        if policy.relay.plansEnvelopes { transaction?.given = [] }
         return accepted(.mail(command), ticket, asker)
     }
 
@@ -252,6 +253,10 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             transaction?.right = right
             transaction?.add(command, for: readers)
             return .accept
+        case .acceptResolved(let resolution, let right, let provisional):
+            return accept(command, as: resolution, right, provisional)
+        case .lookUp:
+            return refuse(Reply(451, EnhancedStatus(4, 3, 0), "Recipient lookup failed"), stage: .recipient)
         case .acceptProvisionally(let right, let mailbox):
             transaction?.provisional = right
             transaction?.add(command, as: mailbox)

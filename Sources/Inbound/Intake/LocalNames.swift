@@ -35,8 +35,12 @@ extension RecipientCommand {
 
 extension Transaction {
     /// The readers of an alias as recipients of their own, each once (RFC 3461 §5.2.7).
-    mutating func add(_ command: RecipientCommand, for readers: [Mailbox]) {
-        var known = self.readers ?? Set(recipients.map(\.mailbox))
+    mutating func add(_ command: RecipientCommand, for readers: [Mailbox], steps: [String]? = nil) {
+        given?.append(command.mailbox)
+        if self.steps.count < Resolution.stepsMost {
+            self.steps += steps ?? [Resolution.step("alias", command.mailbox, readers)]
+        }
+        var known = self.readers ?? Set(recipients.map(\.mailbox.folded))
         self.readers = nil
         defer { self.readers = known }
         var command = command
@@ -46,7 +50,7 @@ extension Transaction {
         }
         // A report of success for each reader is more than was asked for: it goes with one of them.
         let asksForSuccess = command.notify?.contains(.success) == true && readers.count > 1
-        for reader in readers where known.insert(reader).inserted {
+        for reader in readers where known.insert(reader.folded).inserted {
             add(command, as: reader)
             if !reader.isASCII { needsUTF8 = true }
             if asksForSuccess, let others = command.notify?.subtracting(.success) {

@@ -17,6 +17,10 @@ struct Transaction: Sendable {
     var needsUTF8 = false
     /// See `ReceivedMessage.aliases`.
     var aliases: [Int: Mailbox] = [:]
+    /// The accepted recipients as the client wrote them. Nil if the policy does not need them.
+    var given: [Mailbox]?
+    /// What aliases and rewriting did to them, for `chappe explain`.
+    var steps: [String] = []
     /// The first recipient that was refused because it does not exist.
     var firstUnknown: Mailbox?
     /// Set if the recipient is an address that the node serves itself.
@@ -28,7 +32,8 @@ struct Transaction: Sendable {
     }
 
     mutating func add(_ command: RecipientCommand, as mailbox: Mailbox) {
-        if readers?.insert(mailbox).inserted == false { return }
+        if given?.last != command.mailbox { given?.append(command.mailbox) }
+        if readers?.insert(mailbox.folded).inserted == false { return }
         if mailbox != command.mailbox { aliases[recipients.count] = command.mailbox }
         recipients.append(
             Recipient(

@@ -113,7 +113,7 @@ package struct AliasTable: Sendable {
     private static func has(_ localPart: String, in directory: RecipientDirectory?) -> Bool {
         switch directory {
         case nil: false
-        case .any?: true
+        case .any?, .external?: true
         case .listed(let set)?: set.match(localPart) != .none
         }
     }

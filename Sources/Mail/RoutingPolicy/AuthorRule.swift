@@ -24,20 +24,17 @@ package struct NamedAuthors: Sendable, Equatable {
     }
 }
 
+extension SenderScope {
+    /// A message without any From names nobody wrongly, and passes: RFC 6409 §6.3 leaves its faults to us.
+    package func covers(_ named: NamedAuthors, by rule: AuthorRule) -> Bool {
+        rule == .any || isUnlimited || (rule == .sender && named.senders.contains(where: allows))
+            || named.authors?.allSatisfy(allows) == true
+    }
+}
+
 extension RelayPolicy {
     /// Whether `account` may send what these are said to have written. nil: yes.
-    ///
-    /// A message without any From names nobody wrongly, and passes: RFC 6409 §6.3 leaves its faults to us.
     package func authorDecision(account: String, _ rule: AuthorRule, _ named: NamedAuthors) -> Reply? {
-        switch rule {
-        case .any: return nil
-        case .sender where named.senders.contains { mayAccount(account, sendAs: $0) }: return nil
-        case .own, .sender: break
-        }
-        guard !mayAccountBeAnybody(account) else { return nil }
-        guard let authors = named.authors, authors.allSatisfy({ mayAccount(account, sendAs: $0) }) else {
-            return Replies.notYourName
-        }
-        return nil
+        (scope(of: account) ?? SenderScope()).covers(named, by: rule) ? nil : Replies.notYourName
     }
 }

@@ -19,14 +19,16 @@ package struct ClientIdentity: Sendable, Equatable {
     /// Names in a client certificate that chains to the named authority.
     package var certificateNames: [String]
     package var listener: ListenerKind
+    package var listenerName: String
 
     package init(
-        address: IPAddress, listener: ListenerKind, account: String? = nil,
+        address: IPAddress, listener: ListenerKind, listenerName: String = "", account: String? = nil,
         certificateFingerprint: String? = nil,
         certificateNames: [String] = []
     ) {
         self.address = address
         self.listener = listener
+        self.listenerName = listenerName
         self.account = account
         self.certificateFingerprint = certificateFingerprint
         self.certificateNames = certificateNames
@@ -43,6 +45,8 @@ package enum Right: Sendable, Hashable, CustomStringConvertible {
     case alias
     /// An address that SRS made for a sender of forwarded mail.
     case rewrittenSender
+    /// A bounce to a sender address that a server behind the node has tagged.
+    case taggedSender
     case network(Network)
     case account(String)
     case certificate(String)
@@ -53,6 +57,7 @@ package enum Right: Sendable, Hashable, CustomStringConvertible {
         case .role: "postmaster"
         case .alias: "alias"
         case .rewrittenSender: "SRS address"
+        case .taggedSender: "tagged sender"
         case .network(let network): "network \(network)"
         case .account(let name): "account \(name.printable(limit: 256))"
         case .certificate(let name): "certificate \(name.printable(limit: 256))"
@@ -68,5 +73,9 @@ package enum RecipientDecision: Sendable, Equatable {
     case acceptAlias(Right, readers: [Mailbox])
     /// Taken for now; `SharedRight.proof` decides about the whole message.
     case acceptProvisionally(SharedRight, mailbox: Mailbox)
+    /// Accepted for the addresses that aliases or rewriting lead to. Exactly one of the two rights is set.
+    indirect case acceptResolved(Resolution, Right?, provisional: SharedRight?)
+    /// The caller must ask the source whether the address exists, and call again with the answer.
+    case lookUp(Mailbox, source: String)
     case refuse(Reply)
 }

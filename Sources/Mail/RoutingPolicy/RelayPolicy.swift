@@ -10,6 +10,15 @@ package import SMTPProtocol
 package final class RelayPolicy: Sendable {
     package let routes: RouteTable
     package let aliases: AliasTable
+    package let rewriting: AddressRewriting
+    package let changesHeaders: Bool
+    /// False if `plan` would change nothing for any message.
+    package let plansEnvelopes: Bool
+    let changesRecipients: Bool
+    let archive: [ArchiveRule]
+    let routeChoice: SenderRouteChoice
+    let domains: DomainTable<RecipientDirectory>
+    let catchAlls: DomainTable<[Mailbox]>
 
     private let postmaster: Mailbox
     private let abuse: Mailbox
@@ -19,7 +28,8 @@ package final class RelayPolicy: Sendable {
     private let fingerprints: Set<String>
     private let certificateNames: Set<String>
     private let accounts: [String: SenderScope]
-    private let domains: DomainTable<RecipientDirectory>
+    private let networkSenders: [Network: SenderScope]
+    private let limitedNetworks: NetworkSet
 
     package init(_ settings: RelaySettings) {
         routes = settings.routes
@@ -35,6 +45,18 @@ package final class RelayPolicy: Sendable {
         var domains = DomainTable<RecipientDirectory>()
         for domain in settings.relayDomains { domains.insert(domain.recipients, for: domain.pattern) }
         self.domains = domains
+        catchAlls = settings.relayDomains.reduce(into: DomainTable()) {
+            $0.insert($1.catchAll, for: $1.pattern)
+        }
+        (networkSenders, limitedNetworks) = (
+            settings.networkSenders, NetworkSet(settings.networkSenders.keys)
+        )
+        (rewriting, archive, routeChoice) = (settings.rewriting, settings.archive, settings.routeChoice)
+        changesHeaders = settings.rewriting.changesHeaders
+        changesRecipients = settings.rewriting.changesRecipients
+        plansEnvelopes =
+            settings.rewriting.changesSenders || !settings.archive.isEmpty
+            || !settings.routes.senderRoutes.isEmpty
     }
 
     /// The client's own right to send anywhere, if it has one.
@@ -82,43 +104,54 @@ package final class RelayPolicy: Sendable {
                 return Replies.notInside
             }
         }
+        if let scope = networkScope(of: client), sender.mailbox.map(scope.allows) == false {
+            return Replies.notThisNetwork
+        }
         guard let account = client.account else { return nil }
         guard let scope = scope(of: account), !scope.isEmpty else { return Replies.noSenders }
         if sender.mailbox.map(scope.allows) ?? true { return nil }
         return accounts[account] == nil ? Replies.noSenders : Replies.notYourAddress
     }
 
-    /// Whether an account may write `mailbox` as sender or author (RFC 6409 §6.1).
-    package func mayAccount(_ account: String, sendAs mailbox: Mailbox) -> Bool {
-        scope(of: account)?.allows(mailbox) == true
+    /// The senders of a client that may relay without a login. Nil if its network has no limit.
+    package func networkScope(of client: ClientIdentity) -> SenderScope? {
+        guard !networkSenders.isEmpty, client.account == nil, right(of: client) != nil else { return nil }
+        return network(of: client, in: limitedNetworks).flatMap { networkSenders[$0] }
     }
 
-    private func scope(of account: String) -> SenderScope? {
+    /// What an account may write as sender or author (RFC 6409 §6.1).
+    func scope(of account: String) -> SenderScope? {
         accounts[account] ?? (account.utf8.contains(0x40) ? SenderScope([account]) : nil)
     }
 
-    /// Whether an account may write whatever it likes there.
-    func mayAccountBeAnybody(_ account: String) -> Bool { accounts[account]?.isUnlimited == true }
-
     // MARK: RCPT
 
+    /// - Parameter answers: whether the addresses of earlier `lookUp` results exist.
     package func recipientDecision(
-        _ recipient: RecipientCommand, sender: ReversePath, client: ClientIdentity
+        _ recipient: RecipientCommand, sender: ReversePath, client: ClientIdentity,
+        answers: [Mailbox: Bool] = [:]
     ) -> RecipientDecision {
-        let mailbox = recipient.mailbox
         if AddressTrick.hasControls(recipient.rawPath) { return .refuse(Replies.badAddress) }
+        let request = RecipientRequest(command: recipient, sender: sender, client: client, answers: answers)
+        guard changesRecipients else { return plainDecision(request) }
+        return resolved(rewrittenDecision(request) ?? plainDecision(request), request)
+    }
+
+    private func plainDecision(_ request: RecipientRequest) -> RecipientDecision {
+        let (recipient, client) = (request.command, request.client)
+        let mailbox = recipient.mailbox
         if mailbox.domain.name.isEmpty {
             guard role(of: mailbox) != nil else { return .refuse(Replies.badAddress) }
             return accept(reader: postmaster)
         }
         if let directory = domains.value(for: mailbox.domain) {
-            return ownDecision(recipient, directory: directory, client: client)
+            return ownDecision(request, directory: directory)
         }
         if aliases.isOwnHost(mailbox.domain) { return hostDecision(recipient, client: client) }
         if client.listener != .mx, let readers = readers(atMachine: mailbox), let right = right(of: client) {
             return .acceptAlias(right, readers: readers)
         }
-        return foreignDecision(recipient, sender: sender, client: client)
+        return foreignDecision(request)
     }
 
     /// The targets of an alias at one of the machine's names. Nil for other addresses, which are routed as usual.
@@ -151,60 +184,79 @@ package final class RelayPolicy: Sendable {
     /// Who reads the reports about a message of this sender: the postmaster for users of this machine whom no alias
     /// leads anywhere, because their mail would come back here. Never none.
     package func reportReaders(of sender: Mailbox) -> [Mailbox] {
-        if let readers = readers(atMachine: sender) { return readers }
-        let isLost = aliases.isDeadEnd(sender) && routes.configuredRoute(for: sender.domain) == nil
-        return aliases.readers(of: isLost ? postmaster : sender)
+        let readers = (readers(atMachine: sender) ?? [sender]).flatMap(finalRecipients)
+        return readers.allSatisfy(isLost) ? finalRecipients(of: postmaster) : readers
+    }
+
+    /// Whether mail for the address would come back to this host.
+    func isLost(_ mailbox: Mailbox) -> Bool {
+        aliases.isDeadEnd(mailbox) && routes.configuredRoute(for: mailbox.domain) == nil
     }
 
     /// Who reads a role address may be a name at this host in turn.
-    private func accept(reader: Mailbox) -> RecipientDecision {
+    func accept(reader: Mailbox) -> RecipientDecision {
         let readers = aliases.readers(of: reader)
         return readers == [reader]
             ? .accept(.role, mailbox: reader) : .acceptAlias(.role, readers: readers)
     }
 
     /// A recipient in one of our domains.
-    private func ownDecision(
-        _ recipient: RecipientCommand, directory: RecipientDirectory, client: ClientIdentity
-    ) -> RecipientDecision {
-        let mailbox = recipient.mailbox
+    private func ownDecision(_ request: RecipientRequest, directory: RecipientDirectory) -> RecipientDecision
+    {
+        let mailbox = request.command.mailbox
         let match: RecipientSet.Match? =
             if case .listed(let set) = directory { set.match(mailbox.localPart) } else { nil }
         // Who plainly exists is taken however strange the name; a source route is not plain.
-        let isPlainMatch = match == .exact && recipient.rawPath.first != 0x40
-        let right = right(of: client)
-        if right == nil && !isPlainMatch && Self.trick(in: recipient) != nil {
+        let isPlainMatch = match == .exact && request.command.rawPath.first != 0x40
+        let right = right(of: request.client)
+        if right == nil && !isPlainMatch && Self.trick(in: request.command) != nil {
             return .refuse(Replies.relayDenied)
         }
-        if case .refuse(let reply)? = routes.configuredRoute(for: mailbox.domain) { return .refuse(reply) }
-        if match == RecipientSet.Match.none {
-            if aliases.isOwnHost(mailbox.domain) { return hostDecision(recipient, client: client) }
-            guard let reader = role(of: mailbox) else { return .refuse(Replies.noSuchRecipient) }
-            return accept(reader: reader)
+        if case .refuse(let reply)? = routeTable(for: request).configuredRoute(for: mailbox.domain) {
+            return .refuse(reply)
         }
-        return .accept(right ?? .destination, mailbox: mailbox)
+        var exists = match != RecipientSet.Match.none
+        if case .external(let source) = directory {
+            guard let answer = request.answers[mailbox] else { return .lookUp(mailbox, source: source) }
+            exists = answer
+        }
+        if exists { return .accept(right ?? .destination, mailbox: mailbox) }
+        if aliases.isOwnHost(mailbox.domain) {
+            let decision = hostDecision(request.command, client: request.client)
+            if decision != .refuse(Replies.noSuchRecipient) { return decision }
+        }
+        return unlistedDecision(Resolution(mailbox), request)
     }
 
     /// A recipient elsewhere: only for those who have a right.
-    private func foreignDecision(
-        _ recipient: RecipientCommand, sender: ReversePath, client: ClientIdentity
-    ) -> RecipientDecision {
-        let mailbox = recipient.mailbox
-        if let right = right(of: client) {
-            return unroutable(mailbox.domain, on: client.listener).map(RecipientDecision.refuse)
+    private func foreignDecision(_ request: RecipientRequest) -> RecipientDecision {
+        let mailbox = request.command.mailbox
+        if let right = right(of: request.client) {
+            return unroutable(mailbox.domain, request).map(RecipientDecision.refuse)
                 ?? .accept(right, mailbox: mailbox)
         }
-        guard let shared = sharedRight(of: client, sender: sender),
-            Self.trick(in: recipient) == nil
+        guard let shared = sharedRight(of: request.client, sender: request.sender),
+            Self.trick(in: request.command) == nil
         else {
             return .refuse(Replies.relayDenied)
         }
-        return unroutable(mailbox.domain, on: client.listener).map(RecipientDecision.refuse)
+        return unroutable(mailbox.domain, request).map(RecipientDecision.refuse)
             ?? .acceptProvisionally(shared, mailbox: mailbox)
     }
 
+    private func routeTable(for request: RecipientRequest) -> RouteTable {
+        guard plansEnvelopes else { return routes }
+        let (client, sender) = (request.client, request.sender)
+        let mayRelay =
+            right(of: client) != nil
+            || (sharedRight(of: client, sender: sender) != nil
+                && !isRelayDomain(request.command.mailbox.domain))
+        return routes.choosing(senderRoute(of: rewritten(sender), client, mayRelay: mayRelay))
+    }
+
     /// The refusal of a domain that mail cannot reach, whatever rights the client has.
-    private func unroutable(_ domain: Domain, on listener: ClientIdentity.ListenerKind) -> Reply? {
+    func unroutable(_ domain: Domain, _ request: RecipientRequest) -> Reply? {
+        let (routes, listener) = (routeTable(for: request), request.client.listener)
         if let route = routes.configuredRoute(for: domain) {
             if case .refuse(let reply) = route { return reply }
             return nil
@@ -222,13 +274,13 @@ package final class RelayPolicy: Sendable {
     }
 
     /// A final dot hides nothing: what is sent on has none.
-    private static func trick(in recipient: RecipientCommand) -> AddressTrick? {
+    static func trick(in recipient: RecipientCommand) -> AddressTrick? {
         let trick = AddressTrick.find(in: recipient.rawPath)
         return trick == .finalDot ? nil : trick
     }
 
     /// Who reads a role address, or nil for an ordinary one.
-    private func role(of mailbox: Mailbox) -> Mailbox? {
+    func role(of mailbox: Mailbox) -> Mailbox? {
         switch RecipientSet.canonical(mailbox.localPart) {
         case "postmaster": postmaster
         case "abuse": mailbox.domain.name.isEmpty ? nil : abuse
@@ -240,7 +292,7 @@ package final class RelayPolicy: Sendable {
         Domain(text.filter { $0 != ":" }).name
     }
 
-    private func sharedRight(of client: ClientIdentity, sender: ReversePath) -> SharedRight? {
+    func sharedRight(of client: ClientIdentity, sender: ReversePath) -> SharedRight? {
         let candidates = sharedNetworks.filter { network(of: client, in: $0.networks) != nil }
         return candidates.isEmpty ? nil : SharedRight(candidates: candidates, sender: sender)
     }
@@ -253,6 +305,11 @@ package final class RelayPolicy: Sendable {
         package static let badAddress = Reply(553, EnhancedStatus(5, 1, 3), "Bad recipient address")
         package static let notYourAddress = Reply(
             553, EnhancedStatus(5, 7, 1), "Sender address not owned by this account")
+        package static let notThisNetwork = Reply(
+            553, EnhancedStatus(5, 7, 1), "Sender address not allowed for this network")
+        package static let authorNotThisNetwork = Reply(
+            550, EnhancedStatus(5, 7, 1), "From address not allowed for this network")
+        package static let badAlias = Reply(451, EnhancedStatus(4, 6, 0), "Alias expansion error")
         package static let noSenders = Reply(
             553, EnhancedStatus(5, 7, 1),
             "Sender address not owned by this account: no senders are listed for this login")

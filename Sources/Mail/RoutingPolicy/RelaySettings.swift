@@ -26,6 +26,11 @@ package struct RelaySettings: Sendable {
     /// Who reads mail for names at this host; the first of two equal ones holds.
     package var aliases: [Alias] = []
     package var routes = RouteTable()
+    package var routeChoice = SenderRouteChoice()
+    package var rewriting = AddressRewriting()
+    package var archive: [ArchiveRule] = []
+    /// What clients without a login may send as. The smallest network decides, and other clients have no limit.
+    package var networkSenders: [Network: SenderScope] = [:]
 
     package var ownDomains: DomainTable<Bool> { DomainTable(patterns: relayDomains.map(\.pattern)) }
 
@@ -40,6 +45,8 @@ package struct RelayDomain: Sendable, Equatable {
     /// `example.org`, or `.example.org` for every name below it.
     package var pattern: String
     package var recipients: RecipientDirectory
+    /// These get the mail for names that do not exist.
+    package var catchAll: [Mailbox] = []
 
     package init(_ pattern: String, recipients: RecipientDirectory) {
         self.pattern = pattern

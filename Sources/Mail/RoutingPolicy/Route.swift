@@ -64,6 +64,15 @@ package enum Route: Sendable, Hashable {
     case refuse(Reply)
 }
 
+/// The routes that differ for the mail of some senders.
+package struct SenderRoute: Sendable, Equatable {
+    package var routes = DomainTable<Route>()
+    /// Replaces only the default of the `RouteTable`.
+    package var defaultRoute: Route?
+
+    package init() {}
+}
+
 /// The route of each domain: exact name, else the longest `.suffix`, else the default.
 package struct RouteTable: Sendable, Equatable {
     private var routes: DomainTable<Route>
@@ -71,6 +80,8 @@ package struct RouteTable: Sendable, Equatable {
     package var defaultRoute: Route
     /// For hosts found by MX; a smarthost brings its own.
     package var defaultTLS: RouteTLS
+    package var senderRoutes: [String: SenderRoute] = [:]
+    private var chosen: DomainTable<Route>?
 
     package init(defaultRoute: Route = .mx, defaultTLS: RouteTLS = .may) {
         routes = DomainTable()
@@ -91,9 +102,19 @@ package struct RouteTable: Sendable, Equatable {
         tls.insert(mode, for: pattern)
     }
 
-    package func route(for domain: Domain) -> Route { routes.value(for: domain) ?? defaultRoute }
+    /// The table for mail with this sender route. If the route was removed, the usual routes apply.
+    package func choosing(_ name: String?) -> RouteTable {
+        guard let name, let own = senderRoutes[name] else { return self }
+        var table = self
+        (table.chosen, table.defaultRoute) = (own.routes, own.defaultRoute ?? defaultRoute)
+        return table
+    }
+
+    package func route(for domain: Domain) -> Route { configuredRoute(for: domain) ?? defaultRoute }
     package func tls(for domain: Domain) -> RouteTLS { tls.value(for: domain) ?? defaultTLS }
 
     /// The route that somebody wrote down for this domain; nil where the default holds.
-    package func configuredRoute(for domain: Domain) -> Route? { routes.value(for: domain) }
+    package func configuredRoute(for domain: Domain) -> Route? {
+        chosen?.value(for: domain) ?? routes.value(for: domain)
+    }
 }

@@ -36,6 +36,9 @@ extension Configuration {
                 "relay", group: relaySettings,
                 "Relay permissions. The node refuses mail that neither this section nor a login allows.")
             routesSection
+            senderRoutesSection
+            rewritingSettings
+            archiveSection
             aliasSettings
             LearningConfiguration.mailboxCheck
             Setting("delivery", group: DeliveryConfiguration.settings, "Outgoing mail.")
@@ -55,6 +58,7 @@ extension Configuration {
             Setting("shutdown", group: shutdownSettings, "Stopping the node.")
             // Here, because the defaults and checks of a listener depend on the sections above.
             ListenerConfiguration.section
+            senderRoutesCheck
             MilterSettings.section
             Setting(
                 "outbound", group: OutboundConfiguration.settings,

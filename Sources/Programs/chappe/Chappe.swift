@@ -25,7 +25,7 @@ struct Chappe: ParsableCommand {
         version: NodeVersion.text,
         subcommands: [
             StatusCommand.self, QueueCommand.self, DroppedCommand.self,
-            FindCommand.self, ExplainCommand.self, ConfigCommand.self,
+            FindCommand.self, ExplainCommand.self, RouteCommand.self, ConfigCommand.self,
             ReloadCommand.self, ScoreCommand.self, RulesCommand.self, LearnCommand.self, ModelCommand.self,
             ListsCommand.self,
             RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,

@@ -24,6 +24,10 @@ package struct Envelope: Sendable, Equatable {
     package var origin: Origin
     /// The pool of source addresses that was chosen at acceptance; nil means the default pool.
     package var pool: String?
+    /// The sender route that was chosen at acceptance.
+    package var route: String?
+    /// The archive addresses for this message; see `addArchiveCopies`.
+    package var archive: [Mailbox] = []
     package var tls = TLSRequirement.standard
     /// If set, each recipient gets its own transaction, with a sender address that names it.
     package var verp: VERPDelimiters?

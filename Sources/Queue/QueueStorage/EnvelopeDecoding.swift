@@ -59,6 +59,8 @@ enum EnvelopeDecoding {
         envelope.head.sizeOctets = Int(stored.headOctets)
         envelope.digest = [UInt8](stored.headOctets > 0 ? stored.digestAfterHead : stored.digest)
         if !stored.pool.isEmpty { envelope.pool = stored.pool }
+        if !stored.route.isEmpty { envelope.route = stored.route }
+        envelope.archive = stored.archive.map { mailbox($0.localPart, $0.domain) }
         guard let tls = UInt8(exactly: stored.tls).flatMap(TLSRequirement.init) else {
             throw .malformed("TLS requirement")
         }

@@ -9,12 +9,7 @@ extension WireWriter {
     func envelope(_ envelope: borrowing Envelope, epoch: UInt64, withRecipients: Bool) {
         octet(StoredValue.version)
         time(1, envelope.acceptedAt)
-        if case .mailbox(let mailbox) = envelope.reversePath {
-            nested(2) {
-                text(1, mailbox.localPart)
-                text(2, mailbox.domain.name)
-            }
-        }
+        if case .mailbox(let sender) = envelope.reversePath { mailbox(2, sender) }
         if withRecipients {
             for recipient in envelope.recipients { self.recipient(recipient) }
         }
@@ -51,6 +46,15 @@ extension WireWriter {
         number(29, UInt64(envelope.tls.rawValue))
         if let verp = envelope.verp { text(30, verp.description) }
         if let record = envelope.quarantineOnFailure { text(39, record.stored) }
+        if let route = envelope.route { text(40, route) }
+        for address in envelope.archive { mailbox(41, address) }
+    }
+
+    private func mailbox(_ field: Int, _ mailbox: Mailbox) {
+        nested(field) {
+            text(1, mailbox.localPart)
+            text(2, mailbox.domain.name)
+        }
     }
 
     /// The stored form of one recipient's progress, its version first.

@@ -22,5 +22,17 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     precondition(
         !table.readers(of: "root", orOthers: false).isEmpty || count > 1000, "somebody reads root's mail")
     for problem in file.problems { precondition(problem.line >= 1, "a problem has a line") }
+    check(try? AddressMapFile(parsing: text))
     return 0
+}
+
+/// No table of `rewrite` loses a recipient.
+private func check(_ file: AddressMapFile?) {
+    guard let entries = file?.entries else { return }
+    var rewriting = AddressRewriting()
+    for entry in entries { rewriting.aliases.insert(entry.targets, for: entry.key) }
+    for address in entries.prefix(100).compactMap(\.key.sample) {
+        let count = rewriting.resolved(Resolution(address)).addresses.count
+        precondition((1...AliasTable.readerLimit + 1).contains(count), "an alias has a target, and a bound")
+    }
 }

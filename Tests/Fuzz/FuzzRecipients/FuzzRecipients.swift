@@ -9,6 +9,8 @@ private let policy: RelayPolicy = {
         RelayDomain("example.com", recipients: .listed(RecipientSet(["alice", "odd%one"]))),
         RelayDomain("open.example", recipients: .any),
     ]
+    settings.relayDomains.append(RelayDomain("old.example", recipients: .listed(RecipientSet([String]()))))
+    settings.rewriting.aliases.insert([.domain(Domain("example.com"))], for: .domain("old.example"))
     return RelayPolicy(settings)
 }()
 
@@ -28,8 +30,12 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
         precondition(reply.isPermanent || reply.isTransient, "a refusal refuses")
     case .acceptAlias(let right, let readers):
         precondition(right == .alias && readers == [readers[0]], "root is the only name that leads on")
-    case .acceptProvisionally:
-        preconditionFailure("no network is shared")
+    case .acceptProvisionally, .lookUp:
+        preconditionFailure("no network is shared, and no directory is set")
+    case .acceptResolved(let resolution, _, _):
+        precondition(
+            resolution.addresses.allSatisfy { policy.isRelayDomain($0.domain) }, "it stays in our domains")
+        precondition(trick == nil || trick == .finalDot, "a trick went through")
     case .accept(let right, let mailbox):
         precondition(right == .destination || right == .role, "a stranger has no right of his own")
         precondition(policy.isRelayDomain(mailbox.domain), "mail of strangers stays in our domains")

@@ -25,6 +25,7 @@ import Testing
         full.pool = "bulk"
         full.tls = .required
         full.verp = .standard
+        (full.route, full.archive) = ("shop", [Mailbox(localPart: "all", domain: Domain("archive.example"))])
         full.quarantineOnFailure = QuarantineRecord(
             reason: "SPF fails", score: 2, subject: "Hi", author: "a@b")
         full.hold = Envelope.Hold(

@@ -14,7 +14,10 @@ import Testing
     /// The fields that the previous release does not know, such as `StoredEnvelope.verp = 30`, each with the reason
     /// why it may ignore and drop that field. A field without such a reason needs a new store format.
     private static let harmlessFields: [String: String] = [
-        "StoredEnvelope.quarantine_on_failure = 39": "a failure bounces, as for all mail of that release"
+        "StoredEnvelope.quarantine_on_failure = 39": "a failure bounces, as for all mail of that release",
+        "StoredEnvelope.route = 40":
+            "that release has no sender routes, and mail of a removed one takes the usual route",
+        "StoredEnvelope.archive = 41": "queued copies are ordinary recipients with NOTIFY=NEVER",
     ]
 
     /// The type of each field, by `Message.name = number`.

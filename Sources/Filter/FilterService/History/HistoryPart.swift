@@ -70,9 +70,14 @@ final class HistoryPart: FilterPart {
 
     func examine(_ message: ExaminedMessage, result: inout CheckResult) {
         let settings = settings.withLock { $0 }
-        guard settings.mode != .off, message.context.direction == .incoming,
-            !result.circumstances.contains(.bounce), let name = SenderName(message.view)
-        else { return }
+        guard settings.mode != .off, message.context.direction == .incoming else { return }
+        guard !result.circumstances.contains(.bounce) else {
+            guard let id = threads.foreignMessage(returnedBy: message, now: clock()) else { return }
+            var finding = HistoryFinding.backscatter.finding("nobody here has sent <\(id)>")
+            finding.isWatched = settings.mode == .watch
+            return result.findings.append(finding)
+        }
+        guard let name = SenderName(message.view) else { return }
         let (now, isAuthenticated) = (clock(), result.circumstances.contains(.authenticated))
         let key = name.key(isAuthenticated: isAuthenticated)
         let sender = RememberedSender(

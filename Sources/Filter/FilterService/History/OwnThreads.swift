@@ -12,7 +12,10 @@ final class OwnThreads: Sendable {
     static let additionsMost = 2000
     /// Most replies come within this time.
     static let memoryShortest = Duration.seconds(30 * 86_400)
+    /// Servers give up after about five days (RFC 5321 §4.5.4.1).
+    static let bounceMemoryShortest = Duration.seconds(7 * 86_400)
     static let referencesMost = 20
+    private static let bounceOctetsRead = 128 << 10
     private static let gap = "gap"
 
     enum Answer {
@@ -62,12 +65,32 @@ final class OwnThreads: Sendable {
         if references.contains(where: { table[TableRecord.key(for: "id " + $0)] != nil }) { return .ours }
         // Somebody who adds us to a conversation of others writes to them too.
         let isForUsAlone = message.view.field("cc") == nil && message.view.to.count <= 1
-        guard isForUsAlone, message.context.recipients.count == 1,
-            !table.has(Self.gap, within: Self.memoryShortest, now: now),
-            let first = table[Self.key(ofAuthor: CorrespondentPart.text(message.context.recipients[0]))],
-            now - first.writtenAt >= Self.memoryShortest
-        else { return .unknown }
-        return .neverOurs
+        return isForUsAlone && isComplete(for: message.context, Self.memoryShortest, now: now)
+            ? .neverOurs : .unknown
+    }
+
+    /// The Message-ID that a bounce returns, if its recipient has not sent that message.
+    func foreignMessage(returnedBy bounce: ExaminedMessage, now: Timestamp) -> String? {
+        // Mail from an alias may leave another way than the mail of its target.
+        guard bounce.context.aliases.isEmpty,
+            isComplete(for: bounce.context, Self.bounceMemoryShortest, now: now)
+        else { return nil }
+        var start: [UInt8] = []
+        for number in 0..<bounce.octets.pieceCount where start.count < Self.bounceOctetsRead {
+            start += bounce.octets.piece(number) ?? []
+        }
+        guard let id = ReceivedReport([start])?.originalMessageID.flatMap({ messageIDText($0.utf8) }) else {
+            return nil
+        }
+        return table[TableRecord.key(for: "id " + id)] == nil ? id : nil
+    }
+
+    /// Whether the table has all that the only recipient has sent within this time.
+    private func isComplete(for context: MailContext, _ time: Duration, now: Timestamp) -> Bool {
+        guard context.recipients.count == 1, !table.has(Self.gap, within: time, now: now),
+            let first = table[Self.key(ofAuthor: CorrespondentPart.text(context.recipients[0]))]
+        else { return false }
+        return now - first.writtenAt >= time
     }
 
     private static func key(ofAuthor address: String) -> UInt64 { TableRecord.key(for: "author " + address) }

@@ -9,7 +9,8 @@ import Telemetry
 extension IntakeSession {
     func commit(_ message: IncomingMessage, _ judgement: Judgement, _ end: IncomingMessage.EndOfData) {
         guard let transaction = transaction.take() else { return }
-        let envelope = envelope(of: transaction, message, end.facts, judgement)
+        var envelope = envelope(of: transaction, message, end.facts, judgement)
+        envelope.addArchiveCopies()
         let line = reception(envelope, transaction, judgement, message).encoded()
         let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         message.phase = .committing
@@ -18,7 +19,7 @@ extension IntakeSession {
                 .accept(NewMessage(envelope: envelope, content: message.firstPiece, patience: patience)),
                 .ledger(LedgerLine(id: envelope.id, at: envelope.acceptedAt, line: line)),
             ], lane: end.asker.lane
-        ) { [self] result in
+        ) { [self, envelope] result in
             let content = envelope.chunkCount == 0 ? message.firstPiece : []
             flow.budget.remove(message.budgeted)
             if incoming === message { incoming = nil }
@@ -47,6 +48,7 @@ extension IntakeSession {
         envelope.verp = verp(of: transaction)
         envelope.body = mail.body
         envelope.smtpUTF8 = mail.smtpUTF8 || transaction.needsUTF8
+        if policy.relay.plansEnvelopes { applyPlan(to: &envelope, of: message, transaction) }
         envelope.hasEightBit = messageFacts.hasEightBit
         envelope.repairedLineEnds = messageFacts.repairedLineEnds
         envelope.dsnReturn = mail.dsnReturn
@@ -90,6 +92,10 @@ extension IntakeSession {
         event.add(
             "right", transaction.right.map(text(of:)) ?? transaction.provisional.map { _ in "shared network" }
         )
+        if !transaction.steps.isEmpty || !message.addressSteps.isEmpty {
+            event.add("address_steps", .list(transaction.steps + message.addressSteps))
+        }
+        event.add("sender_route", envelope.route)
         event.add("pool", envelope.pool)
         if envelope.tls != .standard { event.add("tls_required", .flag(envelope.tls == .required)) }
         event.add("verp", envelope.verp?.description)

@@ -32,8 +32,11 @@ extension IntakeSession {
         case .pool(let name): message.pool = name
         case .refused(let reply): return discard(message, .policy(reply))
         }
-        message.signingKeys = signingKeys(edit, transaction, received: received)
-        if !message.signingKeys.isEmpty, let content = edit.contentWithLongLinesFolded() {
+        let rewritten = rewritten(edit, of: message, transaction)
+        guard rewritten?.isTooLong != true else { return discard(message, .policy(Self.headerTooLong)) }
+        message.signingKeys = signingKeys(edit, transaction, received: received, rewritten: rewritten)
+        if let rewritten { edit = rewritten }
+        if rewritten != nil || !message.signingKeys.isEmpty, let content = edit.contentWithLongLinesFolded() {
             let folded = HeaderEdit(content, rules: policy.headerRules)
             if !folded.isTooLong { edit = folded }
         }
@@ -48,6 +51,7 @@ extension IntakeSession {
         message.phase = .streaming
     }
 
+    private static let headerTooLong = Reply(552, EnhancedStatus(5, 3, 4), "Header section too long")
     private static let subjectOctetsLongest = 200
     /// In a multipart message, the header of the first part is within so many octets of the body.
     private static let charsetOctetsFarthest = 2048
@@ -99,12 +103,12 @@ extension IntakeSession {
 
     private func headerRefusal(_ edit: HeaderEdit, _ transaction: Transaction, isWhole: Bool) -> Reply? {
         if edit.isTooLong || (!isWhole && edit.scan.ending == .endOfOctets) {
-            return Reply(552, EnhancedStatus(5, 3, 4), "Header section too long")
+            return Self.headerTooLong
         }
         if edit.receivedCount >= policy.hopLimit {
             return Reply(554, EnhancedStatus(5, 4, 6), "Too many hops: mail loop detected")
         }
-        if let account = transaction.clientIdentity.account, let reply = authorRefusal(edit, account) {
+        if let reply = authorRefusal(edit, transaction.clientIdentity, by: terms?.authors ?? .own) {
             return reply
         }
         guard let provisional = transaction.provisional else { return nil }
@@ -112,16 +116,25 @@ extension IntakeSession {
     }
 
     /// RFC 6409 §6.3: what an account may say in MAIL is known before; what it calls itself in From, only now.
-    private func authorRefusal(_ edit: HeaderEdit, _ account: String) -> Reply? {
-        let rule = terms?.authors ?? .own
+    func authorRefusal(_ edit: HeaderEdit, _ client: ClientIdentity, by rule: AuthorRule) -> Reply? {
         guard rule != .any else { return nil }
+        if let account = client.account {
+            return policy.relay.authorDecision(account: account, rule, NamedAuthors(in: edit))
+        }
+        let isAllowed =
+            policy.relay.networkScope(of: client)?.covers(NamedAuthors(in: edit), by: rule) ?? true
+        return isAllowed ? nil : RelayPolicy.Replies.authorNotThisNetwork
+    }
+}
+
+extension NamedAuthors {
+    fileprivate init(in edit: HeaderEdit) {
         let authors = edit.fromAddresses()?.map(\.mailbox)
-        let named = NamedAuthors(
+        self.init(
             // One that cannot be read makes the whole field unreadable.
             authors: edit.fromCount == 0
                 ? [] : authors.flatMap { $0.contains(nil) ? nil : $0.compactMap { $0 } },
             senders: edit.senderAddresses().compactMap(\.mailbox))
-        return policy.relay.authorDecision(account: account, rule, named)
     }
 }
 

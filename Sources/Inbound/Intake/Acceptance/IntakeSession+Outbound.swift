@@ -13,23 +13,25 @@ extension IntakeSession {
         guard let choice = policy.pools else { return .pool(nil) }
         let requested = choice.header.map(header.values) ?? []
         return choice.pool(
-            for: transaction.clientIdentity, listener: listener, sender: transaction.mail.reversePath,
+            for: transaction.clientIdentity, listener: listener,
+            sender: policy.relay.rewritten(transaction.mail.reversePath),
             mayRelay: direction(of: transaction) != .incoming,
             requested: requested.map { String(decoding: $0, as: UTF8.self) })
     }
 
-    /// A signature vouches for the address in From. So a stranger gets none, and an account only for its own
-    /// addresses, even if its listener allows others.
+    /// A signature vouches for the address in From. So a stranger gets none, and an account or a network only for its
+    /// own addresses, even if its listener allows others. The right is checked before rewriting, and the key is chosen after it.
     func signingKeys(
-        _ header: HeaderEdit, _ transaction: Transaction, received: HeaderEdit
+        _ header: HeaderEdit, _ transaction: Transaction, received: HeaderEdit, rewritten: HeaderEdit?
     ) -> [DKIMSigningKey] {
         guard !policy.signer.isEmpty, direction(of: transaction) != .incoming,
-            let authors = header.fromAddresses(), Set(authors.map(\.domain)).count == 1
+            let authors = (rewritten ?? header).fromAddresses(), Set(authors.map(\.domain)).count == 1,
+            authorRefusal(header, transaction.clientIdentity, by: .own) == nil
         else { return [] }
-        if let account = transaction.clientIdentity.account {
-            let mailboxes = authors.compactMap(\.mailbox)
-            let named = NamedAuthors(authors: mailboxes.count == authors.count ? mailboxes : nil, senders: [])
-            guard policy.relay.authorDecision(account: account, .own, named) == nil else { return [] }
+        if rewritten != nil,
+            header.fromDomains()?.contains(where: { Self.failedDMARC(received, for: $0) }) != false
+        {
+            return []
         }
         if case .forwarder(let domain)? = transaction.provisional?.proof(in: header) {
             return keys(ofForwarder: domain, author: authors[0].domain)

@@ -26,6 +26,7 @@ extension IntakeSession {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }
             new.content[0] = tags + new.content[0]
+            if split.isStored, split.id == splits[0].id { new.envelope.addArchiveCopies() }
             if split.isStored { changes.append(.accept(new)) }
             let event = reception(new.envelope, transaction, judgement, message)
             changes += history(of: split, among: splits, reception: event).map {

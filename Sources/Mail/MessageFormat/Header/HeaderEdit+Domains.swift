@@ -36,6 +36,33 @@ extension HeaderEdit {
         return [completed] + pieces.dropFirst()
     }
 
+    /// The content with other addresses in From, To and similar fields. Names and comments stay. Nil: nothing changes.
+    package func content(
+        replacingAddresses replacement: (Mailbox, _ isSender: Bool) -> Mailbox?
+    ) -> [[UInt8]]? {
+        guard let first = pieces.first else { return nil }
+        var (changed, position) = ([UInt8](), 0)
+        for field in scan.fields {
+            let name = first[field.nameOctets]
+            let isSender =
+                Self.holdsAuthors(name)
+                || Self.isOne(name, of: "disposition-notification-to", "return-receipt-to")
+            guard isSender || Self.holdsReaders(name) else { continue }
+            for address in listedAddresses(inFieldValue: first[field.valueOctets]) ?? [] {
+                guard let domain = address.domain,
+                    let new = replacement(
+                        Mailbox(localPart: address.localPart, domain: Domain(domain)), isSender)
+                else { continue }
+                changed += first[position..<address.octets.lowerBound]
+                changed += new.description.utf8
+                position = address.octets.upperBound
+            }
+        }
+        guard position > 0 else { return nil }
+        changed += first[position...]
+        return [changed] + pieces.dropFirst()
+    }
+
     // Most fields are told apart by their length alone.
 
     private static func holdsAuthors(_ name: ArraySlice<UInt8>) -> Bool {

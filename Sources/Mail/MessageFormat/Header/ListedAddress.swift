@@ -6,6 +6,8 @@ package struct ListedAddress: Sendable, Equatable {
     package let domain: String?
     /// Behind the local part, where a missing domain belongs; an index of the value.
     package let localPartEnd: Int
+    /// From the local part to the end of the domain.
+    let octets: Range<Int>
     /// Several words, which can be no address.
     package let isPhrase: Bool
 }
@@ -64,7 +66,8 @@ private struct AddressScanner {
             let text = String(decoding: value[first.lowerBound..<last.upperBound], as: UTF8.self)
             found.append(
                 ListedAddress(
-                    localPart: text, domain: nil, localPartEnd: last.upperBound, isPhrase: words.count > 1))
+                    localPart: text, domain: nil, localPartEnd: last.upperBound,
+                    octets: first.lowerBound..<last.upperBound, isPhrase: words.count > 1))
         }
         words = []
         address = nil
@@ -77,7 +80,7 @@ private struct AddressScanner {
     private func address(_ local: Range<Int>, _ domain: String?) -> ListedAddress {
         ListedAddress(
             localPart: String(decoding: value[local], as: UTF8.self), domain: domain,
-            localPartEnd: local.upperBound, isPhrase: false)
+            localPartEnd: local.upperBound, octets: local.lowerBound..<lexer.position, isPhrase: false)
     }
 
     /// `<anna@example.org>`, `<root>`, `<>`, and the obsolete `<@a,@b:anna@example.org>` (RFC 5322 §4.4).
@@ -93,10 +96,10 @@ private struct AddressScanner {
         var domain: String?
         if lexer.next == 0x40 {
             domain = readDomain()
-            guard domain != nil, lexer.skipCFWS() else { return false }
+            guard domain != nil else { return false }
         }
         address = address(local, domain)
-        return lexer.take(0x3E)
+        return lexer.skipCFWS() && lexer.take(0x3E)
     }
 
     /// Atoms, dots and quoted strings without a space between them.

@@ -141,19 +141,22 @@ extension ConfigurationReader {
 }
 
 /// Finds targets in a relay domain that its list of recipients does not contain. They are often typing errors.
-private struct UnlistedTargets {
+struct UnlistedTargets {
+    private let rewriting: AddressRewriting
     private let hostname: Domain
     private var domains = DomainTable<RecipientDirectory>()
 
     init(_ relay: RelaySettings) {
-        hostname = relay.hostname
+        (hostname, rewriting) = (relay.hostname, relay.rewriting)
         for domain in relay.relayDomains { domains.insert(domain.recipients, for: domain.pattern) }
     }
 
     func problems(of alias: Alias) -> [String] { alias.addresses.compactMap(problem(of:)) }
 
-    func problem(of target: Mailbox) -> String? {
-        guard target.domain != hostname, !target.domain.isLocalhost,
+    func problem(of address: Mailbox) -> String? {
+        let resolution = rewriting.resolved(Resolution(address))
+        let target = resolution.addresses[0]
+        guard !resolution.isNamed, target.domain != hostname, !target.domain.isLocalhost,
             !AliasTable.isRole(target.localPart.lowercased()),
             case .listed(let recipients)? = domains.value(for: target.domain),
             recipients.match(target.localPart) == .none

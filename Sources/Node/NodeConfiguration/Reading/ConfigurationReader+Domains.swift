@@ -13,7 +13,15 @@ extension ConfigurationReader {
             let section = Section(value, path: "\(domains.path).\(name)", paths: paths)
             let domain = String(pattern.drop { $0 == "." })
             let isCovered = pattern.first != "." || domains.place(of: domain) != domains.place
-            let recipients = readRecipients(section, pattern, above: isCovered ? nil : domain)
+            // `AddressMapReader` reads these two, when all domains are known.
+            let (hasAliases, isAlias) = (section.has("aliases"), section.has("alias-of"))
+            if isAlias, section.has("recipients") {
+                section.error("recipients", "cannot be used with `alias-of`; remove one of them")
+            }
+            let recipients =
+                (hasAliases || isAlias) && !section.has("recipients")
+                ? .listed(RecipientSet([String]()))
+                : readRecipients(section, pattern, above: isCovered ? nil : domain)
             if let route = section.node("route") {
                 readRoute(route, name: "\(section.path).route", pattern: pattern, into: &configuration)
             }

@@ -34,7 +34,7 @@ extension ConfigurationReader {
     }
 
     /// `mx`, or a section with one of `smarthost`, `lmtp` and `refuse`.
-    private func route(_ node: Node, name: String, _ configuration: Configuration) -> Route? {
+    func route(_ node: Node, name: String, _ configuration: Configuration) -> Route? {
         if case .scalar(let word) = node {
             if word.string == "mx" { return .mx }
             problems.error(

@@ -1,5 +1,6 @@
 import MailValues
 import RoutingPolicy
+import Yams
 
 extension Configuration {
     /// The section `relay`.
@@ -17,6 +18,7 @@ extension Configuration {
                 Client networks that may send to any recipient. If loopback is not listed, `inside` listeners refuse \
                 mail from cron and other local programs.
                 """, .preset(#"[127.0.0.1, "::1"]"#))
+            networkSendersSection
             SharedNetwork.section
             Setting(
                 "client-certificates", group: certificateSettings,
@@ -32,6 +34,32 @@ extension Configuration {
                 IP addresses that a recipient may have in place of `hostname`. If 192.0.2.1 is listed, the node \
                 accepts mail for postmaster@[192.0.2.1]. This does not allow any client to relay.
                 """, .perNode)
+        }
+    }
+
+    private static var networkSendersSection: Setting<Self> {
+        Setting(
+            custom: "network-senders",
+            """
+            Addresses and domains that a part of `networks` may use in MAIL and From, or "*" for all. The smallest \
+            network decides. Clients that are not listed may use any sender, and get a DKIM signature for it.
+            """, showing: [.yaml("#127.0.0.1: [scanner@example.org, .example.org]")]
+        ) { relay, name, configuration in
+            let table = relay.section(name)
+            let kind = SettingKind<String>(SettingKind.addressKey.expectation) { text in
+                text == "*" || (AddressKey(text)?.sample != nil && SenderScope([text]) != nil) ? text : nil
+            }
+            for (key, network) in table.keys(.network) {
+                // A single "*" is a wildcard here, and needs no warning.
+                let entries = table.node(key)?.string == "*" ? ["*"] : table.values(key, kind)
+                configuration.relay.networkSenders[network] = SenderScope(entries)
+                let listed = configuration.relay.networks
+                if !listed.contains(network.address),
+                    !listed.all.contains(where: { network.contains($0.address) })
+                {
+                    table.warning(key, "does not allow the network to relay; also add it to `relay.networks`")
+                }
+            }
         }
     }
 
@@ -59,6 +87,7 @@ extension Configuration {
         let example = """
             example.org:
               recipients: [anna, bob]
+              #aliases: {info: [anna, bob]}
               route:
                 smarthost: 10.0.0.25:25
             #lists.example.org:
@@ -75,6 +104,8 @@ extension Configuration {
             (UserPrincipalName) and SIP addresses in it are not recipients. A file with fewer recipients than `at-least` \
             is an error. Without that setting, a reload refuses a file that has lost more than half of them. `any` also accepts mail \
             for recipients that do not exist; the bounces go to forged senders.
+            - aliases: a name, and one or several targets, also in other domains. "*" gets the mail for all unknown names.
+            - `{alias-of: example.org}` in place of `recipients`: mail goes to the same user in that relay domain.
             - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
             Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.
             """, .preset(), showing: [.yaml(example)]

@@ -39,7 +39,7 @@ extension DispatchState {
                 isPoolChanged[pool] = settings.pools[name] != before.pools[name]
             }
             if affectsAll || isPoolChanged[pool] == true
-                || settings.routesElsewhere(scheduler.domain(index), than: before)
+                || settings.routesElsewhere(scheduler.domain(index), scheduler.route(index), than: before)
             {
                 rerouted.insert(index)
             }
@@ -139,9 +139,11 @@ extension DeliverySettings {
             || security != other.security
     }
 
-    fileprivate func routesElsewhere(_ domain: Domain, than other: DeliverySettings) -> Bool {
-        let route = routes.route(for: domain)
-        guard route == other.routes.route(for: domain) else { return true }
+    fileprivate func routesElsewhere(
+        _ domain: Domain, _ senderRoute: String?, than other: DeliverySettings
+    ) -> Bool {
+        let route = routes.choosing(senderRoute).route(for: domain)
+        guard route == other.routes.choosing(senderRoute).route(for: domain) else { return true }
         switch route {
         case .refuse: return false
         case .mx:

@@ -160,6 +160,7 @@ struct DispatchState: ~Copyable, Sendable {
             noticeAt: schedule.noticeAt(of: dated).map { $0 - ahead },
             sizeOctets: envelope.sizeOctets, priority: envelope.priority, isHeld: envelope.hold != nil,
             pool: PoolID(rawValue: UInt16(sources.number(of: envelope.pool))))
+        terms.route = envelope.route
         // RFC 8689 §5: a bounce must not be lost because its way back lacks REQUIRETLS.
         terms.tls = envelope.tls == .required && envelope.reversePath == .null ? .standard : envelope.tls
         if pacer.isActive {

@@ -108,9 +108,14 @@ extension Dispatcher {
         results += preflight.refused
         pending = preflight.indices
         guard !pending.isEmpty else { return nil }
-        let batch = Array(pending.prefix(max(1, min(limit, peer.recipientMaximum ?? limit))))
+        var batch = Array(pending.prefix(max(1, min(limit, peer.recipientMaximum ?? limit))))
+        // RFC 3461 §5.2.2 (d): without DSN, only the null sender keeps the next hop from reporting on a copy.
+        let separatesCopies = !envelope.archive.isEmpty && !peer.dsn && session.destination.language == .smtp
+        let isSilent = separatesCopies && envelope.isArchiveCopy(batch[0])
+        if separatesCopies { batch = Array(batch.prefix { envelope.isArchiveCopy($0) == isSilent }) }
         pending.removeFirst(batch.count)
         var transaction = envelope.transaction(for: batch, preflight, peer: peer)
+        if isSilent { transaction.reversePath = .null }
         // Otherwise a host that closes at MAIL may always have the message, and no other host is ever tried.
         transaction.waitsForRecipients = envelope.recipients[batch[0]].progress.attempts > 0
         transaction.requiresTLS = envelope.tls == .required && connection.target.tls.authenticatesHost

@@ -2,6 +2,7 @@ package import DNSRecords
 package import MailValues
 import Pacing
 package import QueueEngine
+import RoutingPolicy
 package import SMTPProtocol
 import Synchronization
 package import Telemetry
@@ -188,7 +189,9 @@ package final class Dispatcher: MessageFeed {
 
     private func resolve(_ index: DomainIndex, _ domain: Domain) async {
         let (settings, number, requirement) = state.withLock {
-            ($0.settings, $0.settingsNumber, $0.scheduler.tls(index))
+            var settings = $0.settings
+            settings.routes = settings.routes.choosing($0.scheduler.route(index))
+            return (settings, $0.settingsNumber, $0.scheduler.tls(index))
         }
         let answer = await search(under: settings, requirement).hosts(of: domain)
         let now = seams.clock.now

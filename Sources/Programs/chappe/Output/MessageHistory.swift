@@ -17,7 +17,9 @@ enum MessageHistory {
             let kind = event.kind.uppercased()
             let padding = String(repeating: " ", count: max(0, 11 - kind.count))
             lines.append(Table.harmless("\(clock)  \(kind)\(padding) \(sentence(event, wide: wide))"))
-            lines += checks(event).map { Table.harmless("              \($0)") }
+            lines += (event.list("address_steps") + checks(event)).map {
+                Table.harmless("              \($0)")
+            }
         }
         lines.append(Table.harmless(endByFilter(explanation) ?? end(explanation.entry, now: now)))
         return lines
@@ -85,6 +87,7 @@ enum MessageHistory {
         if let from = take("from") { words.append("from \(Wording.sender(from))") }
         if let to = take("to") { words.append("to \(to)") }
         for name in checkFields { rest[name] = nil }
+        rest["address_steps"] = nil
         rest["rcpt_to"] = nil  // repeats `to` as a list
         if let host = take("host") {
             let address = take("address").map { "[\($0)]" } ?? ""

@@ -12,7 +12,7 @@ struct ReadyList: Sendable {
     var last: Slot = noSlot
 }
 
-/// The entries for one destination domain that have the same pool, TLS requirement and tenant.
+/// The entries for one destination domain that have the same pool, TLS requirement, tenant and sender route.
 struct DomainRecord: Sendable {
     var domain: Domain
     /// Urgent, ordinary and patient mail (RFC 6710 §3 has nineteen priorities; three lists keep every step
@@ -28,6 +28,7 @@ struct DomainRecord: Sendable {
     let tls: TLSRequirement
     let tenant: UInt16
     var isUsed = true
+    var route: String?
 
     init(domain: Domain, pool: PoolID, tls: TLSRequirement = .standard, tenant: UInt16 = 0) {
         self.tenant = tenant
@@ -57,12 +58,15 @@ struct DomainTable: Sendable {
         let domain: Domain
         let place: Int
         let tenant: UInt16
+        let route: String?
+
+        var isPlain: Bool { tenant == 0 && route == nil }
     }
 
     private(set) var records: ContiguousArray<DomainRecord> = []
     /// One dictionary per pool and TLS requirement, so that a lookup hashes only the name.
     private var numbers: [[Domain: UInt32]] = []
-    /// Instead of `numbers`, for mail that has a tenant.
+    /// Instead of `numbers`, for mail that has a tenant or a sender route.
     private var tenantNumbers: [TenantKey: UInt32] = [:]
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
@@ -82,9 +86,11 @@ struct DomainTable: Sendable {
         return place < numbers.count ? numbers[place][domain] : nil
     }
 
-    mutating func intern(_ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16) -> UInt32 {
-        let key = TenantKey(domain: domain, place: Self.place(pool, tls), tenant: tenant)
-        if let known = tenant == 0 ? self.number(of: domain, pool: pool, tls: tls) : tenantNumbers[key] {
+    mutating func intern(
+        _ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16, route: String?
+    ) -> UInt32 {
+        let key = TenantKey(domain: domain, place: Self.place(pool, tls), tenant: tenant, route: route)
+        if let known = key.isPlain ? self.number(of: domain, pool: pool, tls: tls) : tenantNumbers[key] {
             return known
         }
         let number: UInt32
@@ -95,13 +101,14 @@ struct DomainTable: Sendable {
             number = UInt32(records.count)
             records.append(DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant))
         }
+        records[Int(number)].route = route
         set(number, for: key)
         idleCount += 1
         return number
     }
 
     private mutating func set(_ number: UInt32?, for key: TenantKey) {
-        guard key.tenant == 0 else { return tenantNumbers[key] = number }
+        guard key.isPlain else { return tenantNumbers[key] = number }
         while numbers.count <= key.place { numbers.append([:]) }
         numbers[key.place][key.domain] = number
     }
@@ -125,7 +132,8 @@ struct DomainTable: Sendable {
             set(
                 nil,
                 for: TenantKey(
-                    domain: record.domain, place: Self.place(record.pool, record.tls), tenant: record.tenant))
+                    domain: record.domain, place: Self.place(record.pool, record.tls), tenant: record.tenant,
+                    route: record.route))
             records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)

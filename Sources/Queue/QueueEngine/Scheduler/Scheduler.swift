@@ -42,6 +42,8 @@ package struct Scheduler: Sendable {
         package var tls = TLSRequirement.standard
         /// 0 means none.
         package var tenant: UInt16 = 0
+        /// The name of the sender route.
+        package var route: String?
 
         package init(
             deadline: Timestamp, noticeAt: Timestamp? = nil, sizeOctets: Int, priority: Int8 = 0,
@@ -69,7 +71,8 @@ package struct Scheduler: Sendable {
     package mutating func add(
         _ id: QueueID, terms: Terms, domain: Domain, due: Timestamp?, failures: Int = 0, now: Timestamp
     ) -> (slot: Slot, domain: DomainIndex, isReady: Bool) {
-        let number = domains.intern(domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant)
+        let number = domains.intern(
+            domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant, route: terms.route)
         var record = EntryRecord()
         record.idHigh = id.high
         record.idLow = id.low
@@ -190,6 +193,7 @@ package struct Scheduler: Sendable {
     package func domain(_ index: DomainIndex) -> Domain { domains[index.rawValue].domain }
     package func pool(_ index: DomainIndex) -> PoolID { domains[index.rawValue].pool }
     package func tls(_ index: DomainIndex) -> TLSRequirement { domains[index.rawValue].tls }
+    package func route(_ index: DomainIndex) -> String? { domains[index.rawValue].route }
     package func tenant(_ index: DomainIndex) -> UInt16 { domains[index.rawValue].tenant }
     package func index(of domain: Domain, pool: PoolID = .standard) -> DomainIndex? {
         domains.number(of: domain, pool: pool).map(DomainIndex.init)

@@ -398,6 +398,18 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
     set {_uniqueStorage()._quarantineOnFailure = newValue}
   }
 
+  /// The name of the sender route. Empty: none.
+  var route: String {
+    get {_storage._route}
+    set {_uniqueStorage()._route = newValue}
+  }
+
+  /// The archive addresses. Outside the quarantine, those that get a copy are also recipients.
+  var archive: [Chappe_Queue_StoredMailbox] {
+    get {_storage._archive}
+    set {_uniqueStorage()._archive = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -702,7 +714,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -736,6 +748,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _tls: UInt32 = 0
     var _verp: String = String()
     var _quarantineOnFailure: String = String()
+    var _route: String = String()
+    var _archive: [Chappe_Queue_StoredMailbox] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -777,6 +791,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _tls = source._tls
       _verp = source._verp
       _quarantineOnFailure = source._quarantineOnFailure
+      _route = source._route
+      _archive = source._archive
     }
   }
 
@@ -826,6 +842,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 29: try { try decoder.decodeSingularUInt32Field(value: &_storage._tls) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._verp) }()
         case 39: try { try decoder.decodeSingularStringField(value: &_storage._quarantineOnFailure) }()
+        case 40: try { try decoder.decodeSingularStringField(value: &_storage._route) }()
+        case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._archive) }()
         default: break
         }
       }
@@ -931,6 +949,12 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       if !_storage._quarantineOnFailure.isEmpty {
         try visitor.visitSingularStringField(value: _storage._quarantineOnFailure, fieldNumber: 39)
       }
+      if !_storage._route.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._route, fieldNumber: 40)
+      }
+      if !_storage._archive.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._archive, fieldNumber: 41)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -971,6 +995,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._tls != rhs_storage._tls {return false}
         if _storage._verp != rhs_storage._verp {return false}
         if _storage._quarantineOnFailure != rhs_storage._quarantineOnFailure {return false}
+        if _storage._route != rhs_storage._route {return false}
+        if _storage._archive != rhs_storage._archive {return false}
         return true
       }
       if !storagesAreEqual {return false}

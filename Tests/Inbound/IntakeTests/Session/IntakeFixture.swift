@@ -38,6 +38,7 @@ final class IntakeFixture: Sendable {
         var resolver: (any DNSResolver)?
         var recipients = RecipientDirectory.any
         var aliases: [Alias] = []
+        var changeRelay: (inout RelaySettings) -> Void = { _ in }
         var gate: (any IntakeGate)?
         var reputation = GateRule.off
         var verdicts = CampaignRule.off
@@ -112,6 +113,7 @@ final class IntakeFixture: Sendable {
                 senderDomains: [Domain("example.test")], authorDomains: [Domain("example.test")],
                 headerName: "X-OriginatorOrg", headerValue: "example.test")
         ]
+        wishes.changeRelay(&settings)
         return settings
     }
 

@@ -1,0 +1,63 @@
+import FilterValues
+import MailValues
+import MessageFormat
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+import Telemetry
+
+/// Applies aliases, rewriting, the archive and sender routes to a transaction.
+extension IntakeSession {
+    /// Recipients of one message after aliases. Each subaddress of a large alias would add all its targets again.
+    static let resolvedRecipientsMost = 5_000
+
+    func accept(
+        _ command: RecipientCommand, as resolution: Resolution, _ right: Right?, _ provisional: SharedRight?
+    ) -> Answer {
+        guard (transaction?.recipients.count ?? 0) + resolution.addresses.count <= Self.resolvedRecipientsMost
+        else {
+            // RFC 5321 §4.5.3.1.10: the client sends to this recipient in another transaction.
+            let reply = Reply(452, EnhancedStatus(4, 5, 3), "Too many recipients")
+            record(refusal: reply, sender: transaction?.mail.reversePath, recipient: command)
+            return refuse(reply, stage: .recipient)
+        }
+        if let right { transaction?.right = right }
+        if let provisional { transaction?.provisional = provisional }
+        transaction?.add(command, for: resolution.addresses, steps: resolution.steps)
+        return .accept
+    }
+
+    /// Nil if no address changes.
+    func rewritten(
+        _ header: HeaderEdit, of message: IncomingMessage, _ transaction: Transaction
+    ) -> HeaderEdit? {
+        guard policy.relay.changesHeaders, direction(of: transaction) != .incoming else { return nil }
+        let rewriting = policy.relay.rewriting
+        var steps: [String] = []
+        let content = header.content { old, isSender in
+            let new = (isSender ? rewriting.sender(old) : rewriting.recipient(old, isInHeader: true))
+                .addresses[0]
+            guard new != old, new.isASCII || transaction.mail.smtpUTF8 else { return nil }
+            if steps.count < Resolution.stepsMost { steps.append(Resolution.step("header", old, [new])) }
+            return new
+        }
+        guard let content else { return nil }
+        let edited = HeaderEdit(content, rules: policy.headerRules)
+        // Forwarded mail needs its author's signature to pass DMARC.
+        guard header.values(of: "DKIM-Signature").isEmpty || edited.fromAddresses() != header.fromAddresses()
+        else { return nil }
+        message.addressSteps += steps
+        return edited
+    }
+
+    /// It runs after the filter and the milters, which must see the client's sender and no archive address.
+    func applyPlan(to envelope: inout Envelope, of message: IncomingMessage, _ transaction: Transaction) {
+        let plan = policy.relay.plan(
+            sender: envelope.reversePath, given: transaction.given ?? [],
+            recipients: envelope.recipients.map(\.mailbox), client: transaction.clientIdentity,
+            mayRelay: direction(of: transaction) != .incoming)
+        (envelope.reversePath, envelope.route, envelope.archive) = (plan.sender, plan.route, plan.archive)
+        if plan.sender.mailbox?.isASCII == false { envelope.smtpUTF8 = true }
+        message.addressSteps += plan.steps
+    }
+}

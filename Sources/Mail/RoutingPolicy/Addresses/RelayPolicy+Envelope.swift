@@ -1,0 +1,61 @@
+package import MailValues
+
+/// What the policy decides about a whole message.
+package struct EnvelopePlan: Sendable, Equatable {
+    package var sender: ReversePath
+    /// A key of `RouteTable.senderRoutes`.
+    package var route: String?
+    package var archive: [Mailbox] = []
+    package var steps: [String] = []
+}
+
+/// The names of sender routes. The account decides first, then the envelope sender, then the listener.
+package struct SenderRouteChoice: Sendable, Equatable {
+    package var accounts: [String: String] = [:]
+    package var senders = AddressTable<String>()
+    package var listeners: [String: String] = [:]
+}
+
+extension RelayPolicy {
+    /// - Parameters:
+    ///   - given: the recipients as the client wrote them.
+    ///   - recipients: the same after rewriting and aliases.
+    package func plan(
+        sender: ReversePath, given: [Mailbox], recipients: [Mailbox], client: ClientIdentity, mayRelay: Bool
+    ) -> EnvelopePlan {
+        var plan = EnvelopePlan(sender: sender)
+        if let result = sender.mailbox.map(rewriting.sender) {
+            (plan.sender, plan.steps) = (.mailbox(result.addresses[0]), result.steps.map { "sender, " + $0 })
+        }
+        plan.route = senderRoute(of: plan.sender, client, mayRelay: mayRelay)
+        let (named, separators) = (given.map { rewriting.recipient($0).addresses[0] }, rewriting.separators)
+        for rule in archive where rule.direction != (mayRelay ? .incoming : .outgoing) {
+            let candidates = rule.followsAliases ? named + recipients : named
+            guard rule.senders.contains(plan.sender.mailbox, separators: separators),
+                candidates.contains(where: { rule.recipients.contains($0, separators: separators) })
+            else { continue }
+            plan.steps.append(
+                "\(rule.name): copy to \(rule.addresses.map(\.description).joined(separator: ", "))")
+            for address in rule.addresses.flatMap(finalRecipients) where !plan.archive.contains(address) {
+                plan.archive.append(address)
+            }
+        }
+        return plan
+    }
+
+    package func rewritten(_ sender: ReversePath) -> ReversePath {
+        guard plansEnvelopes, let mailbox = sender.mailbox else { return sender }
+        return .mailbox(rewriting.sender(mailbox).addresses[0])
+    }
+
+    /// A stranger's sender address is only a claim, and must not select somebody's login at a smarthost.
+    func senderRoute(of sender: ReversePath, _ client: ClientIdentity, mayRelay: Bool) -> String? {
+        if let name = client.account.flatMap({ routeChoice.accounts[$0] }) { return name }
+        if mayRelay,
+            let name = routeChoice.senders.value(for: sender.mailbox, separators: rewriting.separators)
+        {
+            return name
+        }
+        return routeChoice.listeners[client.listenerName]
+    }
+}

@@ -1,0 +1,80 @@
+import MailValues
+import RoutingPolicy
+import Yams
+
+extension Configuration {
+    /// These are read after `relay` and `routes`.
+    static var rewritingSettings: SettingTable<Self> {
+        SettingTable<Self> {
+            Setting(
+                "rewrite", section: \.relay.rewriting, AddressRewriting.settings,
+                """
+                Replaces addresses, in any domain; see runbooks/addresses.md. A key is an address, "@example.org", or \
+                .example.org for all subdomains. The target "@example.org" keeps the local part. `file` names a table \
+                in the format of Postfix. `chappe route ADDRESS` shows the result.
+                """)
+            Setting<Self>(step: { top, configuration in
+                AddressMapReader(paths: top.paths).readAliases(top: top, into: &configuration.relay)
+            })
+        }
+    }
+}
+
+extension AddressRewriting {
+    fileprivate static var settings: SettingTable<Self> {
+        let separators = SettingKind<String>(#"one or more of the characters "+-=_.""#) { text in
+            !text.isEmpty && text.allSatisfy { "+-=_.".contains($0) } ? text : nil
+        }
+        let masquerade = SettingKind<Masquerade>(#"a domain such as example.org, or "!lab.example.org""#) {
+            text in
+            let isException = text.hasPrefix("!")
+            return SettingKind<Domain>.domain.parse(String(text.dropFirst(isException ? 1 : 0))).map {
+                Masquerade($0, isException: isException)
+            }
+        }
+        let user = SettingKind<String>("a user name without a domain, such as root") {
+            Alias($0, targets: [])?.name
+        }
+        return SettingTable<Self> {
+            Setting(
+                "separators", \.separators, separators.or("none"), "characters that begin the tag in user+tag"
+            )
+            table("senders", \.senders, "For senders.", "#www-data@web1.example.org: shop@example.org")
+            table("recipients", \.recipients, "For recipients.", "#a.berg@example.org: anna@example.org")
+            table(
+                "addresses", \.addresses, "For both, after those tables.",
+                ##"#"@corp.internal": "@example.org""##)
+            Setting(
+                "masquerade", list: \.masquerades, masquerade,
+                """
+                Domains whose subdomains are hidden: root@web1.example.org becomes root@example.org. The first match \
+                decides, and "!lab.example.org" keeps that domain as it is.
+                """)
+            Setting(
+                "masquerade-except", list: \.masqueradeExceptions, user, "users that keep their subdomain")
+            Setting(
+                "masquerade-recipients", \.masqueradesRecipients, .flag, "also masquerade envelope recipients"
+            )
+            Setting("headers", \.rewritesHeaders, .flag, "also rewrite the header, if the client may relay")
+            // They are read together with the aliases of the relay domains.
+            Setting<Self>(
+                custom: "aliases", "One envelope recipient to one or several, after all of the above.",
+                showing: [.yaml("#alerts@monitor.example: [anna@example.org, bob@example.org]")]
+            ) { section, name, _ in _ = section.has(name) }
+        }
+    }
+
+    private static func table(
+        _ name: String, _ field: WritableKeyPath<Self, AddressMap>, _ help: String, _ example: String
+    ) -> Setting<Self> {
+        Setting(custom: name, help, showing: [.yaml(example)]) { section, name, rewriting in
+            let reader = AddressMapReader(paths: section.paths)
+            let entries = reader.entries(of: section.section(name))
+            for entry in entries where entry.targets.count > 1 {
+                section.problems.error(
+                    at: entry.place, "\(entry.label) has several targets; keep one, or use `rewrite.aliases`")
+            }
+            rewriting[keyPath: field] = reader.map(of: entries, separators: rewriting.separators)
+        }
+    }
+}

@@ -1,0 +1,109 @@
+import AdminProtocol
+import ArgumentParser
+import HostSystem
+import Intake
+import MailValues
+import NodeConfiguration
+import RoutingPolicy
+
+/// `chappe route ADDRESS`: needs no running node.
+struct RouteCommand: ScreenCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "route", abstract: "Show what would happen to mail for an address, step by step.",
+        discussion: """
+            Reads the configuration file, so you can try a change before `chappe reload`. It sends nothing, and \
+            does not ask directories, the filter or the suppression list. Exits 2 if the address would be refused.
+            """)
+
+    /// 203.0.113.1 is reserved for documentation, so no real client has it.
+    private static let stranger = IPAddress.v4(0xCB00_7101)
+
+    @OptionGroup var form: OutputOptions
+
+    @Argument(help: "The recipient.")
+    var address: String
+
+    @Option(name: .long, help: "The envelope sender, or '<>' for a bounce.")
+    var from = "sender@sender.invalid"
+
+    @Option(
+        name: .long,
+        help:
+            "The client's IP address. Default: one outside for a relay domain, or else one in relay.networks."
+    )
+    var client: String?
+
+    @Option(name: .long, help: "The account that the client logs in with.")
+    var account: String?
+
+    @Option(name: .long, help: "The listener that the client connects to.")
+    var listener: String?
+
+    @Option(name: .long, help: "Path of the configuration file.")
+    var config = "/etc/chappe/chappe.yaml"
+
+    private struct Page: Encodable {
+        var schema = AdminAPI.schema
+        var client: String
+        var steps: [String]
+        var refusal: String?
+        var deliveries: [RoutePreview.Delivery]
+    }
+
+    func perform(on screen: Screen) throws -> Outcome {
+        let plan: NodePlan
+        do throws(ConfigurationError) {
+            plan = try NodePlan(try Configuration.load(path: config), path: config)
+        } catch {
+            throw Complaint(
+                "\(Table.harmless(config)) cannot be used; `chappe config check` says why\n\(error)")
+        }
+        let recipient = try mailbox(address, plan)
+        let sender: ReversePath = ["", "<>"].contains(from) ? .null : .mailbox(try mailbox(from, plan))
+        let client = try identity(for: recipient, plan)
+        let preview = RoutePreview(
+            recipient, from: sender, client: client, policy: plan.intake.relay,
+            srs: plan.outbound.senderRewriting,
+            now: WallClock.now())
+        let right = plan.intake.relay.right(of: client) == nil ? "may not relay" : "may relay"
+        var lines = ["From <\(sender)> to <\(recipient)>; the client \(client.address) \(right)."]
+        lines += preview.steps.enumerated().map { "\($0.offset + 1). \($0.element)" }
+        lines += preview.deliveries.map {
+            "\($0.isArchiveCopy ? "Copy" : "Send") to <\($0.recipient)> from <\($0.sender)> via \($0.route)"
+        }
+        if let refusal = preview.refusal { lines.append("Refused: \(refusal)") }
+        let page = Page(
+            client: client.address.description, steps: preview.steps, refusal: preview.refusal,
+            deliveries: preview.deliveries)
+        try screen.answer(
+            form, page, rows: preview.deliveries, brief: preview.deliveries.map(\.recipient),
+            page: lines.map { Table.harmless($0) })
+        return preview.refusal == nil ? .ok : .refused
+    }
+
+    private func mailbox(_ text: String, _ plan: NodePlan) throws -> Mailbox {
+        let isBracketed = text.hasPrefix("<") && text.hasSuffix(">")
+        switch Alias.Target(isBracketed ? String(text.dropFirst().dropLast()) : text) {
+        case .address(let mailbox)?: return mailbox
+        case .name(let name)?: return Mailbox(localPart: name, domain: plan.configuration.hostname)
+        case nil: throw Complaint("`\(Table.harmless(text))` is not an address such as anna@example.org")
+        }
+    }
+
+    private func identity(for recipient: Mailbox, _ plan: NodePlan) throws -> ClientIdentity {
+        let listeners = plan.intake.listeners
+        if let listener, listeners[listener] == nil {
+            throw Complaint("--listener must be one of \(listeners.keys.sorted().joined(separator: ", "))")
+        }
+        let kind = listener.flatMap { listeners[$0]?.kind }
+        let isOutside =
+            account != nil || (kind != .inside && plan.intake.relay.isRelayDomain(recipient.domain))
+        let networks = plan.configuration.relay.networks.all.sorted { "\($0)" < "\($1)" }
+        let usual = isOutside ? Self.stranger : networks.first?.address ?? Self.stranger
+        guard let address = IPAddress(client ?? usual.description) else {
+            throw Complaint("--client must be an IP address such as 192.0.2.1")
+        }
+        return ClientIdentity(
+            address: address, listener: kind ?? .mx, listenerName: listener ?? "", account: account)
+    }
+}
