@@ -35,6 +35,7 @@ let ground: [Target] = [
     cLibrary("CSpawn"),
     cLibrary("CZlib"),
     cLibrary("CCurl"),
+    cLibrary("CLDAP"),
     cLibrary("CMaxMind"),
     cLibrary("CZstd"),
     // Addresses, ids, replies, times
@@ -251,6 +252,8 @@ let inputOutput: [Target] = [
     library(
         5, "LocalMail",
         on: ["MailValues", "SMTPProtocol", "Telemetry", "LocalSubmission", "SmallFiles", "Sockets"]),
+    // Searches and binds in LDAP directories
+    library(5, "LDAPClient", on: ["CLDAP", "MailValues", "DNSRecords", "Threads", "Timers", "Services"]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
     // The admin socket and the metrics port
@@ -273,7 +276,7 @@ let services: [Target] = [
             "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
-            "Injection", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
+            "Injection", "LDAPClient", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
             yams,
         ]),
     // The client of the admin socket
@@ -426,7 +429,7 @@ let node: [Target] = [
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "HTTPClient", "TLSPolicies",
             "BounceService", "InjectService", "HostWatch", "MilterAndRspamd", "ClusterViews", "WebConsole",
-            "LocalMail",
+            "LocalMail", "LDAPClient",
             nioCore,
             "Timers", "Services",
         ])
@@ -550,6 +553,7 @@ let suites: [Target] = [
     tests("HTTPClientTests", on: ["HTTPClient", "PeerSockets", "Sockets", "TestSupport"]),
     tests("TLSPoliciesTests", on: ["TLSPolicies", "TestSupport"]),
     tests("LocalMailTests", on: ["LocalMail", "TestSupport"]),
+    tests("LDAPClientTests", on: ["LDAPClient", "ChildProcesses"]),
     tests("EventRecordingTests", on: ["EventRecording"]),
     tests("AdminServerTests", on: ["AdminServer", "AdminSupport"]),
     tests("AdminClientTests", on: ["AdminClient"]),

@@ -1,4 +1,5 @@
 import Bounces
+import LDAPClient
 import MailValues
 import MilterAndSpamdProtocols
 import Pacing
@@ -17,6 +18,7 @@ extension Configuration {
         SettingTable<Self> {
             nodeSettings
             Setting("tls", section: \.tls, TLSConfiguration.settings, "Certificates for TLS.")
+            LDAPSettings.section
             Setting(
                 "authentication", section: \.authentication, AuthenticationConfiguration.settings,
                 "Client logins (SMTP AUTH).")

@@ -1,4 +1,5 @@
 import Bounces
+package import LDAPClient
 package import MailValues
 package import MilterAndSpamdProtocols
 package import Pacing
@@ -21,6 +22,7 @@ package struct Configuration: Sendable {
     package var intake = IntakeConfiguration()
     package var gate = GateConfiguration()
     package var filter = FilterConfiguration()
+    package var directories: [String: LDAPSettings] = [:]
     package var milters: [MilterSettings] = []
     /// `accounts` is empty here; `NodePlan` reads the account file.
     package var relay: RelaySettings

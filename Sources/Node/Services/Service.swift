@@ -7,6 +7,8 @@ package protocol Service: Sendable {
     /// Works until the task is cancelled. The store is open until it returns.
     func run() async
     var problems: [NodeStatus.Problem] { get }
+    /// The servers that it asks. Each gets a line in `chappe status` and `chappe doctor`.
+    var sources: [SourceHealth] { get }
     var operations: [AdminOperation] { get }
 }
 
@@ -14,5 +16,6 @@ extension Service {
     package func prepare() {}
     package func run() async {}
     package var problems: [NodeStatus.Problem] { [] }
+    package var sources: [SourceHealth] { [] }
     package var operations: [AdminOperation] { [] }
 }

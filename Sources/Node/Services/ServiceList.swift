@@ -29,7 +29,9 @@ package final class ServiceList<Plan>: Sendable {
     package func add(restriction: any MailRestriction) { restricting.withLock { $0.append(restriction) } }
 
     package var restrictions: [any MailRestriction] { restricting.withLock { $0 } }
-    package var problems: [NodeStatus.Problem] { all.flatMap(\.service.problems) }
+    package var problems: [NodeStatus.Problem] {
+        all.flatMap { $0.service.problems + $0.service.sources.map(\.entry) }
+    }
     package var operations: [AdminOperation] { all.flatMap(\.service.operations) }
 
     package func adopt(_ plan: Plan) { for entry in all { entry.adopt(plan) } }

@@ -19,6 +19,8 @@ struct ConfigurationExampleTests {
         let texts = ConfigurationFixture.files(
             contents: [
                 "/etc/chappe/recipients/lists.example.org": "news\nstaff@lists.example.org\n",
+                "/etc/chappe/company-ca.pem": "-----BEGIN CERTIFICATE-----\n",
+                "/etc/chappe/secrets/ldap": "sesame\n",
                 "/etc/chappe/secrets/learn": "sesame\n",
                 "/etc/chappe/secrets/dqs": "k3yk3yk3yk3yk3yk3yk3yk3yk3\n",
             ])

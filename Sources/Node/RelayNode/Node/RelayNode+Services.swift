@@ -8,6 +8,7 @@ import FilterValues
 import HostSystem
 import HostWatch
 import Intake
+import LDAPClient
 import MailValues
 import MilterAndRspamd
 import NodeConfiguration
@@ -35,6 +36,9 @@ extension RelayNode {
         }
         services.add(milters, stops: .afterSessions) { [milters] in
             milters.adopt($0.configuration.milters, hostname: $0.configuration.hostname.name)
+        }
+        services.add(directories, stops: .afterSessions) {
+            self.directories.adopt($0.configuration.directories)
         }
         services.add(dropped, stops: .first)
         services.add(spoolService, stops: .first)

@@ -15,6 +15,7 @@ package import HostSystem
 import HostWatch
 import InjectService
 import Intake
+import LDAPClient
 import MailValues
 import MilterAndRspamd
 import NIOCore
@@ -69,6 +70,7 @@ package final class RelayNode: Sendable {
     let hosts: HostWatch
     let page = Mutex<Page?>(nil)
     let milters: Milters
+    let directories = LDAPDirectories()
     let quarantine: QuarantineService
     let dropped: DroppedMail
     let removedDomains: RemovedDomains
