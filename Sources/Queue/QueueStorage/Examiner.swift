@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Threads
 
 /// Verifies the open store periodically, at a limited rate, on its own thread.
 ///

@@ -1,6 +1,7 @@
 import MailValues
 import QueueEngine
 import Synchronization
+import Threads
 
 /// The writer's input queue.
 final class Inbox: Sendable {

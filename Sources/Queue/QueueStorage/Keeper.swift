@@ -2,6 +2,7 @@ import Glibc
 import MailValues
 import StoreFiles
 import Synchronization
+import Threads
 
 /// Maintains the store once a second: measures its size, checks free space and the ballast, and reclaims
 /// space if it is low.

@@ -1,6 +1,7 @@
 import Glibc
 import StoreFiles
 import Synchronization
+import Threads
 
 /// Reclaims the disk space of removed messages in steps, while the store is idle.
 ///

@@ -2,6 +2,7 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 import Testing
+import Threads
 
 @testable import QueueStorage
 @testable import StoreFiles

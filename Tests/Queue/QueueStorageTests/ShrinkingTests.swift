@@ -2,6 +2,7 @@ import MailValues
 import QueueEngine
 import StoreFiles
 import Testing
+import Threads
 
 @testable import QueueStorage
 

@@ -3,6 +3,7 @@ import MailValues
 import QueueEngine
 import SMTPProtocol
 import Synchronization
+import Threads
 
 @testable import QueueStorage
 @testable import StoreFiles

@@ -1,12 +1,12 @@
 import Glibc
 
 /// A counting semaphore whose timeout does not depend on the wall clock.
-final class Semaphore: @unchecked Sendable {
+package final class Semaphore: @unchecked Sendable {
     private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
     private let condition = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
     private var count = 0
 
-    init() {
+    package init() {
         pthread_mutex_init(mutex, nil)
         var attributes = pthread_condattr_t()
         pthread_condattr_init(&attributes)
@@ -22,14 +22,14 @@ final class Semaphore: @unchecked Sendable {
         mutex.deallocate()
     }
 
-    func signal() {
+    package func signal() {
         pthread_mutex_lock(mutex)
         count += 1
         pthread_mutex_unlock(mutex)
         pthread_cond_signal(condition)
     }
 
-    func wait() {
+    package func wait() {
         pthread_mutex_lock(mutex)
         while count == 0 { pthread_cond_wait(condition, mutex) }
         count -= 1
@@ -38,7 +38,7 @@ final class Semaphore: @unchecked Sendable {
 
     /// False when `duration` passed first.
     @discardableResult
-    func wait(atMost duration: Duration) -> Bool {
+    package func wait(atMost duration: Duration) -> Bool {
         var moment = timespec()
         clock_gettime(CLOCK_MONOTONIC, &moment)
         let (seconds, attoseconds) = duration.components
