@@ -1,4 +1,5 @@
 internal import CZeroMQ
+import Glibc
 
 /// One ZeroMQ socket, closed when its scope ends.
 ///
@@ -20,19 +21,29 @@ struct ZeroMQSocket: ~Copyable {
     /// What became of a frame that was to be sent.
     enum Sending: Equatable { case sent, full, unroutable, failed }
 
-    private let raw: UnsafeMutableRawPointer
+    private let handle: UnsafeMutableRawPointer
+    fileprivate let input: ZeroMQInput
     /// Held so that the context outlives its sockets.
     private let context: ZeroMQContext
 
     init(_ kind: Kind, in context: ZeroMQContext) throws(TransportError) {
         guard let raw = zmq_socket(context.raw, kind.code) else { throw .last(during: "open a socket") }
-        self.raw = raw
+        var (descriptor, size) = (CInt(-1), MemoryLayout<CInt>.size)
+        zmq_getsockopt(raw, ZMQ_FD, &descriptor, &size)
+        handle = raw
+        input = ZeroMQInput(descriptor: descriptor)
         self.context = context
         // Frames are worth nothing once the node is gone, and closing must not wait for a dead peer.
         set(ZMQ_LINGER, 0)
     }
 
-    deinit { zmq_close(raw) }
+    deinit { zmq_close(handle) }
+
+    /// Any call can consume the signal that announces input.
+    private var raw: UnsafeMutableRawPointer {
+        input.state = .unknown
+        return handle
+    }
 
     // MARK: Options
 
@@ -129,7 +140,12 @@ struct ZeroMQSocket: ~Copyable {
 
     /// Receives one part into `message`; false when nothing waits.
     func receive(into message: ZeroMQMessage) -> Bool {
+        if input.state == .unsignalled {
+            input.state = .empty
+            return false
+        }
         while zmq_msg_recv(message.raw, raw, ZMQ_DONTWAIT) < 0 {
+            if zmq_errno() == EAGAIN { input.state = .empty }
             guard zmq_errno() == EINTR else { return false }
         }
         return true
@@ -146,9 +162,28 @@ struct ZeroMQSocket: ~Copyable {
         return parts
     }
 
-    fileprivate var pollItem: zmq_pollitem_t {
-        zmq_pollitem_t(socket: raw, fd: 0, events: Int16(ZMQ_POLLIN), revents: 0)
+    fileprivate func checkInput() {
+        guard input.state == .unknown else { return }
+        var (events, size) = (ZMQ_POLLIN, MemoryLayout<CInt>.size)
+        zmq_getsockopt(handle, ZMQ_EVENTS, &events, &size)
+        if events & ZMQ_POLLIN == 0 { input.state = .empty }
     }
+}
+
+/// Whether a socket may have input. Its descriptor signals only changes (`ZMQ_FD` in zmq_getsockopt(3)).
+private final class ZeroMQInput {
+    enum State {
+        case unknown
+        /// The last call found no input, so the descriptor will signal the next.
+        case empty
+        /// As `empty`, and the descriptor has just been polled.
+        case unsignalled
+    }
+
+    let descriptor: CInt
+    var state = State.unknown
+
+    init(descriptor: CInt) { self.descriptor = descriptor }
 }
 
 /// One received part; it is used again for the next.
@@ -174,23 +209,37 @@ final class ZeroMQMessage {
 }
 
 /// What a thread waits for: sockets of the library, and descriptors of its own.
+///
+/// `zmq_poll` asks each socket before and after the wait, with system calls each time. This set asks only the sockets
+/// that were used or have signalled.
 struct ZeroMQPollSet {
-    private var items: [zmq_pollitem_t] = []
+    private var items: [pollfd] = []
+    private var inputs: [(index: Int, input: ZeroMQInput)] = []
 
-    mutating func add(_ socket: borrowing ZeroMQSocket) { items.append(socket.pollItem) }
-
-    mutating func add(descriptor: CInt, forWriting: Bool = false) {
-        let events = Int16(forWriting ? ZMQ_POLLOUT : ZMQ_POLLIN)
-        items.append(zmq_pollitem_t(socket: nil, fd: descriptor, events: events, revents: 0))
+    mutating func add(_ socket: borrowing ZeroMQSocket) {
+        socket.checkInput()
+        inputs.append((items.count, socket.input))
+        add(descriptor: socket.input.descriptor)
     }
 
-    mutating func removeAll() { items.removeAll(keepingCapacity: true) }
+    mutating func add(descriptor: CInt, forWriting: Bool = false) {
+        items.append(pollfd(fd: descriptor, events: Int16(forWriting ? POLLOUT : POLLIN), revents: 0))
+    }
 
-    /// Waits until something can be done; nil: without end.
+    mutating func removeAll() {
+        items.removeAll(keepingCapacity: true)
+        inputs.removeAll(keepingCapacity: true)
+    }
+
+    /// Waits until something may have to be done; nil: without end. A socket can signal without having input.
     mutating func wait(for span: Duration?) {
+        let span = inputs.contains { $0.input.state == .unknown } ? .zero : span
         // Rounded up: a thread that wakes a fraction too early would turn in circles until it is time.
-        let milliseconds = span.map { max(0, Int(($0 + .microseconds(999)).milliseconds)) } ?? -1
-        zmq_poll(&items, CInt(items.count), milliseconds)
+        let milliseconds = span.map { max(0, CInt(clamping: ($0 + .microseconds(999)).milliseconds)) } ?? -1
+        guard poll(&items, nfds_t(items.count), milliseconds) >= 0 else { return }
+        for (index, input) in inputs where input.state != .unknown {
+            input.state = items[index].revents == 0 ? .unsignalled : .unknown
+        }
     }
 }
 
