@@ -103,6 +103,8 @@ package struct OrderRequest: Codable, Hashable, Sendable {
     package var order: String
     /// More orders in the same form. Then all must be about entries, and the node accepts all or none.
     package var more: [String]?
+    /// The operator's signature over all these orders, in base64. With it, members need not verify each order.
+    package var batchSignature: String?
 
     package init(order: String, more: [String]? = nil) {
         self.order = order
@@ -190,6 +192,7 @@ extension OrderRequest {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         self.init(order: try fields.decode(String.self, forKey: .order))
         more = try fields.decodeIfPresent([String].self, forKey: .more)
+        batchSignature = try fields.decodeIfPresent(String.self, forKey: .batchSignature)
         schema = try fields.value(.schema, or: AdminAPI.schema)
     }
 }

@@ -10,6 +10,7 @@ struct SignedText {
         case linkKey = "chappe link key 1"
         case facts = "chappe facts 1"
         case order = "chappe order 1"
+        case orderBatch = "chappe order batch 1"
         case operatorKey = "chappe operator key 1"
         case progress = "chappe progress 1"
     }

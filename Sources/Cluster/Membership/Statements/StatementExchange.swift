@@ -125,8 +125,9 @@ package struct StatementExchange: Sendable {
         _ message: StatementMessage, from peer: NodeID, now: ClockReading
     ) -> Outcome {
         var outcome = Outcome()
+        let isVerified = message.batch.isSigned(for: book.admissions)
         for statement in message.statements where outcome.refused < settings.refusalsMost {
-            switch book.take(statement, now: now.wall) {
+            switch book.take(statement, isVerified: isVerified, now: now.wall) {
             case .taken: outcome.news.append(statement)
             case .known: break
             case .refused: outcome.refused += 1

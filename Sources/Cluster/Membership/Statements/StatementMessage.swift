@@ -22,10 +22,23 @@ package struct StatementMessage: Hashable, Sendable {
 
     package var parts: [Part]
     package var statements: [Statement]
+    /// Empty unless the orders among the statements are an `OrderBatch`.
+    var batchSignature: [UInt8] = []
 
     package init(parts: [Part] = [], statements: [Statement] = []) {
         self.parts = parts
         self.statements = statements
+    }
+
+    package init(_ batch: OrderBatch) {
+        self.init(statements: batch.orders.map(Statement.order))
+        batchSignature = batch.signature
+    }
+
+    var batch: OrderBatch {
+        OrderBatch(
+            statements.compactMap { if case .order(let order) = $0 { order } else { nil } },
+            signature: batchSignature)
     }
 
     var isEmpty: Bool { parts.isEmpty && statements.isEmpty }

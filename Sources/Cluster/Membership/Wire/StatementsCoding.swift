@@ -1,13 +1,20 @@
+import ReplicatedFacts
 import SwiftProtobuf
 
 extension StatementMessage {
+    /// The signature of a batch is one more field of its first order. Version 0.2.0 skips it.
+    private static let batchSignatureField: UInt8 = 10
+
     /// As a part of an envelope.
     var wire: Chappe_Cluster_Words {
         var message = Chappe_Cluster_Words()
         message.ranges = parts.map(Self.wire)
+        var extra = FieldWriter()
+        extra.bytes(Self.batchSignatureField, batchSignature)
         for statement in statements {
             switch statement {
-            case .order: message.orders.append(data(statement.octets))
+            case .order:
+                message.orders.append(data(statement.octets + (message.orders.isEmpty ? extra.octets : [])))
             case .admission: message.admissions.append(data(statement.octets))
             }
         }
@@ -40,6 +47,8 @@ extension StatementMessage {
             guard ids <= Self.idsLongest else { throw .malformed("number of ids") }
             if let part = try Self.part(range) { parts.append(part) }
         }
+        batchSignature =
+            message.orders.first.flatMap { NumberedFields(Array($0)) }?.octets(Self.batchSignatureField) ?? []
         for octets in message.orders {
             guard let fact = OrderFact(octets: Array(octets)) else { throw .malformed("order") }
             statements.append(.order(fact.order))

@@ -78,14 +78,19 @@ struct Operator {
         _ subjects: [(Order.Subject, payload: [UInt8])], isLifted: Bool, reason: String, expires: Timestamp?
     ) throws -> OrderAnswer {
         let (number, reason) = (try number, try Self.reason(reason))
-        let texts = try subjects.map { subject, payload in
+        let orders = try subjects.map { subject, payload in
             let order = Order(
                 subject, number: number, isLifted: isLifted, by: Self.name, reason: reason,
                 payload: payload, expires: expires, cluster: cluster, signer: signer)
             guard let order else { throw Complaint("the order is too long: shorten --reason", .usage) }
-            return String(decoding: Base64.encode(OrderFact(order).octets), as: UTF8.self)
+            return order
         }
-        let request = OrderRequest(order: texts[0], more: texts.count > 1 ? Array(texts.dropFirst()) : nil)
+        func text(_ octets: [UInt8]) -> String { String(decoding: Base64.encode(octets), as: UTF8.self) }
+        var request = OrderRequest(order: text(OrderFact(orders[0]).octets))
+        if orders.count > 1 {
+            request.more = orders.dropFirst().map { text(OrderFact($0).octets) }
+            request.batchSignature = text(OrderBatch(orders, cluster: cluster, signer: signer).signature)
+        }
         return try client.send(request, to: Routes.order)
     }
 
