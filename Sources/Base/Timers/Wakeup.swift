@@ -35,6 +35,17 @@ package final class Wakeup: Sendable {
         timer?.cancel()
     }
 
+    /// Runs a round at most 1.5 seconds after a request, until the task is cancelled.
+    ///
+    /// All such loops of the process run together, once a second, so they share wake-ups and syncs.
+    package func runBatched(_ round: () async -> Void) async {
+        while await requests.stream.first(where: { true }) != nil {
+            await SharedTimer.pause(about: .seconds(1))
+            isRequested.store(false, ordering: .sequentiallyConsistent)
+            await round()
+        }
+    }
+
     private func next() async -> Bool {
         defer { isRequested.store(false, ordering: .sequentiallyConsistent) }
         return await requests.stream.first { true } != nil

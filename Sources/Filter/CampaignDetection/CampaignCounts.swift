@@ -37,7 +37,9 @@ package struct CampaignCounts: Sendable {
         /// The message is good, and like no doubtful one.
         case ignored
         /// The time of the first message with one of its fingerprints.
-        case counted(since: Timestamp)
+        ///
+        /// `isGrowing`: one of them was in repeated spam or at a trap, so a campaign may be beginning.
+        case counted(since: Timestamp, isGrowing: Bool = false)
         case campaign(Tally)
     }
 
@@ -55,7 +57,7 @@ package struct CampaignCounts: Sendable {
         let all = counted.compactMap { tallies[$0] }
         guard let since = all.map(\.first).min() else { return .ignored }
         guard isOwn, sighting.rating != .good, let tally = all.first(where: isCampaign) else {
-            return .counted(since: since)
+            return .counted(since: since, isGrowing: all.contains { $0.spam > 1 || $0.traps > 0 })
         }
         // One campaign is reported under one fingerprint.
         for slot in counted { remove(slot) }

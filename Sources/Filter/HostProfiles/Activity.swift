@@ -1,4 +1,4 @@
-/// What one sender did in some span of time. Members send it to each other as JSON.
+/// What one sender did in some span of time. Members send it to each other in `SenderCounts`.
 package struct Activity: Sendable, Equatable, Codable {
     /// Different values that a set keeps.
     package static let distinctMost = 64

@@ -11,7 +11,7 @@ package struct DistinctHashes: Sendable, Equatable {
 
     package var count: Int { first == nil ? 0 : 1 + others.count }
 
-    private var all: [UInt32] { first.map { [$0] + others } ?? [] }
+    var all: [UInt32] { first.map { [$0] + others } ?? [] }
 
     package mutating func insert(_ hash: UInt32) {
         guard let first else { return self.first = hash }

@@ -1,6 +1,6 @@
 package import MailValues
 
-/// One fact about one message that points to abuse. Members send it to each other as JSON.
+/// One fact about one message that points to abuse. Members send it to each other in `SenderCounts`.
 package struct Evidence: Sendable, Equatable, Codable {
     package enum Kind: String, Sendable, Codable {
         case spam, virus, trap, unknownRecipient

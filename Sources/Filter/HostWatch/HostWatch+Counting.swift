@@ -15,16 +15,6 @@ import Synchronization
 
 /// From the filter's decisions and from bounces to the counts of each sender.
 extension HostWatch: FilterPart {
-    /// What one member has counted since its last message to the others.
-    private struct Counts: Codable {
-        var sender: String
-        /// The operator's last decision that the member knew.
-        var after: Moment?
-        var activity: Activity
-        /// Version 0.2.0 does not send it.
-        var evidence: [Evidence]?
-    }
-
     struct Unsent {
         var activity = Activity()
         var evidence: [Evidence] = []
@@ -180,7 +170,10 @@ extension HostWatch: FilterPart {
 
     func sendCounts() {
         if context.cluster.members.count > 1 {
+            // The members need to know which clients are servers before they weigh evidence.
+            known.table.push()
             counts.send(takeCounts())
+            volumes.table.push()
         } else {
             state.withLock { $0.unsent = [:] }
         }
@@ -189,16 +182,18 @@ extension HostWatch: FilterPart {
     func takeCounts() -> [[UInt8]] {
         let all = state.withLock { state in
             exchange(&state.unsent, with: [:]).map {
-                Counts(
+                SenderCounts(
                     sender: $0.key.description, after: state.standings[$0.key]?.decision?.at,
                     activity: $0.value.activity, evidence: $0.value.evidence)
             }
         }
-        return all.map(Self.encoded)
+        return all.map(\.octets)
     }
 
-    func receive(counts records: [[UInt8]]) {
-        for counts in records.compactMap({ Self.decoded(Counts.self, $0) }) {
+    func receive(counts records: [[UInt8]]) { add(records.compactMap(SenderCounts.init(octets:))) }
+
+    func add(_ received: [SenderCounts]) {
+        for counts in received {
             guard let sender = InsideSender(counts.sender) else { continue }
             let decided = state.withLock { $0.standings[sender]?.decision?.at }
             if let decided, counts.after.map({ $0 < decided }) ?? true { continue }

@@ -15,6 +15,8 @@ extension HostWatch {
     static let slowFor = Duration.seconds(900)
     /// So that the postmaster gets one notice a day.
     static let unusualFor = Duration.seconds(86_400)
+    /// With this many recipients, a sender's counts do not wait for the next second.
+    static let unsentRecipientsMost = 50
 
     func add(
         _ activity: Activity, _ evidence: [Evidence], of sender: InsideSender, isOwn: Bool,
@@ -29,6 +31,12 @@ extension HostWatch {
             let decidedAt = state.standings[sender]?.decision?.at
             if isOwn { state.unsent[sender, default: Unsent()].add(activity, evidence) }
             let (current, slowRate) = (state.current(sender, now: now), state.plan.settings.slowPerMinute)
+            // Evidence of another member is urgent too: that member needs this node's good mail to weigh it.
+            if !evidence.isEmpty || isOwn && current?.restriction ?? .none >= .slow
+                || isOwn && state.unsent[sender]?.activity.recipients ?? 0 >= Self.unsentRecipientsMost
+            {
+                alerting.request()
+            }
             func update(_ profile: inout Profile) {
                 profile.recent.add(activity, now: now)
                 for fact in evidence { profile.evidence.add(fact, now: now) }

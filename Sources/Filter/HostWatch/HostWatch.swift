@@ -69,6 +69,8 @@ package final class HostWatch: Sendable {
     let startedAt: Timestamp
     let hasRestrictions = Atomic(false)
     let (sending, settling, announcing) = (Wakeup(), Wakeup(), Wakeup())
+    /// Sends the counts at once, because a ruling may depend on them.
+    let alerting = Wakeup()
     let settlingRounds = SerialTasks<Void>()
 
     package init(_ context: ServiceContext) {
@@ -93,7 +95,8 @@ package final class HostWatch: Sendable {
         }
         counts.receive { [weak self] in self?.receive(counts: $0) }
         // Members with version 0.2.0 send their counts here. They get none, because they would hold a server for volume.
-        Broadcast("hosts/counts", cluster: context.cluster).receive { [weak self] in self?.receive(counts: $0)
+        Broadcast("hosts/counts", cluster: context.cluster).receive { [weak self] records in
+            self?.add(records.compactMap { Self.decoded(SenderCounts.self, $0) })
         }
         answerCalls()
         context.metrics.gauge(
@@ -116,11 +119,12 @@ package final class HostWatch: Sendable {
 
     package func run() async {
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.rulings.run(comparingEvery: .seconds(5)) }
+            group.addTask { await self.rulings.run(comparingEvery: .seconds(5), isUrgent: true) }
             group.addTask { await self.habits.run(comparingEvery: .seconds(300)) }
             group.addTask { await self.known.table.run(comparingEvery: .seconds(60)) }
             group.addTask { await self.volumes.table.run(comparingEvery: .seconds(15)) }
-            group.addTask { await self.sending.run(pause: .milliseconds(100)) { self.sendCounts() } }
+            group.addTask { await self.sending.runBatched { self.sendCounts() } }
+            group.addTask { await self.alerting.run(pause: .milliseconds(100)) { self.sendCounts() } }
             group.addTask { await self.settling.run(pause: .seconds(1)) { await self.settle() } }
             group.addTask { await self.announcing.run(pause: .zero) { await self.announce() } }
             await repeating(every: Self.learnInterval, waitsFirst: true, endsWithRound: true) { learn() }

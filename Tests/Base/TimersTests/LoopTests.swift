@@ -40,6 +40,19 @@ struct LoopTests {
         #expect(count == 5)
     }
 
+    @Test("a batched loop answers a request that came during its round")
+    func batched() async {
+        let wakeup = Wakeup()
+        for _ in 0..<100 { wakeup.request() }
+        let count = await rounds(until: 2) { round in
+            await wakeup.runBatched {
+                await round()
+                if !Task.isCancelled { wakeup.request() }
+            }
+        }
+        #expect(count == 2)
+    }
+
     @Test("the timeout causes a round without a request")
     func timeout() async {
         let wakeup = Wakeup()

@@ -24,6 +24,20 @@ struct CampaignCountsTests {
             now: Self.start + .seconds(seconds))
     }
 
+    @Test("a count is growing from its second spam message or its first trap, also for good mail")
+    func growing() {
+        var counts = CampaignCounts()
+        let steps: [(Int, Sighting.Rating, Bool)] = [
+            (1, .doubtful, false), (1, .spam, false), (1, .good, false), (1, .spam, true), (1, .good, true),
+            (2, .trap, true),
+        ]
+        for (file, rating, isGrowing) in steps {
+            #expect(
+                add([Self.file(file)], rating, to: &counts)
+                    == .counted(since: Self.start, isGrowing: isGrowing))
+        }
+    }
+
     @Test(
         "a campaign needs 20 spam messages, half of all, from 3 senders; or 3 at traps",
         arguments: [

@@ -1,11 +1,12 @@
 import ClusterSharing
 import FilterPolicy
 import FilterValues
+import HostProfiles
 import MailValues
 import SpamModel
 
 /// Any octets are refused, or give a table record with a lesson that can be stored again and gives finite points.
-/// The same holds for the history of a sender, and for the scores of good mail.
+/// The same holds for the history and the counts of a sender, and for the scores of good mail.
 @_cdecl("LLVMFuzzerTestOneInput")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     guard let record = TableRecord(octets: Array(UnsafeBufferPointer(start: data, count: count))) else {
@@ -17,6 +18,9 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
         let trust = history.trust(goodLessons: 1, spamLessons: 0) { [record.key] }
         precondition((0...1).contains(trust), "trust is a share")
         _ = history.since.rfc3339
+    }
+    if let counts = SenderCounts(octets: record.value) {
+        precondition(SenderCounts(octets: counts.octets) == counts, "counts survive sending")
     }
     if var scores = GoodScores(record.value) {
         precondition(scores.octets == record.value, "scores survive storing")

@@ -50,7 +50,7 @@ final class CampaignDrops: Sendable {
     func load() async { await table.load() }
 
     /// Exchanges drops with the members until the task is cancelled.
-    func run() async { await table.run(comparingEvery: Self.compareInterval) }
+    func run() async { await table.run(comparingEvery: Self.compareInterval, isUrgent: true) }
 
     func keep(_ drop: DropRecord) async -> StoreError? {
         var drop = drop

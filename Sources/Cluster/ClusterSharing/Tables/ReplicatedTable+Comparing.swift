@@ -1,3 +1,4 @@
+import Dispatch
 package import FilterValues
 package import MailValues
 import Synchronization
@@ -53,6 +54,15 @@ extension ReplicatedTable {
     }
 }
 
+extension ContinuousClock.Instant {
+    /// Tables that are compared at such times share their wake-ups, with each other and with `SharedTimer`.
+    fileprivate static func nextMultiple(of interval: Duration) -> Self {
+        let step = UInt64(max(1, interval.wholeMilliseconds)) * 1_000_000
+        let rest = step - DispatchTime.now().uptimeNanoseconds % step
+        return .now + .nanoseconds(rest)
+    }
+}
+
 extension ClusterAccess {
     /// Fetches from each living member in turn, until the task is cancelled. One that comes back is asked at once.
     ///
@@ -71,7 +81,7 @@ extension ClusterAccess {
             due = due.filter { others.contains($0.key) }
             for member in others where due[member] ?? .now <= .now {
                 let isDone = (try? await fetch(member)) != nil
-                due[member] = .now + (isDone ? interval : min(interval, ReplicatedTable.timeout))
+                due[member] = .nextMultiple(of: isDone ? interval : min(interval, ReplicatedTable.timeout))
             }
         }
     }

@@ -7,7 +7,7 @@ import Timers
 
 /// A bounded table that every member stores in full. Any member may write any key, and the last write wins.
 ///
-/// A write goes to the living members at once. A member that has missed writes fetches them when it compares its
+/// A write goes to the living members. A member that has missed writes fetches them when it compares its
 /// table with another's. Unlike a `SharedTable`, the values outlive the member that wrote them.
 package final class ReplicatedTable: Sendable {
     /// Gets the records that have changed, also those that are read from the store. It must not wait.
@@ -60,7 +60,7 @@ package final class ReplicatedTable: Sendable {
 
     package func watch(_ watcher: @escaping Watcher) { changes.withLock { $0.watcher = watcher } }
 
-    /// The value can be read here at once. It is stored and sent a moment later.
+    /// The value can be read here at once. `run` stores and sends it.
     package func set(_ value: [UInt8], for key: UInt64) {
         guard value.count <= Self.valueOctetsLongest else { return }
         let now = clock()
@@ -74,15 +74,27 @@ package final class ReplicatedTable: Sendable {
     }
 
     /// Reads the stored records, then stores, sends and compares until the task is cancelled.
-    package func run(comparingEvery interval: Duration) async {
+    ///
+    /// - Parameter isUrgent: A write is stored and sent at once. Otherwise the writes of about a second go together,
+    ///   because each round costs every member a call and a sync.
+    package func run(comparingEvery interval: Duration, isUrgent: Bool = false) async {
         await load()
         await withDiscardingTaskGroup { group in
             group.addTask {
                 await self.cluster.compareTables(every: interval) { try await self.fetch(from: $0) }
             }
-            await wakeup.run(pause: .milliseconds(50)) { await flush() }
+            if isUrgent {
+                await wakeup.run(pause: .milliseconds(50)) { await flush() }
+            } else {
+                await wakeup.runBatched { await flush() }
+            }
         }
         await flush()
+    }
+
+    /// Starts to send this node's new writes to the living members.
+    package func push() {
+        broadcast.send(changes.withLock { exchange(&$0.unsent, with: []) }.compactMap { self[$0]?.octets })
     }
 
     /// Returns when all earlier writes are on this node's disk, or with the reason why they are not.
@@ -140,10 +152,8 @@ package final class ReplicatedTable: Sendable {
 
     private func write() async -> StoreError? {
         if count > capacity + capacity / 16 { trim() }
-        let (unstored, unsent) = changes.withLock {
-            (exchange(&$0.unstored, with: []), exchange(&$0.unsent, with: []))
-        }
-        broadcast.send(unsent.compactMap { self[$0]?.octets })
+        push()
+        let unstored = changes.withLock { exchange(&$0.unstored, with: []) }
         guard !unstored.isEmpty else { return nil }
         do {
             try await store.commit(

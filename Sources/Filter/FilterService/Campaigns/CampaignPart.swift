@@ -30,7 +30,8 @@ final class CampaignPart: FilterPart {
     private let state = Mutex(State())
     private let broadcast: Broadcast?
     private let reports: StoredReports?
-    private let wakeup = Wakeup()
+    /// Sightings are sent once a second, and at once while a campaign may be beginning.
+    private let (sending, alerting) = (Wakeup(), Wakeup())
     private let recognised: Counter
 
     init(_ environment: FilterEnvironment) {
@@ -45,7 +46,8 @@ final class CampaignPart: FilterPart {
         broadcast?.receive { [weak self] records in
             for sighting in records.compactMap(Sighting.init(octets:)) {
                 let now = environment.clock()
-                self?.state.withLock { _ = $0.counts.add(sighting, isOwn: false, now: now) }
+                let outcome = self?.state.withLock { $0.counts.add(sighting, isOwn: false, now: now) }
+                if case .counted(_, isGrowing: true) = outcome { self?.alerting.request() }
             }
         }
     }
@@ -67,11 +69,12 @@ final class CampaignPart: FilterPart {
             lifetime: settings.mode == .on ? settings.holdTime : .zero, now: environment.clock())
         await withDiscardingTaskGroup { group in
             group.addTask { await self.reports?.run() }
-            await wakeup.run(pause: .milliseconds(100)) {
-                broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) })
-            }
+            group.addTask { await self.sending.runBatched { self.sendSightings() } }
+            await alerting.run(pause: .milliseconds(100)) { sendSightings() }
         }
     }
+
+    private func sendSightings() { broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) }) }
 
     /// Returns the approximate fingerprints of the message, and how long it should wait for the cluster to see more.
     func count(_ assessment: Assessment) -> (fingerprints: [Fingerprint], delay: Duration?) {
@@ -100,11 +103,12 @@ final class CampaignPart: FilterPart {
         }
         switch outcome {
         case .ignored: return (fingerprints, nil)
-        case .campaign(let tally): report(tally, assessment, settings, now: now)
-        case .counted: break
+        case .campaign(let tally):
+            report(tally, assessment, settings, now: now)
+            alerting.request()
+        case .counted(_, let isGrowing): (isGrowing ? alerting : sending).request()
         }
-        wakeup.request()
-        guard case .counted(let since) = outcome, settings.mode == .on, settings.wait > .zero,
+        guard case .counted(let since, _) = outcome, settings.mode == .on, settings.wait > .zero,
             now - since < Self.newFor,
             sighting.rating == .doubtful, assessment.message.context.direction == .incoming,
             !assessment.isFromKnownSender

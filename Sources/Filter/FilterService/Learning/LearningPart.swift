@@ -88,7 +88,7 @@ package final class LearningPart: FilterPart {
     package func run() async {
         await withDiscardingTaskGroup { group in
             for table in tables {
-                group.addTask { await table.run(comparingEvery: .seconds(30)) }
+                group.addTask { await table.run(comparingEvery: .seconds(30), isUrgent: true) }
             }
             await wakeup.run(pause: .milliseconds(200)) {
                 // Training takes at most a tenth of one processor.
