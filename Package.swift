@@ -100,7 +100,7 @@ let engines: [Target] = [
     library(
         2, "Injection", on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "HTTPMessages"]),
     // What hosts and accounts of our own usually send, and signs of abuse
-    library(2, "HostProfiles", on: ["MailValues", "FilterValues", "AdminProtocol"]),
+    library(2, "HostProfiles", on: ["MailValues", "ReplicatedFacts", "FilterValues", "AdminProtocol"]),
     // The milter and spamd protocols
     library(2, "MilterAndSpamdProtocols", on: ["MailValues", "MessageFormat", "FilterValues"]),
     // Options and input of `sendmail`
@@ -382,7 +382,7 @@ let services: [Target] = [
             "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
             "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
             "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
-            "ClusterSharing",
+            "ClusterSharing", "Threads",
             "Timers", "Services",
         ]),
 ]

@@ -4,6 +4,7 @@ import HostSystem
 package import MailValues
 package import Membership
 package import ReplicatedFacts
+import Threads
 
 /// Runs `ClusterMachine` with real links, a real clock and the store.
 ///
@@ -97,7 +98,9 @@ package actor ClusterDriver: FactPublisher {
     private static let inputsAtOnce = 8
 
     package nonisolated let transport: GossipTransport
-    private nonisolated let executor = DriverExecutor()
+    /// On the shared pool the driver would wait behind other work, and a late failure detector reports running nodes
+    /// as dead.
+    private nonisolated let executor: ThreadExecutor
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
     private let callbacks: Callbacks
     private let inputs: AsyncStream<Input>
@@ -108,7 +111,7 @@ package actor ClusterDriver: FactPublisher {
     private var members: [NodeID: ClusterMember] = [:]
     private var actions: [ClusterAction] = []
     private var random = SystemRandomNumberGenerator()
-    private var timer: (wake: Uptime, task: Task<Void, Never>)?
+    private var timer: Uptime?
     private var end: ClusterEnd?
     /// Whether `Output.answered` was sent.
     private var isAnswerReported = false
@@ -132,6 +135,7 @@ package actor ClusterDriver: FactPublisher {
             }
             inbox.yield(.link(event))
         }
+        executor = ThreadExecutor(name: "cluster")
         self.inputs = inputs
         self.inbox = inbox
         self.queue = queue
@@ -146,6 +150,8 @@ package actor ClusterDriver: FactPublisher {
             settings: settings.detector,
             startSettings: settings.start, now: .start)
     }
+
+    deinit { executor.stop() }
 
     // MARK: Queries
 
@@ -250,9 +256,21 @@ package actor ClusterDriver: FactPublisher {
         inbox.yield(.change { machine, now, _ in machine.keep(statement, now: now) })
     }
 
+    /// Adds verified orders, and stops publishing older ones about the same subjects, except about `published`.
+    nonisolated func keep(_ orders: [Order], published: Order.Subject?) {
+        inbox.yield(
+            .change { machine, now, actions in
+                for order in orders {
+                    machine.keep(.order(order), now: now)
+                    guard order.subject != published else { continue }
+                    machine.withdraw(OrderFact.self, about: order.subject, now: now, into: &actions)
+                }
+            })
+    }
+
     /// Sends orders to members at once, as a comparison would later. They must fit into one frame.
-    nonisolated func send(_ orders: [Order], to nodes: Set<NodeID>) {
-        let message = StatementMessage(statements: orders.map(Statement.order))
+    nonisolated func send(_ batch: OrderBatch, to nodes: Set<NodeID>) {
+        let message = StatementMessage(batch)
         inbox.yield(
             .change { _, _, actions in actions.append(.broadcast(.statements(message), to: nodes.sorted())) })
     }
@@ -284,6 +302,11 @@ package actor ClusterDriver: FactPublisher {
 
     /// Runs until `stop`, or until the membership ends.
     package func run() async -> ClusterEnd {
+        // Without the preference, each wait for an input would pass through the shared pool.
+        await withTaskExecutorPreference(executor) { await takeInputs() }
+    }
+
+    private func takeInputs() async -> ClusterEnd {
         var taken = 0
         var aside = ContinuousClock.now
         for await input in inputs {
@@ -306,8 +329,6 @@ package actor ClusterDriver: FactPublisher {
     }
 
     private func finish() {
-        timer?.task.cancel()
-        timer = nil
         inbox.finish()
         transport.shutdown()
     }
@@ -318,19 +339,12 @@ package actor ClusterDriver: FactPublisher {
             wall: WallClock.now())
     }
 
-    /// Keeps one timer for the machine's next deadline. An earlier timer stays: most frames only postpone the
-    /// deadline, and a new timer costs more than the frame.
+    /// Keeps one timer for the machine's next deadline.
     private func arm() {
         let wake = machine.wake
-        if let timer, timer.wake <= wake { return }
-        timer?.task.cancel()
-        let moment = began + .milliseconds(wake.milliseconds)
-        let task = Task { [inbox] in
-            // Probes and rumours are due within tens of milliseconds of each other: they may share a wake.
-            try? await Task.sleep(until: moment, tolerance: .milliseconds(10), clock: .continuous)
-            if !Task.isCancelled { inbox.yield(.tick) }
-        }
-        timer = (wake, task)
+        guard wake != timer else { return }
+        timer = wake
+        executor.setTimer(until: began + .milliseconds(wake.milliseconds)) { [inbox] in inbox.yield(.tick) }
     }
 
     private func take(_ input: Input) async {

@@ -134,11 +134,12 @@ extension ClusterService {
             }
             return fact.order
         }
-        let verified = await Self.verify(orders, in: member?.book)
+        let signature = request.batchSignature.flatMap { Base64.decode($0.utf8) } ?? []
+        let verified = await Self.verify(OrderBatch(orders, signature: signature), in: member?.book)
         let (last, now) = (orders[orders.count - 1], WallClock.now())
         try take(orders, verifiedFor: verified, from: caller, now: now)
         record("order-given", fields: [("by", caller.recordName), ("number", "\(last.number)")])
-        let count = await keep(orders, isOurs: true, now: now)
+        let count = await keep(orders, isOurs: true, batchSignature: signature, now: now)
         let (told, waiting) = await tell(last)
         var answer = OrderAnswer(
             number: last.number, told: told.map(name).sorted(), notReached: waiting.map(name).sorted(),
@@ -148,9 +149,13 @@ extension ClusterService {
     }
 
     /// Returns the book if all signatures are valid for it. This runs outside the actor, so requests can use all cores.
-    @concurrent private static func verify(_ orders: [Order], in book: AdmissionBook?) async -> AdmissionBook?
-    {
-        guard let book, orders.allSatisfy({ $0.isSigned(by: book.operatorKey, in: book.cluster) }) else {
+    @concurrent private static func verify(
+        _ batch: OrderBatch, in book: AdmissionBook?
+    ) async -> AdmissionBook? {
+        guard let book,
+            batch.isSigned(for: book)
+                || batch.orders.allSatisfy({ $0.isSigned(by: book.operatorKey, in: book.cluster) })
+        else {
             return nil
         }
         return book

@@ -8,19 +8,17 @@ import QueueEngine
 extension ClusterService {
     /// Stores, publishes and applies new orders. Returns the number of queued messages that they affect.
     @discardableResult
-    func keep(_ orders: [Order], isOurs: Bool, now: Timestamp) async -> Int {
+    func keep(_ orders: [Order], isOurs: Bool, batchSignature: [UInt8] = [], now: Timestamp) async -> Int {
         guard let last = orders.last else { return 0 }
-        for order in orders { member?.driver.keep(.order(order)) }
+        member?.driver.keep(orders, published: isOurs ? last.subject : nil)
         let failure = await store.keep(orders)
-        // Stop publishing any older order about the same subject.
-        for order in orders.dropLast(isOurs ? 1 : 0) {
-            member?.driver.withdraw(OrderFact.self, about: order.subject)
-        }
         if isOurs {
             // Many facts would leave no room for urgent orders, so only the last order becomes one. It follows the
             // others on the same link, and the members confirm it.
             if orders.count > 1, let member {
-                member.driver.send(orders.dropLast(), to: member.book.members.subtracting([member.me]))
+                member.driver.send(
+                    OrderBatch(orders, signature: batchSignature),
+                    to: member.book.members.subtracting([member.me]))
             }
             publish(last, now: now)
         }
