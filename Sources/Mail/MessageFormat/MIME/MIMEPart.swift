@@ -26,6 +26,14 @@ package struct MIMEPart: Sendable {
     /// The header declares two different types, boundaries or transfer encodings.
     package var isAmbiguous: Bool { header.isAmbiguous }
 
+    /// The whole content of a leaf without its transfer encoding.
+    package func decoded(_ content: [UInt8]) -> [UInt8] {
+        var (decoder, octets) = (TransferDecoder(header.encoding), [UInt8]())
+        content.withUnsafeBytes { decoder.decode($0) { octets += $0 } }
+        decoder.finish { octets += $0 }
+        return octets
+    }
+
     /// The charset in lower case, and every file name, because mail programs differ in which one they use.
     ///
     /// The `filename` of Content-Disposition (RFC 2183 §2.3) comes before the `name` of Content-Type.

@@ -8,9 +8,12 @@ package protocol LeafTaker {
     mutating func takeHeader(_ octets: UnsafeRawBufferPointer)
     /// Octets outside all leaves, such as a preamble.
     mutating func takeSkipped(_ octets: UnsafeRawBufferPointer)
+    /// A delimiter line was read, and the leaf before it has ended.
+    mutating func crossedDelimiter()
 }
 
 extension LeafTaker {
+    package mutating func crossedDelimiter() {}
     package mutating func began(_ part: MIMEPart) {}
     package mutating func takeHeader(_ octets: UnsafeRawBufferPointer) {}
     package mutating func takeSkipped(_ octets: UnsafeRawBufferPointer) {}
@@ -173,6 +176,7 @@ package struct MIMEWalk: Sendable {
     private mutating func cross(_ found: (depth: Int, closes: Bool), _ taker: inout some LeafTaker) {
         owed = .none  // the line end before a delimiter is part of it
         endLeaf(&taker)
+        taker.crossedDelimiter()
         isWithinLine = false
         isTopOfMessage = false
         if found.depth < boundaries.count - 1 { hasUnclosedMultipart = true }

@@ -4,7 +4,9 @@ private let hexadecimal = Array("0123456789ABCDEF".utf8)
 
 extension [UInt8] {
     /// Appends text in quoted-printable (RFC 2045 §6.7); its CRLFs stay line ends.
-    package mutating func append(quotedPrintable text: [UInt8]) {
+    ///
+    /// - Parameter escapingHyphens: no line begins with a hyphen, so none can be a delimiter, whatever the boundary is.
+    package mutating func append(quotedPrintable text: [UInt8], escapingHyphens: Bool = false) {
         var column = 0
         var position = 0
         while position < text.count {
@@ -20,7 +22,8 @@ extension [UInt8] {
             // §3).
             let isPlain =
                 octet.isBlank ? !endsLine : octet > 0x20 && octet < 0x7F && octet != 0x3D && octet != 0x2E
-            let needed = isPlain || octet == 0x2E && column > 0 ? 1 : 3
+            let mayDelimit = escapingHyphens && column == 0 && octet == 0x2D
+            let needed = isPlain && !mayDelimit || octet == 0x2E && column > 0 ? 1 : 3
             if column + needed > 75 {
                 append("=\r\n")
                 column = 0

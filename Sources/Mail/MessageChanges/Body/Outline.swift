@@ -1,0 +1,83 @@
+import FilterValues
+import MessageFormat
+
+/// Where the parts of a body lie. It uses the filter's parser, so that both see the same parts.
+struct Outline: LeafTaker {
+    struct Part {
+        let facts: MIMEPart
+        /// Offsets in the body. Empty for the message itself.
+        let header: Range<Int>
+        /// Only for a leaf.
+        var content: Range<Int>
+
+        /// RFC 1847, RFC 8551.
+        var isSignedOrEncrypted: Bool {
+            let isOpaque = facts.depth == 0 && facts.type.hasSuffix("pkcs7-mime")
+            return isOpaque || facts.type == "multipart/signed" || facts.type == "multipart/encrypted"
+        }
+    }
+
+    /// In the order of the message, without the parts of enclosed messages.
+    private(set) var parts: [Part] = []
+    private(set) var body: SplicedBody
+    private(set) var exceedsLimits = false
+    /// The line that the walk is reading.
+    private var line = 0..<0
+    private var headerStart = 0
+    private var contentEnd = 0
+    /// Set while the walk is in an enclosed message.
+    private var enclosedDepth: Int?
+
+    /// Nil if a piece cannot be read.
+    init?(header: [UInt8], body octets: MessageOctets) {
+        body = SplicedBody(octets)
+        var (walk, isAtLineStart) = (MIMEWalk(), true)
+        walk.take(header, &self)
+        for number in 0..<octets.pieceCount {
+            guard let piece = octets.piece(number) else { return nil }
+            body.notePiece(sizeOctets: piece.count)
+            // The walk reports no offsets, so it gets one line at a time.
+            for range in piece.lines {
+                line = (isAtLineStart ? line.upperBound : line.lowerBound)..<(line.upperBound + range.count)
+                contentEnd = line.lowerBound - lineEnd.count  // RFC 2046 §5.1.1
+                isAtLineStart = piece[range.upperBound - 1] == 0x0A
+                piece[range].withUnsafeBytes { walk.take($0, &self) }
+            }
+        }
+        if !isAtLineStart { walk.take(lineEnd, &self) }
+        contentEnd = line.upperBound
+        walk.finish(&self)
+        exceedsLimits = walk.exceedsLimits
+    }
+
+    /// What a mail program shows as the message: the first text, in each of its alternatives. A signed or encrypted
+    /// part stands for the texts in it.
+    func mainParts(below index: Int = 0) -> [Part] {
+        guard index < parts.count else { return [] }
+        let facts = parts[index].facts
+        let isText = facts.leafKind == .text && ["text/plain", "text/html"].contains(facts.type)
+        if isText && facts.parameters().fileNames.isEmpty || parts[index].isSignedOrEncrypted {
+            return [parts[index]]
+        }
+        let inner = parts[(index + 1)...].prefix { $0.facts.depth > facts.depth }
+        let found = inner.indices.filter { parts[$0].facts.depth == facts.depth + 1 }.map(mainParts)
+        return facts.type == "multipart/alternative"
+            ? found.flatMap { $0 } : found.first { !$0.isEmpty } ?? []
+    }
+
+    mutating func crossedDelimiter() { headerStart = line.upperBound }
+
+    mutating func began(_ part: MIMEPart) {
+        if let enclosedDepth, part.isTopOfMessage || part.depth > enclosedDepth { return }
+        enclosedDepth = part.isMessage ? part.depth : nil
+        let start = line.upperBound
+        parts.append(Part(facts: part, header: headerStart..<start, content: start..<start))
+    }
+
+    func take(_ octets: UnsafeRawBufferPointer, of kind: MIMEWalk.LeafKind) {}
+
+    mutating func ended(_ kind: MIMEWalk.LeafKind) {
+        guard enclosedDepth == nil, let start = parts.last?.content.lowerBound else { return }
+        parts[parts.count - 1].content = start..<max(start, contentEnd)
+    }
+}
