@@ -80,6 +80,8 @@ let engines: [Target] = [
     library(
         2, "MessageAnalysis",
         on: ["MailValues", "MessageFormat", "Cryptography", "FilterValues", "Charsets", "PublicSuffixes"]),
+    // Subject tags, banners, disclaimers and header edits
+    library(2, "MessageChanges", on: ["MailValues", "MessageFormat", "FilterValues", "Charsets"]),
     // DNS lists and local lists
     library(
         2, "BlockLists",
@@ -152,7 +154,7 @@ let flows: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "Telemetry", "MailAuthentication", "Campaigns", "Reputation", "RoutingPolicy", "QueueEngine",
-            "MilterAndSpamdProtocols", "Charsets", "PublicSuffixes",
+            "MilterAndSpamdProtocols", "MessageChanges", "Charsets", "PublicSuffixes",
         ]),
     // From the queue to the next hop
     library(
@@ -273,7 +275,7 @@ let services: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "MailAuthentication",
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", "ContentRules",
-            "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles",
+            "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles", "MessageChanges",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
             "Injection", "LDAPClient", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
@@ -507,6 +509,7 @@ let suites: [Target] = [
     tests("TelemetryTests", on: ["Telemetry"]),
     tests("AdminProtocolTests", on: ["AdminProtocol"]),
     tests("MailAuthenticationTests", on: ["MailAuthentication", "TestSupport"]),
+    tests("MessageChangesTests", on: ["MessageChanges"]),
     tests("MessageAnalysisTests", on: ["MessageAnalysis"]),
     tests("BlockListsTests", on: ["BlockLists", "TestSupport"]),
     tests("SenderPolicyTests", on: ["SenderPolicy", "TestSupport"]),

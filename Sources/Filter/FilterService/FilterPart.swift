@@ -60,6 +60,9 @@ package protocol FilterPart: AnyObject, Sendable {
     /// The filter of a node has decided. `actions` has one element per recipient.
     func decided(_ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction])
 
+    /// The message got other ids after the decision, because it was split or its body was changed.
+    func message(_ id: QueueID, isStoredAs ids: [QueueID])
+
     /// What `chappe status` and `chappe doctor` report.
     var problems: [NodeStatus.Problem] { get }
 
@@ -77,6 +80,7 @@ extension FilterPart {
     package func decided(
         _ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]
     ) {}
+    package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {}
     package var problems: [NodeStatus.Problem] { [] }
     package var obstacle: String? { nil }
     package var operations: [AdminOperation] { [] }

@@ -39,10 +39,19 @@ extension MailFilter: MessageJudge {
         return await MessageExecutor.run { await judge(message.octets, context) }
     }
 
+    package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
+        for part in parts { part.message(id, isStoredAs: ids) }
+    }
+
     func judge(_ octets: MessageOctets, _ context: MailContext) async -> Judgement {
         let assessment = await assessAndCount(octets, context)
         var judgement = assessment.judgement
         judgement.isFromKnownSender = assessment.isFromKnownSender
+        judgement.sender.results = assessment.sender?.field
+        judgement.sender.isAuthenticated = assessment.result.circumstances.contains(.authenticated)
+        judgement.sender.isFirstContact = assessment.result.findings.contains {
+            $0.name == HistoryFinding.firstContact.rawValue
+        }
         if !Task.isCancelled { (judgement.fingerprints, judgement.delay) = campaigns.count(assessment) }
         return judgement
     }

@@ -16,6 +16,11 @@ struct Attributions {
         newer[id] = attribution
     }
 
+    mutating func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
+        guard let attribution = newer[id] ?? older[id] else { return }
+        for stored in ids { add(attribution, of: stored) }
+    }
+
     func of(_ id: QueueID, from sender: WatchedSender) -> Attribution? {
         newer[id] ?? older[id] ?? Attribution(sender)
     }

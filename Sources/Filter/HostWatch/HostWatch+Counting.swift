@@ -46,6 +46,10 @@ extension HostWatch: FilterPart {
         }
     }
 
+    package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
+        state.withLock { $0.attributions.message(id, isStoredAs: ids) }
+    }
+
     package func decided(
         _ message: ExaminedMessage, result: CheckResult, score: Double, actions: [FilterAction]
     ) {

@@ -44,6 +44,8 @@ package final class IntakePolicy: Sendable {
     /// Nil if all mail belongs to the default pool.
     package let pools: PoolChoice?
     package let signer: DKIMSigner
+    /// Nil if no message is changed or sealed.
+    package let changes: ChangePolicy?
     /// Turns SRS addresses back into the original senders.
     package let senderRewriting: SenderRewriting?
     /// Senders whose mail gets VERP even without the parameter, if their client may relay. In lower case.
@@ -54,7 +56,8 @@ package final class IntakePolicy: Sendable {
         headerRules: HeaderRules,
         sessionLimits: SessionCensus.Limits, slowing: Slowing.Limits = Slowing.Limits(), hopLimit: Int = 100,
         chunkOctets: Int = 256 * 1024, judge: (any MessageJudge)? = nil, pools: PoolChoice? = nil,
-        signer: DKIMSigner = DKIMSigner(), senderRewriting: SenderRewriting? = nil,
+        signer: DKIMSigner = DKIMSigner(), changes: ChangePolicy? = nil,
+        senderRewriting: SenderRewriting? = nil,
         verpSenders: Set<String> = []
     ) {
         precondition(
@@ -71,6 +74,7 @@ package final class IntakePolicy: Sendable {
         self.judge = judge
         self.pools = pools
         self.signer = signer
+        self.changes = changes
         self.senderRewriting = senderRewriting
         self.verpSenders = verpSenders
     }
@@ -80,7 +84,7 @@ package final class IntakePolicy: Sendable {
         IntakePolicy(
             hostname: hostname, postmaster: postmaster, relay: relay, listeners: listeners,
             headerRules: headerRules, sessionLimits: sessionLimits, slowing: slowing, hopLimit: hopLimit,
-            chunkOctets: chunkOctets, judge: judge, pools: pools, signer: signer,
+            chunkOctets: chunkOctets, judge: judge, pools: pools, signer: signer, changes: changes,
             senderRewriting: senderRewriting, verpSenders: verpSenders)
     }
 }

@@ -83,6 +83,8 @@ extension Configuration {
                 .shownBefore("dns"))
             Setting(
                 "dkim", group: dkimSettings, "DKIM signatures; see runbooks/dkim.md.", .shownBefore("dns"))
+            arcSection
+            ChangeConfiguration.section
             Setting(
                 "srs", section: \.srs, SRSConfiguration.settings,
                 "Sender rewriting, so that forwarded mail passes SPF; see runbooks/forwarding.md.",

@@ -1,4 +1,5 @@
 import Bounces
+import Intake
 package import LDAPClient
 package import MailValues
 package import MilterAndSpamdProtocols
@@ -35,6 +36,8 @@ package struct Configuration: Sendable {
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
     var bounces = BounceSettings()
+    var changes: [ChangeRule] = []
+    var arcDomain: Domain?
     var srs = SRSConfiguration()
     var pace = PaceSettings()
     var usesShippedPaceRules = true

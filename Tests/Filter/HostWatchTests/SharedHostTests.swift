@@ -224,6 +224,16 @@ struct SharedHostTests {
         #expect(world.rulings.count == Profile.noticesMost)
     }
 
+    @Test("a message keeps its attribution under a new id")
+    func newID() {
+        var (all, attribution) = (Attributions(), Attribution(client: .account("anna"), reversePath: nil))
+        attribution.origin = "script x.php"
+        let (old, new) = (QueueID(high: 0, low: 1), QueueID(high: 0, low: 2))
+        all.add(attribution, of: old)
+        all.message(old, isStoredAs: [new])
+        #expect(all.of(new, from: anna.sender)?.origin == "script x.php")
+    }
+
     @Test("the attributions of old messages are forgotten")
     func attributionLimit() {
         var (all, attribution) = (Attributions(), Attribution(client: .account("anna"), reversePath: nil))

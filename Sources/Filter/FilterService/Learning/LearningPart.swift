@@ -3,7 +3,7 @@ import ClusterSharing
 import Dispatch
 import FilterPolicy
 package import FilterValues
-import MailValues
+package import MailValues
 import MessageAnalysis
 import MessageFormat
 package import NodeConfiguration
@@ -239,6 +239,10 @@ package final class LearningPart: FilterPart {
         var ids: [String]
         var isSpam: Bool
         var by: String
+    }
+
+    package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
+        state.withLock { $0.recent.message(id, isStoredAs: ids) }
     }
 
     private func lessons(for request: RecentRequest) -> [String: [UInt8]] {

@@ -16,7 +16,12 @@ struct RecentMessages {
         var sender: UInt64?
         /// What the site's rate counts if the message is answered. Nil if it has counted the message already.
         var sample: (score: Double, sender: String)?
+        /// The ids in the queue, if they differ from `id`.
+        var storedIDs: [QueueID] = []
     }
+
+    /// A message is stored right after its verdict, so it is among the newest entries or has none.
+    private static let searchedMost = 1024
 
     private var ring: [Entry] = []
     private var oldest = 0
@@ -38,7 +43,12 @@ struct RecentMessages {
         for key in entry.answerKeys { byAnswer[key] = slot }
     }
 
-    func entry(_ id: QueueID) -> Entry? { ring.first { $0.id == id } }
+    func entry(_ id: QueueID) -> Entry? { ring.first { $0.id == id || $0.storedIDs.contains(id) } }
+
+    mutating func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
+        let newest = ring.indices.reversed().prefix(Self.searchedMost).map { (oldest + $0) % ring.count }
+        if let slot = newest.first(where: { ring[$0].id == id }) { ring[slot].storedIDs = ids }
+    }
 
     /// Only the first answer to a message finds it.
     mutating func takeAnswered(_ key: UInt64) -> Entry? {

@@ -7,7 +7,7 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
-/// All that a complete message goes through in a task of its own: milters, the judge, signatures, and splits.
+/// All that a complete message goes through in a task of its own: milters, the judge, changes, signatures, and splits.
 ///
 /// A class, because its values are large, and a task would copy them.
 final class Examination: Sendable {
@@ -56,11 +56,18 @@ final class Examination: Sendable {
         }
     }
 
+    /// Nil if no rule and no seal can concern this message.
+    var changes: ChangePolicy? {
+        policy.changes?.concerns(received.direction) == true && transaction.responder == nil
+            ? policy.changes : nil
+    }
+
     /// Responders read the store. The filter and signing leave the loop by themselves.
     private var isQuick: Bool {
         transaction.responder == nil && milters == nil && stored.chunkCount == 1
-            && (judge == nil
-                || received.original.inMemory.reduce(0) { $0 + $1.count } <= Self.onLoopOctetsMost)
+            && (judge == nil && changes == nil
+                || (judge == nil ? stored : received.original).inMemory.reduce(0) { $0 + $1.count }
+                    <= Self.onLoopOctetsMost)
     }
 
     private func run(after judgement: Judgement, on lane: any Lane) async -> Outcome {
@@ -98,35 +105,36 @@ final class Examination: Sendable {
         }
         guard outcome.judgement.refusal == nil, !Task.isCancelled else { return outcome }
         do { try await prepareSplits(&outcome, edited, lane) } catch { outcome.failure = error }
+        if let judge, outcome.splits.contains(where: { $0.id != received.id }) {
+            judge.message(received.id, isStoredAs: outcome.splits.map(\.id))
+        }
         return outcome
     }
 
     private var editable: EditableMessage {
-        let first = stored.inMemory.count
-        let rest = MessageOctets(pieceCount: stored.pieceCount - first) { [stored] in
-            try? stored.piece(first + $0)
-        }
-        return EditableMessage(
-            start: Array(stored.inMemory.joined()), rest: rest, hostname: policy.hostname,
+        EditableMessage(
+            start: Array(stored.inMemory.joined()), rest: stored.chunks, hostname: policy.hostname,
             bodyOctetsMost: Self.newBodyOctetsMost)
     }
 
     private func prepareSplits(
         _ outcome: inout Outcome, _ edited: EditableMessage?, _ lane: any Lane
     ) async throws(StoreError) {
-        if let edited {
+        if let edited, edited.isChanged {
             outcome.content = try await EditedContent(
                 edited, stored: stored, flow: flow, chunkOctets: policy.chunkOctets)
+            outcome.content?.hasEightBit = edited.hasEightBit
         }
         let stored = outcome.content?.octets(in: flow.store) ?? stored
+        let groups = RecipientGroup.partition(
+            outcome.judgement.groups,
+            recipientCount: outcome.changedTransaction?.recipients.count ?? transaction.recipients.count)
+        if let changes { return try await prepareChangedSplits(&outcome, groups, stored, changes, lane) }
         if !signingKeys.isEmpty {
             outcome.judgement = await Signing(keys: signingKeys, stored: stored, at: received.receivedAt)
                 .added(to: outcome.judgement, in: flow.signatures, for: lane)
             guard outcome.judgement.refusal == nil else { return }
         }
-        let groups = RecipientGroup.partition(
-            outcome.judgement.groups,
-            recipientCount: outcome.changedTransaction?.recipients.count ?? transaction.recipients.count)
         outcome.splits = groups.enumerated().map {
             MessageSplit(id: $0 == 0 ? stored.id : flow.ids.next(at: received.receivedAt), group: $1)
         }

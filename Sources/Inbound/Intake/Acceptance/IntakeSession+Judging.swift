@@ -7,7 +7,7 @@ import Telemetry
 
 /// The second step of acceptance: the node decides about the complete message.
 extension IntakeSession {
-    /// Returns the answer, or nil if it follows later. Without a judge or a key, nothing leaves the lane.
+    /// Returns the answer, or nil if it follows later. Without a judge, a key or a change, nothing leaves the lane.
     func judge(_ message: IncomingMessage, _ end: IncomingMessage.EndOfData) -> Answer? {
         if let refusal = message.refusal { return refuse(message, refusal) }
         var judgement = Judgement()
@@ -16,7 +16,9 @@ extension IntakeSession {
         let waitsForJudge = message.judge?.recognisesSenders == true
         if !waitsForJudge || refusesAttachment(in: judgement) { judgeByCampaigns(message, &judgement) }
         if let reply = judgement.refusal { return refuse(message, .policy(reply), judgement) }
-        guard message.judge != nil || !message.signingKeys.isEmpty || milters != nil, let transaction else {
+        guard message.judge != nil || !message.signingKeys.isEmpty || milters != nil || mayChangeMessage,
+            let transaction
+        else {
             commit(message, judgement, end)
             return nil
         }
@@ -40,9 +42,15 @@ extension IntakeSession {
         let task = examination.start(after: judgement, on: end.asker.lane) { [self] in
             judged(message, $0, end)
         }
-        let name = message.judge?.name ?? "the DKIM signature"
+        let name =
+            message.judge?.name ?? (mayChangeMessage ? "the changes to the message" : "the DKIM signature")
         message.phase = .judging(task, judge: milters == nil ? name : "a milter or \(name)")
         return nil
+    }
+
+    private var mayChangeMessage: Bool {
+        guard let changes = policy.changes, let transaction else { return false }
+        return changes.concerns(direction(of: transaction))
     }
 
     /// The judge that examines this transaction's message, if any.

@@ -106,12 +106,6 @@ struct Signing: Sendable {
     }
 
     private func fields() async -> [AddedField]? {
-        // Intake has applied its limits to the client's header section, and has then added to it.
-        var limits = HeaderLimits()
-        (limits.sectionOctets, limits.fieldCount) = (2 * limits.sectionOctets, 2 * limits.fieldCount)
-        let content = MessageContent(
-            stored.inMemory, laterPieces: stored.inMemory.count..<stored.pieceCount, limits: limits
-        ) { try stored.piece($0) }
-        return await DKIMSigner.fields(for: content, keys: keys, now: at)
+        await DKIMSigner.fields(for: stored.content, keys: keys, now: at)
     }
 }

@@ -20,7 +20,8 @@ extension IntakeSession {
         for split in splits {
             let tags = split.tags(after: judgement.tags)
             var new = NewMessage(
-                envelope: split.envelope(from: whole, tagOctets: tags.count), content: message.firstPiece,
+                envelope: split.envelope(from: whole, tagOctets: tags.count),
+                content: split.content?.firstPiece ?? message.firstPiece,
                 patience: patience)
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
@@ -56,13 +57,16 @@ extension IntakeSession {
 
     /// Deletes the chunks that were written for the additional splits.
     func dropChunks(of splits: [MessageSplit], count: UInt32?) {
-        guard let count else { return }
-        for split in splits.dropFirst() where split.isStored { flow.store.dropChunks(split.id, count: count) }
+        for split in splits.dropFirst() where split.isStored {
+            guard let count = split.content.map({ $0.chunks?.count }) ?? count else { continue }
+            flow.store.dropChunks(split.id, count: count)
+        }
     }
 
     private func history(of split: MessageSplit, among splits: [MessageSplit], reception: Event) -> [Event] {
         var reception = reception
         for field in split.group.fields { reception.add(field.name, field.value) }
+        if !split.steps.isEmpty { reception.add("changes", .list(split.steps)) }
         if split.id != splits[0].id {
             reception.add("copy_of", splits[0].id.description)
         } else if splits.count > 1 {

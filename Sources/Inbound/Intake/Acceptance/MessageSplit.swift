@@ -7,13 +7,19 @@ struct MessageSplit: Sendable {
     static let holdOwner = "filter"
 
     let id: QueueID
-    let group: RecipientGroup
+    var group: RecipientGroup
+    /// Nil if it has the content of the first split.
+    var content: EditedContent?
+    /// The DKIM or ARC fields, if each split has its own.
+    var signatures: [AddedField] = []
+    /// What was changed, or why it was not.
+    var steps: [String] = []
 
     var isStored: Bool { group.kind != .discarded }
 
     /// The header lines above Received (RFC 8601 §4.1).
     func tags(after common: [AddedField]) -> [UInt8] {
-        var tags = common + group.tags
+        var tags = signatures + common + group.tags
         if case .quarantine = group.disposition {
             // It is only delivered if somebody releases it, and then it must not go to the Junk folder.
             tags.removeAll { $0.octets.starts(with: "X-Spam-".utf8) }
@@ -25,6 +31,7 @@ struct MessageSplit: Sendable {
     func envelope(from whole: Envelope, tagOctets: Int) -> Envelope {
         var envelope = whole
         envelope.id = id
+        content?.describe(in: &envelope)
         envelope.recipients = group.recipients.map { whole.recipients[$0] }
         envelope.sizeOctets += tagOctets
         envelope.head.sizeOctets += tagOctets

@@ -20,6 +20,15 @@ package struct Judgement: Sendable, Equatable {
         }
     }
 
+    /// What change rules and the ARC seal need to know about a sender from outside.
+    package struct SenderFacts: Sendable, Equatable {
+        /// The Authentication-Results field, also if it is not added.
+        package var results: AddedField?
+        /// SPF or DKIM passes for the domain in From.
+        package var isAuthenticated = false
+        package var isFirstContact = false
+    }
+
     /// Findings listed in an event. The weaker ones are summed in one more entry.
     static let findingsRecordedMost = 32
     /// Octets of one finding in an event.
@@ -44,6 +53,7 @@ package struct Judgement: Sendable, Equatable {
     package var fingerprints: [Fingerprint] = []
     /// The sender is authenticated and known here, so its text alone does not make the message part of a campaign.
     package var isFromKnownSender = false
+    package var sender = SenderFacts()
     /// The first delivery attempt waits this long.
     package var delay: Duration?
     /// The DNS names of the keys that signed the message.
@@ -66,6 +76,7 @@ package struct Judgement: Sendable, Equatable {
         add(later.fields, to: &fields)
         add(later.fingerprints, to: &fingerprints)
         isFromKnownSender = isFromKnownSender || later.isFromKnownSender
+        if sender.results == nil { sender = later.sender }
         delay = delay ?? later.delay
         offence = offence ?? later.offence
         refusal = refusal ?? later.refusal

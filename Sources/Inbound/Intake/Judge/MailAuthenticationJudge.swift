@@ -45,6 +45,8 @@ package final class MailAuthenticationJudge: MessageJudge {
         var judgement = Judgement()
         judgement.authentication = results
         judgement.tags = [results.field(serviceID: serverName)]
+        judgement.sender.results = judgement.tags.first
+        judgement.sender.isAuthenticated = results.dmarc.outcome.status == .pass
         return judgement
     }
 

@@ -21,12 +21,16 @@ package protocol MessageJudge: AnyObject, Sendable {
     func clientConnected(_ address: IPAddress)
 
     func judge(_ message: ReceivedMessage) async -> Judgement
+
+    /// A judged message got other ids, because it was split or its body was changed.
+    func message(_ id: QueueID, isStoredAs ids: [QueueID])
 }
 
 extension MessageJudge {
     package var examinesRelayClients: Bool { true }
     package var recognisesSenders: Bool { false }
     package func clientConnected(_ address: IPAddress) {}
+    package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {}
 }
 
 /// Receives the mail for an address that the node serves itself, from any client and instead of the filter.

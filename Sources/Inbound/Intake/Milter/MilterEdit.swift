@@ -1,4 +1,3 @@
-import Cryptography
 import FilterValues
 import MailValues
 import MilterAndSpamdProtocols
@@ -44,67 +43,12 @@ extension MilterResult {
     }
 }
 
-/// The content of a message after a milter has changed it.
-///
-/// The store allows one write for each chunk. So a large message with a new body is written under a new id.
-struct EditedContent: Sendable {
-    let id: QueueID
-    /// The head, and then the rest of piece 0.
-    private(set) var firstPiece: [[UInt8]]
-    /// Nil if piece 0 is the whole message.
-    private(set) var chunks: IncomingMessage.Chunks?
-    let hasEightBit: Bool
+extension EditableMessage: ContentEdit {
+    var head: [UInt8] { fields[..<headCount].flatMap(\.octets) }
+    var header: [UInt8] { fields[headCount...].flatMap(\.octets) + [0x0D, 0x0A] }
+    var newBodyOctets: Int? { newBody?.count }
+    var isChanged: Bool { isHeaderChanged || newBody != nil }
+    var hasEightBit: Bool { (fields.map(\.value) + [newBody ?? []]).contains { $0.contains { $0 >= 0x80 } } }
 
-    /// Nil if the content has not changed. After an error, nothing new is left in the store.
-    init?(
-        _ message: EditableMessage, stored: OriginalOctets, flow: IntakeFlow, chunkOctets: Int
-    ) async throws(StoreError) {
-        guard message.isHeaderChanged || message.newBody != nil else { return nil }
-        let isLarge = message.newBody.map { $0.count > chunkOctets } ?? (stored.chunkCount > 1)
-        id =
-            message.newBody != nil && (isLarge || stored.chunkCount > 1)
-            ? flow.ids.next(at: stored.id.time) : stored.id
-        let headCount = (message.fields.firstIndex(where: \.isHidden) ?? -1) + 1
-        var head = message.fields[..<headCount].flatMap(\.octets)
-        if id != stored.id { head.replace(stored.id.text, with: id.text) }
-        let header = message.fields[headCount...].flatMap(\.octets) + [0x0D, 0x0A]
-        hasEightBit = [head, header, message.newBody ?? []].contains { $0.contains { $0 >= 0x80 } }
-        firstPiece = [head, header]
-        guard isLarge else {
-            if let body = message.body.piece(0), !body.isEmpty { firstPiece.append(body) }
-            return
-        }
-        let chunks = IncomingMessage.Chunks()
-        self.chunks = chunks
-        chunks.digest.update(header)
-        guard let body = message.newBody else {
-            for number in 1..<stored.chunkCount {
-                chunks.add(try flow.store.requiredPiece(id, number: number))
-            }
-            return
-        }
-        do {
-            try await flow.store.writeChunk(id, number: 0, octets: [])
-            for start in stride(from: 0, to: body.count, by: chunkOctets) {
-                let piece = Array(body[start..<min(start + chunkOctets, body.count)])
-                chunks.add(piece)
-                try await flow.store.writeChunk(id, number: chunks.count - 1, octets: [piece])
-            }
-        } catch {
-            flow.store.dropChunks(id, count: chunks.count)
-            throw error
-        }
-    }
-
-    func octets(in store: any QueueStore) -> OriginalOctets {
-        OriginalOctets(id: id, inMemory: firstPiece, chunkCount: chunks?.count ?? 1, store: store)
-    }
-}
-
-extension IncomingMessage.Chunks {
-    fileprivate func add(_ piece: [UInt8]) {
-        digest.update(piece)
-        sizeOctets += piece.count
-        count += 1
-    }
+    private var headCount: Int { (fields.firstIndex(where: \.isHidden) ?? -1) + 1 }
 }

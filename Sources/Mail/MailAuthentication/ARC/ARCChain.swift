@@ -12,7 +12,7 @@ struct ARCChain: Sendable {
     /// Each seal, oldest first, with the number of octets of `sealed` that come before it.
     private var seals: [(field: SignatureField, offset: Int)] = []
     /// All fields in the form and order in which they are sealed (RFC 8617 §5.1.1).
-    private var sealed: [UInt8] = []
+    private(set) var sealed: [UInt8] = []
 
     init(_ message: MessageContent, now: Timestamp) throws(Outcome) {
         let results = try Self.ordered(message.fields("arc-authentication-results"))
@@ -37,12 +37,16 @@ struct ARCChain: Sendable {
         }
     }
 
-    /// RFC 8617 §5.2, step 6.
-    func verifySeals(_ dns: Lookups) async throws(Outcome) {
+    /// RFC 8617 §5.2, steps 4 and 6. The newest seal comes first, so that a forged chain costs one lookup.
+    func verify(
+        _ message: MessageContent, _ hashes: [BodyHasher.Request: BodyHasher.Hash], _ dns: Lookups
+    ) async throws(Outcome) {
         for (seal, offset) in seals.reversed() {
             let signed = Array(sealed[..<offset]) + Canonicalization.relaxed.field(seal.unsigned)
             _ = try await DKIMKey.verifying(seal, over: signed, dns)
         }
+        let (_, unsignedOctets) = try await newestSignature.verify(message, hashes, dns)
+        guard unsignedOctets == 0 else { throw Outcome(.fail, "the end of the body is not signed") }
     }
 
     /// The `i=` tag, or 0 if it is missing or invalid.

@@ -50,12 +50,7 @@ enum ARCCheck: Sendable {
         case .decided(let result): return result
         case .pending(let chain, let sealer):
             do {
-                // The trusted seal comes first, so that a forged chain costs one lookup.
-                try await chain.verifySeals(dns)
-                let (_, unsignedOctets) = try await chain.newestSignature.verify(message, hashes, dns)
-                guard unsignedOctets == 0 else {
-                    return .notValid(Outcome(.fail, "the end of the body is not signed"))
-                }
+                try await chain.verify(message, hashes, dns)
                 return .valid(sealer: sealer, results: chain.newestResults)
             } catch {
                 return .notValid(error.status == .temperror ? error : Outcome(.fail, error.reason))

@@ -51,8 +51,10 @@ package struct DKIMSigner: Sendable {
     }
 
     /// One field per key. Nil if the body cannot be read, a key fails, or the task is cancelled.
+    ///
+    /// - Parameter arcInstance: makes each an ARC-Message-Signature (RFC 8617 §4.1.2).
     package static func fields(
-        for message: MessageContent, keys: [DKIMSigningKey], now: Timestamp
+        for message: MessageContent, keys: [DKIMSigningKey], now: Timestamp, arcInstance: Int? = nil
     ) async -> [AddedField]? {
         var (request, hash) = (body, await message.bodyHashes([body])[body])
         if hash?.bodyOctets == 0 {
@@ -61,7 +63,9 @@ package struct DKIMSigner: Sendable {
             hash = await message.bodyHashes([request])[request]
         }
         guard let hash else { return nil }
-        let fields = keys.compactMap { field(for: message, body: (request.form, hash.digest), $0, now: now) }
+        let fields = keys.compactMap {
+            field(for: message, body: (request.form, hash.digest), $0, now: now, arcInstance: arcInstance)
+        }
         return fields.count == keys.count ? fields : nil
     }
 
@@ -77,25 +81,25 @@ package struct DKIMSigner: Sendable {
 
     private static func field(
         for message: MessageContent, body: (form: Canonicalization, digest: [UInt8]), _ key: DKIMSigningKey,
-        now: Timestamp
+        now: Timestamp, arcInstance: Int? = nil
     ) -> AddedField? {
+        let name: StaticString = arcInstance == nil ? "DKIM-Signature" : "ARC-Message-Signature"
         guard !message.fields("from").isEmpty else { return nil }
         let names =
-            signedNames.flatMap {
+            (arcInstance == nil ? signedNames : signedNames + ["dkim-signature"]).flatMap {
                 repeatElement($0, count: min(message.fields($0).count, sameNameMost))
             } + oversigned
+        let first = arcInstance.map { "i=\($0)" } ?? "v=1"
         let value = """
-            v=1; a=\(key.key.algorithm.rawValue)-sha256; c=relaxed/\(body.form); t=\(max(0, now.milliseconds / 1000));
+            \(first); a=\(key.key.algorithm.rawValue)-sha256; c=relaxed/\(body.form); t=\(max(0, now.milliseconds / 1000));
             d=\(key.domain); s=\(key.selector);
             h=\(folded(names));
             bh=\(Base64.encode(body.digest)[...].text);
             b=
             """
-        let unsigned = AddedField("DKIM-Signature", value).octets.dropLast(2)
+        let unsigned = AddedField(name, value).octets.dropLast(2)
         let signed = message.signedFields(names, .relaxed) + Canonicalization.relaxed.field(unsigned)
-        guard let signature = key.signature(of: signed).map(Base64.encode) else { return nil }
-        let lines = stride(from: 0, to: signature.count, by: 72).map { signature[$0...].prefix(72).text }
-        return AddedField("DKIM-Signature", value + lines.joined(separator: "\n"))
+        return key.foldedSignature(of: signed).map { AddedField(name, value + $0) }
     }
 
     private static func folded(_ names: [String]) -> String {

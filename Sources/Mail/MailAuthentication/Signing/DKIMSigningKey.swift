@@ -52,6 +52,13 @@ package struct DKIMSigningKey: Sendable {
         }
     }
 
+    /// The value of the `b=` tag, in lines.
+    func foldedSignature(of signed: [UInt8]) -> String? {
+        guard let text = signature(of: signed).map(Base64.encode) else { return nil }
+        return stride(from: 0, to: text.count, by: 72).map { text[$0...].prefix(72).text }.joined(
+            separator: "\n")
+    }
+
     /// Ed25519 signs the digest (RFC 8463 §3).
     func signature(of signed: [UInt8]) -> [UInt8]? {
         key.sign(key.algorithm == .rsa ? signed : SHA256.digest(of: signed))

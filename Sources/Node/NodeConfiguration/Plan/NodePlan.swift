@@ -35,6 +35,7 @@ package struct NodePlan: Sendable {
         package let credentials: [String: DialTarget.Credentials]
         package let pools: SourcePools
         package let signer: DKIMSigner
+        let changes: ChangePolicy?
         package let senderRewriting: SenderRewriting?
         package let security: TransportSecuritySettings
         package let replies: (catalogue: ReplyCatalogue, pace: PaceSettings, providers: [String: String])
@@ -241,7 +242,7 @@ package struct NodePlan: Sendable {
             relay: RelayPolicy(relay), listeners: listeners, headerRules: rules, sessionLimits: limits,
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
             judge: configuration.senderJudge, pools: pools,
-            signer: outbound.signer, senderRewriting: outbound.senderRewriting,
+            signer: outbound.signer, changes: outbound.changes, senderRewriting: outbound.senderRewriting,
             verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }))
     }
 
@@ -263,6 +264,7 @@ package struct NodePlan: Sendable {
         let (pools, signer) = (reader.pools(logins: credentials), reader.signer())
         return Outbound(
             listenerAddresses: addresses, credentials: credentials, pools: pools, signer: signer,
+            changes: reader.changePolicy(signer: signer),
             senderRewriting: reader.senderRewriting(signer: signer),
             security: reader.security(signer: signer),
             replies: reader.replies())

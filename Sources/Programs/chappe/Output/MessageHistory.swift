@@ -17,7 +17,7 @@ enum MessageHistory {
             let kind = event.kind.uppercased()
             let padding = String(repeating: " ", count: max(0, 11 - kind.count))
             lines.append(Table.harmless("\(clock)  \(kind)\(padding) \(sentence(event, wide: wide))"))
-            lines += (event.list("address_steps") + checks(event)).map {
+            lines += (event.list("address_steps") + checks(event) + event.list("changes")).map {
                 Table.harmless("              \($0)")
             }
         }
@@ -25,8 +25,10 @@ enum MessageHistory {
         return lines
     }
 
-    /// The fields that `checks` prints on lines of their own.
-    private static let checkFields = ["authentication", "score", "findings", "not_checked", "decision"]
+    /// The fields that are printed on lines of their own.
+    private static let checkFields = [
+        "authentication", "score", "findings", "not_checked", "decision", "changes",
+    ]
 
     private static func checks(_ event: EventRecord) -> [String] {
         guard let score = event.fields["score"]?.description else { return event.list("authentication") }

@@ -183,6 +183,8 @@ struct FilterLearningTests {
                 .init(id: id, features: features, score: 0, subject: "", findings: [], answerKeys: [key]))
         }
         #expect([1, 2, 3, 3].map { recent.takeAnswered($0) != nil } == [false, true, true, false])
+        recent.message(id, isStoredAs: [QueueID(high: 0, low: 1)])
+        #expect(recent.entry(QueueID(high: 0, low: 1))?.answerKeys == [3])
     }
 
     private func known(

@@ -1,5 +1,6 @@
 import Cryptography
 import MailValues
+import MessageChanges
 import MilterAndSpamdProtocols
 import QueueEngine
 import SMTPProtocol
@@ -93,6 +94,23 @@ struct MilterIntakeTests {
                 envelope.digest == SHA256.digest(of: Array(stored.utf8.dropFirst(envelope.head.sizeOctets))))
         }
         #expect(fixture.isClean)
+    }
+
+    @Test(
+        "a disclaimer follows the milter's body, and no chunks are left over", arguments: [1, 1000],
+        [1, 1000])
+    func disclaimer(oldLines: Int, newLines: Int) async {
+        let body = String(repeating: "nü\r\n", count: newLines)
+        var rule = ChangeRule(name: "r")
+        (rule.directions, rule.change.disclaimer) = ([.outgoing], Notice(.disclaimer, text: "Ltd"))
+        let fixture = IntakeFixture {
+            $0.milters = FixedMilter(changes: [MilterPacket(response: .replaceBody, Array(body.utf8))])
+            $0.changes = ChangePolicy(rules: [rule], sealKey: nil) { await $0() }
+            $0.chunkOctets = 1024
+        }
+        _ = await send(fixture, lines: oldLines)
+        #expect(fixture.onlyContent?.hasSuffix("\r\n\r\n" + body + "\r\nLtd\r\n") == true)
+        #expect(fixture.feed.arrived.map(\.hasEightBit) == [true] && fixture.isClean)
     }
 
     @Test("a milter can delete the postmaster without a domain")

@@ -50,6 +50,7 @@ final class IntakeFixture: Sendable {
         var recordsSubjects = false
         var pools: PoolChoice?
         var signer = DKIMSigner()
+        var changes: ChangePolicy?
         var senderRewriting: SenderRewriting?
         var verpSenders: Set<String> = []
         var slowing = Slowing()
@@ -98,6 +99,7 @@ final class IntakeFixture: Sendable {
             relay: RelayPolicy(Self.relay(wishes)), listeners: ["door": listener],
             headerRules: rules, sessionLimits: wishes.sessionLimits, hopLimit: wishes.hopLimit,
             chunkOctets: wishes.chunkOctets, judge: wishes.judge, pools: wishes.pools, signer: wishes.signer,
+            changes: wishes.changes,
             senderRewriting: wishes.senderRewriting, verpSenders: wishes.verpSenders)
     }
 

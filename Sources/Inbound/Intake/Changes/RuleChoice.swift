@@ -1,0 +1,79 @@
+import FilterValues
+import MailAuthentication
+import MailValues
+import MessageFormat
+import PublicSuffixes
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+
+/// Divides the recipients of a message by the rules that apply to them.
+struct RuleChoice {
+    /// One form of the message.
+    struct Variant: Hashable {
+        /// Indices into `ChangePolicy.rules`.
+        var rules: [Int]
+        /// These recipients need the author's signatures for DMARC.
+        var keepsSignatures: Bool
+        /// There were too many variants, so these recipients get only the rules that all of them match.
+        var isMerged = false
+    }
+
+    /// Limits how often one message is stored for each result of the filter.
+    static let variantsMost = 16
+
+    /// The fields that the author's signatures cover.
+    let signedFields: Set<String>
+    private let byRecipient: [Variant]
+
+    init(
+        _ rules: [ChangeRule], _ examination: Examination, _ transaction: Transaction,
+        _ stored: OriginalOctets,
+        _ facts: Judgement.SenderFacts
+    ) {
+        let isFromOutside = examination.received.direction == .incoming
+        let header = HeaderRules(authenticationServiceIDs: [], limits: OriginalOctets.headerLimits)
+        let author = HeaderEdit(stored.inMemory, rules: header).fromAddresses()?.first?.mailbox
+        let candidates = rules.indices.filter {
+            rules[$0].matches(
+                sender: author ?? transaction.mail.reversePath.mailbox,
+                isProven: !isFromOutside || facts.isAuthenticated && author != nil,
+                isFirstContact: facts.isFirstContact)
+        }
+        let signed =
+            candidates.isEmpty ? [] : Self.signedFields(of: stored, author, ownKeys: examination.signingKeys)
+        signedFields = signed
+        byRecipient = transaction.recipients.enumerated().map { index, recipient in
+            let leaves = !examination.policy.relay.isRelayDomain(recipient.mailbox.domain)
+            let direction = ChangeRule.Direction(isFromOutside: isFromOutside, leaves: leaves)
+            let names = [recipient.mailbox, transaction.aliases[index]].compactMap { $0 }
+            let matching = candidates.filter { rules[$0].matches(recipient: names, direction) }
+            return Variant(rules: matching, keepsSignatures: leaves && !matching.isEmpty && !signed.isEmpty)
+        }
+    }
+
+    func variants(for recipients: [Int]) -> [(variant: Variant, recipients: [Int])] {
+        var found = Dictionary(grouping: recipients) { byRecipient[$0] }.sorted { $0.value[0] < $1.value[0] }
+        while found.count > Self.variantsMost, let (extra, recipients) = found.popLast() {
+            let last = found.count - 1
+            found[last].key.rules.removeAll { !extra.rules.contains($0) }
+            if extra.keepsSignatures { found[last].key.keepsSignatures = true }
+            found[last].key.isMerged = true
+            found[last].value += recipients
+        }
+        return found.map { ($0.key, $0.value) }
+    }
+
+    /// Empty if the node signs for the author itself.
+    private static func signedFields(
+        of stored: OriginalOctets, _ author: Mailbox?, ownKeys: [DKIMSigningKey]
+    ) -> Set<String> {
+        guard let domain = author?.domain.aLabel else { return [] }
+        let organisation = PublicSuffixList.registrableDomain(of: domain.name)
+        func isAligned(_ name: String) -> Bool {
+            PublicSuffixList.registrableDomain(of: name) == organisation
+        }
+        guard !ownKeys.contains(where: { isAligned($0.domain) }) else { return [] }
+        return Set(stored.content.claimedSignatures.filter { isAligned($0.domain) }.flatMap(\.names))
+    }
+}
