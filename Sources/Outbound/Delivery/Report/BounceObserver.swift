@@ -35,7 +35,8 @@ extension Dispatcher {
     func reportRefusals(
         in outcome: TransactionOutcome, _ reading: OutcomeReading, of envelope: Envelope, batch: [Int]
     ) {
-        for result in reading.results where result.kind == .bounced {
+        // The sender has not chosen the archive's address, so its refusal must not count against the sender.
+        for result in reading.results where result.kind == .bounced && !envelope.isArchiveCopy(result.index) {
             guard let place = batch.firstIndex(of: result.index),
                 case .refused(_, let command) = outcome.recipients[place]
             else { continue }

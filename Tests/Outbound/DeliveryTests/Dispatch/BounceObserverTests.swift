@@ -27,6 +27,23 @@ private final class RecordingObserver: BounceObserver {
 
 @Suite("Bounces that the node reads itself")
 struct BounceObserverTests {
+    @Test("a refused archive copy does not count against the sender")
+    func archive() async {
+        let observer = RecordingObserver()
+        let dialer = ScriptedDialer(answering: { transaction, _, _ in
+            .allRefused(transaction, Reply(550, nil, "user unknown"), command: "RCPT")
+        })
+        let fixture = DeliveryFixture(dialer: dialer, bounces: observer)
+        await fixture.run {
+            let id = fixture.accept(to: ["a@single.example"]) {
+                $0.archive = [Mailbox(localPart: "safe", domain: Domain("single.example"))]
+                $0.addArchiveCopies()
+            }
+            await fixture.store.until { $0.removed.contains(id) }
+        }
+        #expect(observer.refusals.withLock { $0 } == ["a"])
+    }
+
     @Test(
         "a reply counts against a recipient only if it cannot be about another address",
         arguments: [
