@@ -23,6 +23,14 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
             again.isTooLong || again.content(completingAddressesWith: domain) == nil,
             "nothing is left to complete")
     }
+    let header = HeaderEdit([octets], rules: rules)
+    if let replaced = header.content(replacingAddresses: { _, _ in Mailbox(localPart: "a", domain: domain) })
+    {
+        let again = HeaderEdit(replaced, rules: rules)
+        precondition(
+            header.isTooLong || again.isTooLong || again.fromCount == header.fromCount,
+            "rewriting adds no From")
+    }
     var input = MessageInput(dotEnds: count % 2 == 0)
     let cut = count == 0 ? 0 : Int(octets[0]) % count
     input.take(octets[..<cut])
