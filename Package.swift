@@ -283,6 +283,13 @@ let services: [Target] = [
         ]),
     // The client of the admin socket
     library(6, "AdminClient", on: ["MailValues", "AdminProtocol", "TransportSecurity", "HTTPClient"]),
+    // Recipients from LDAP, HTTP, the next hop, and files that change
+    library(
+        6, "RecipientSources",
+        on: [
+            "MailValues", "SMTPProtocol", "Telemetry", "AdminProtocol", "RoutingPolicy", "TransportSecurity",
+            "Intake", "SmallFiles", "Timers", "Services", "HTTPClient", "LDAPClient", "HostSystem",
+        ]),
     // Moving a queue between running nodes
     library(
         6, "QueueHandover",
@@ -431,7 +438,7 @@ let node: [Target] = [
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "HTTPClient", "TLSPolicies",
             "BounceService", "InjectService", "HostWatch", "MilterAndRspamd", "ClusterViews", "WebConsole",
-            "LocalMail", "LDAPClient",
+            "LocalMail", "LDAPClient", "RecipientSources",
             nioCore,
             "Timers", "Services",
         ])
@@ -562,6 +569,7 @@ let suites: [Target] = [
     tests("AdminClientTests", on: ["AdminClient"]),
     tests("HostSystemTests", on: ["HostSystem", "TestSupport"]),
     tests("NodeConfigurationTests", on: ["NodeConfiguration", "TestSupport", "ConfigurationSupport", yams]),
+    tests("RecipientSourcesTests", on: ["RecipientSources", "TestSupport"]),
     tests("QueueHandoverTests", on: ["HostSystem", "QueueHandover", "TestSupport"]),
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
     tests("LimitSimulationTests", on: ["LimitSimulation"]),

@@ -25,6 +25,7 @@ package final class IntakeFlow: MailReceiverFactory {
     let reports: (any MailResponder)?
     let senders: (any SenderWatch)?
     let milters: (any MilterSource)?
+    let recipients: (any RecipientLookup)?
     package let slowing: Slowing
     package let bar = IntakeBar()
     package let clock: @Sendable () -> Timestamp
@@ -38,7 +39,7 @@ package final class IntakeFlow: MailReceiverFactory {
         census: SessionCensus, ids: QueueIDSource, gate: (any IntakeGate)? = nil,
         responder: (any MailResponder)? = nil, bounces: (any BounceHandler)? = nil,
         reports: (any MailResponder)? = nil, senders: (any SenderWatch)? = nil,
-        milters: (any MilterSource)? = nil,
+        milters: (any MilterSource)? = nil, recipients: (any RecipientLookup)? = nil,
         slowing: Slowing = Slowing(),
         clock: @escaping @Sendable () -> Timestamp
     ) {
@@ -60,6 +61,7 @@ package final class IntakeFlow: MailReceiverFactory {
         self.reports = reports
         self.senders = senders
         self.milters = milters
+        self.recipients = recipients
         self.slowing = slowing
         self.clock = clock
     }

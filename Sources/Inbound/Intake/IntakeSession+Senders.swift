@@ -26,19 +26,19 @@ extension IntakeSession {
     }
 
     /// Nil if the usual relay policy decides.
-    func decision(aboutSRS command: RecipientCommand) -> RecipientDecision? {
+    func decision(aboutSRS command: RecipientCommand, _ answers: [Mailbox: Bool]) -> RecipientDecision? {
         guard let rewriting = policy.senderRewriting, !AddressTrick.hasControls(command.rawPath) else {
             return nil
         }
         switch rewriting.reversed(command.mailbox, now: flow.clock()) {
         case .notRewritten:
-            return command.mailbox.domain == rewriting.domain ? decision(aboutRole: command) : nil
+            return command.mailbox.domain == rewriting.domain ? decision(aboutRole: command, answers) : nil
         case .original(let sender):
             guard policy.relay.isRelayDomain(sender.domain) else {
                 return .accept(.rewrittenSender, mailbox: sender)
             }
             // The hash does not cover where the domain ends, so it is no reason to skip the recipient list.
-            return decision(about: command, as: sender)
+            return decision(about: command, as: sender, answers)
         case .expired: return .refuse(Self.srsExpired)
         case .forged:
             // A server behind the node may use the domain for its own SRS addresses.
@@ -47,17 +47,23 @@ extension IntakeSession {
     }
 
     /// The node is the MX host of the SRS domain, so its postmaster must be reachable (RFC 5321 §4.5.1).
-    private func decision(aboutRole command: RecipientCommand) -> RecipientDecision? {
+    private func decision(
+        aboutRole command: RecipientCommand, _ answers: [Mailbox: Bool]
+    ) -> RecipientDecision? {
         guard ["postmaster", "abuse"].contains(command.mailbox.localPart.lowercased()),
             !policy.relay.isRelayDomain(command.mailbox.domain)
         else { return nil }
         return decision(
-            about: command, as: Mailbox(localPart: command.mailbox.localPart, domain: policy.hostname))
+            about: command, as: Mailbox(localPart: command.mailbox.localPart, domain: policy.hostname),
+            answers)
     }
 
-    private func decision(about command: RecipientCommand, as mailbox: Mailbox) -> RecipientDecision {
+    private func decision(
+        about command: RecipientCommand, as mailbox: Mailbox, _ answers: [Mailbox: Bool]
+    ) -> RecipientDecision {
         var changed = command
         changed.mailbox = mailbox
-        return policy.relay.recipientDecision(changed, sender: .null, client: clientIdentity)
+        return policy.relay.recipientDecision(
+            changed, sender: .null, client: clientIdentity, answers: answers)
     }
 }

@@ -28,6 +28,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     /// EHLO, not HELO (RFC 3848).
     var isExtended = false
     var account: String?
+    /// Of the last AUTH command.
+    private(set) var mechanism: String?
     var authentication = AuthenticationSession()
     var transaction: Transaction?
     /// The current message, from its first octet to the reply.
@@ -35,7 +37,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     var gateMemory = GateMemory()
     /// Nil if the listener has no milters.
     private(set) var milters: (any MilterSession)?
-    /// The question that waits for the milters.
+    /// The question that waits for the milters, or for a source of recipients.
     var openTicket: Ticket?
     var syncPatience: SyncPatience
     /// The last right, as events call it.
@@ -77,13 +79,11 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             helloName = name
             self.isExtended = isExtended
             return accepted(.hello, ticket, asker)
-        case .authenticate(let step): return authenticate(step, ticket, asker)
+        case .authenticate(let step):
+            if case .begin(let name, _) = step { mechanism = name }
+            return authenticate(step, ticket, asker)
         case .mail(let command): return mail(command, ticket, asker)
-        case .recipient(let command):
-            guard milters != nil else { return recipient(command) }
-            let before = transaction
-            let answer = recipient(command)
-            return answer == .accept ? accepted(.recipient(command), before: before, ticket, asker) : answer
+        case .recipient(let command): return recipient(command, ticket, asker)
         case .endOfMessage(let facts): return endOfMessage(facts, ticket, asker)
         }
     }
@@ -230,7 +230,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         milters = flow.milters?.session(at: listener)
     }
 
-    private func recipient(_ command: RecipientCommand) -> Answer {
+    func recipient(_ command: RecipientCommand, _ answers: inout RecipientAnswers) -> Answer {
         guard let sender = transaction?.mail.reversePath, let clientIdentity = transaction?.clientIdentity
         else {
             return .refuse(Reply(503, EnhancedStatus(5, 5, 1), "MAIL first"))
@@ -242,8 +242,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .recipient)
         }
         if let answer = answerForResponder(command) { return answer }
-        switch decision(aboutSuppressed: command) ?? decision(aboutSRS: command)
-            ?? policy.relay.recipientDecision(command, sender: sender, client: clientIdentity)
+        switch decision(aboutSuppressed: command) ?? decision(aboutSRS: command, answers.known)
+            ?? policy.relay.recipientDecision(
+                command, sender: sender, client: clientIdentity, answers: answers.known)
         {
         case .accept(let right, let mailbox):
             transaction?.right = right
@@ -255,8 +256,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return .accept
         case .acceptResolved(let resolution, let right, let provisional):
             return accept(command, as: resolution, right, provisional)
-        case .lookUp:
-            return refuse(Reply(451, EnhancedStatus(4, 3, 0), "Recipient lookup failed"), stage: .recipient)
+        case .lookUp(let mailbox, let source):
+            answers.wanted = (mailbox, source)
+            return .refuse(Self.lookupFailed)
         case .acceptProvisionally(let right, let mailbox):
             transaction?.provisional = right
             transaction?.add(command, as: mailbox)

@@ -1,5 +1,4 @@
 import DNSRecords
-import Glibc
 package import MailValues
 import SmallFiles
 import Synchronization
@@ -9,15 +8,8 @@ package final class SystemHostsFile: Sendable {
     /// A longer file is ignored.
     private static let sizeLimit = 16 << 20
 
-    private struct Stamp: Equatable, Sendable {
-        var inode: UInt64
-        var size: Int
-        var seconds: Int
-        var nanoseconds: Int
-    }
-
     private let path: String
-    private let content = Mutex((stamp: Stamp?.none, hosts: HostsFile()))
+    private let content = Mutex((stamp: [Int]?.none, hosts: HostsFile()))
 
     package init(path: String = "/etc/hosts") { self.path = path }
 
@@ -25,20 +17,12 @@ package final class SystemHostsFile: Sendable {
     package func addresses(of name: String) -> [IPAddress]? {
         guard let name = DNSName.normalized(name) else { return nil }
         return content.withLock { content in
-            let stamp = stamp()
+            let stamp = SmallFile(path).version
             if stamp != content.stamp {
                 content = (stamp, stamp == nil ? HostsFile() : HostsFile(parsing: read()))
             }
             return content.hosts.addresses(of: name)
         }
-    }
-
-    private func stamp() -> Stamp? {
-        var status = stat()
-        guard stat(path, &status) == 0 else { return nil }
-        return Stamp(
-            inode: UInt64(status.st_ino), size: Int(status.st_size), seconds: status.st_mtim.tv_sec,
-            nanoseconds: status.st_mtim.tv_nsec)
     }
 
     private func read() -> [UInt8] {

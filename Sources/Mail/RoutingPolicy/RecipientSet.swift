@@ -1,7 +1,9 @@
-/// Local parts that exist in one domain.
+import Synchronization
+
+/// Local parts that exist in one domain. Each relay policy that has the set sees a file that was read again.
 ///
 /// Case is ignored by default. RFC 5321 §2.4 leaves that to the mailbox host, and current hosts ignore it.
-package struct RecipientSet: Sendable, Equatable {
+package final class RecipientSet: Sendable, Equatable {
     package enum Match: Sendable, Equatable {
         case exact
         /// `user+tag`, where `user` exists.
@@ -9,7 +11,8 @@ package struct RecipientSet: Sendable, Equatable {
         case none
     }
 
-    private var localParts: Set<String>
+    private let names: Mutex<Set<String>>
+    private var localParts: Set<String> { names.withLock { $0 } }
     private let isCaseSensitive: Bool
     private let separators: [UInt8]
 
@@ -21,14 +24,20 @@ package struct RecipientSet: Sendable, Equatable {
     ) {
         self.isCaseSensitive = isCaseSensitive
         self.separators = separators.utf8.filter { $0 < 0x80 }
-        self.localParts = []
-        for localPart in localParts { insert(localPart) }
+        names = Mutex(Set(localParts.lazy.map { Self.canonical($0, isCaseSensitive: isCaseSensitive) }))
     }
 
     package var count: Int { localParts.count }
 
-    package mutating func insert(_ localPart: String) {
-        localParts.insert(Self.canonical(localPart, isCaseSensitive: isCaseSensitive))
+    package static func == (left: RecipientSet, right: RecipientSet) -> Bool {
+        (left.localParts, left.isCaseSensitive, left.separators) == (
+            right.localParts, right.isCaseSensitive, right.separators
+        )
+    }
+
+    func replace(with other: RecipientSet) {
+        // The old names are freed outside the lock, which event loops take.
+        _ = names.withLock { [new = other.localParts] in exchange(&$0, with: new) }
     }
 
     package func match(_ localPart: String) -> Match {

@@ -2,17 +2,14 @@ import MailValues
 import RoutingPolicy
 
 extension Configuration {
-    /// In a small list, half of the recipients can leave at once.
-    static let lostRecipientsLeast = 10
-
     /// Errors for recipient files that have lost all or most of their recipients since `old`. The usual cause is a
     /// failed export.
     package func emptiedLists(since old: Configuration) -> [ConfigurationProblem] {
         let former = Dictionary(old.relay.relayDomains.map { ($0.pattern, $0.recipients) }) { $1 }
         return relay.relayDomains.compactMap { domain in
             guard case .listed(let new) = domain.recipients,
-                case .listed(let known)? = former[domain.pattern], new.count * 2 < known.count,
-                new.count == 0 || known.count - new.count >= Self.lostRecipientsLeast,
+                case .listed(let known)? = former[domain.pattern],
+                RecipientFile.isEmptied(from: known.count, to: new.count),
                 let setting = recipientFile(of: domain.pattern), !isGiven("\(setting.dropLast(4))at-least")
             else { return nil }
             let place = place(of: setting)

@@ -75,6 +75,7 @@ extension Configuration {
         configuration?.sharedDigest = SharedDigest.of(root)
         configuration?.sharedSections = SharedSections(paths: paths).digests(of: root)
         configuration?.namedSections = SharedSections(paths: paths).namedDigests(of: root)
+        configuration?.origin = Origin(text: text, directory: directory, files: files)
         configuration?.places = problems.places
         guard let configuration else { preconditionFailure("checked above") }
         return configuration

@@ -38,6 +38,7 @@ extension Configuration {
                 "relay", group: relaySettings,
                 "Relay permissions. The node refuses mail that neither this section nor a login allows.")
             routesSection
+            RecipientSource.completion
             senderRoutesSection
             rewritingSettings
             archiveSection
@@ -61,6 +62,7 @@ extension Configuration {
             // Here, because the defaults and checks of a listener depend on the sections above.
             ListenerConfiguration.section
             senderRoutesCheck
+            PolicySettings.section
             MilterSettings.section
             Setting(
                 "outbound", group: OutboundConfiguration.settings,

@@ -24,6 +24,10 @@ package struct Configuration: Sendable {
     package var gate = GateConfiguration()
     package var filter = FilterConfiguration()
     package var directories: [String: LDAPSettings] = [:]
+    /// By the pattern of the relay domain.
+    package var recipientSources: [String: RecipientSource] = [:]
+    package var recipientFiles: [RecipientFile] = []
+    package var policyServices: [PolicySettings] = []
     package var milters: [MilterSettings] = []
     /// `accounts` is empty here; `NodePlan` reads the account file.
     package var relay: RelaySettings
@@ -62,6 +66,7 @@ package struct Configuration: Sendable {
 
     /// The position of each setting in the file.
     var places: [String: Place] = [:]
+    var origin: Origin?
 
     package init(hostname: Domain, postmaster: Mailbox) {
         self.hostname = hostname

@@ -118,8 +118,10 @@ package struct SharedSections {
             var settings = mapping.compactMap { key, value in key.string.map { (name: $0, value: value) } }
                 // Nothing that is derived from a password may leave the machine.
                 .filter { !Self.own.contains("\(path).\($0.name)") && $0.name != "password-file" }
-            // Changes and milters run in the order of the file.
-            if path != "changes", path != "milters" { settings.sort { $0.name < $1.name } }
+            // These run in the order of the file.
+            if !["changes", "milters", "policy-services"].contains(path) {
+                settings.sort { $0.name < $1.name }
+            }
             SharedDigest.add("m", "\(settings.count)", to: &digest)
             for (name, value) in settings {
                 SharedDigest.add("k", name, to: &digest)

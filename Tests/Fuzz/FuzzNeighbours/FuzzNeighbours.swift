@@ -2,7 +2,7 @@ import FilterValues
 import MailValues
 import MilterAndSpamdProtocols
 
-/// The input is read as a spamd request, as a mail server's milter commands, and as a milter's replies.
+/// The input is read as a spamd request, a policy action, a mail server's milter commands, and as a milter's replies.
 ///
 /// Whatever a milter sends, it cannot put a bare line end into a message or a reply, or end the header early.
 @_cdecl("LLVMFuzzerTestOneInput")
@@ -12,6 +12,11 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
         precondition(request.headOctets <= count, "the head is in the input")
     }
     _ = NeighbourAddress(String(decoding: octets, as: UTF8.self))
+    if case .refuse(let reply) = try? PolicyAction(octets[...]) {
+        precondition(reply.code >= 400 && reply.text.utf8.allSatisfy { $0 >= 0x20 }, "a refusal is one line")
+    }
+    let request = PolicyAction.request(["sender": String(decoding: octets, as: UTF8.self)])
+    precondition(request.count { $0 == 0x0A } == 2, "a value stays in its line")
     var (reader, collector, options) = (MilterReader(), MilterCollector(octetsMost: 200), MilterOptions.all)
     var message = EditableMessage(
         start: Array("Received: own\r\nA: 1\r\n\r\nbody\r\n".utf8), rest: MessageOctets([]),

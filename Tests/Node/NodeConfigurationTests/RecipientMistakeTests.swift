@@ -1,4 +1,5 @@
 import ConfigurationSupport
+import RoutingPolicy
 import Testing
 
 @testable import HostSystem
@@ -53,7 +54,7 @@ struct RecipientMistakeTests {
         func list(_ count: Int, _ more: String = "") throws -> Configuration {
             try Self.parse("{file: list\(more)}", (0..<count).map { "u\($0)\n" }.joined())
         }
-        let (full, least) = (try list(100), Configuration.lostRecipientsLeast)
+        let (full, least) = (try list(100), RecipientFile.lostLeast)
         let problems = try list(49).emptiedLists(since: full)
         #expect(problems.map { $0.message.contains("had 100 recipients and now has 49") } == [true])
         #expect(try list(50).emptiedLists(since: full) == [])

@@ -178,7 +178,7 @@ class Postfwd(Server):
         (self.folder / "rules").write_text(rules)
         # Its only mode with a port is that of a daemon, which has a process group of its own.
         self.command = ["postfwd1", "--daemon", "--file", self.folder / "rules", "--interface=127.0.0.1", f"--port={self.port}",
-                        "--user=root", "--group=root", "--nodns", "--cache=0", "--stdoutlog", f"--pidfile={self.folder}/pid"]
+                        "--user=root", "--group=root", "--nodns", "--cache=0", f"--pidfile={self.folder}/pid"]
 
     def start(self) -> None:
         (self.folder / "pid").unlink(missing_ok=True)

@@ -33,7 +33,7 @@ package enum MilterVerdict: Sendable, Equatable {
     }
 
     /// The lines of a reply become one line. `%%` stands for `%`.
-    private static func reply(_ text: ArraySlice<UInt8>) throws(NeighbourFailure) -> Reply {
+    static func reply(_ text: ArraySlice<UInt8>) throws(NeighbourFailure) -> Reply {
         guard let code = UInt16(String(decoding: text.prefix(3), as: UTF8.self)), (400..<600).contains(code)
         else {
             throw NeighbourFailure("it sent a reply code that is neither 4yz nor 5yz")

@@ -10,6 +10,7 @@ extension IntakeSession {
             facts: facts, direction: transaction.map(direction) ?? direction(of: clientIdentity))
         (client.name, client.helloName, client.account) = (clientName, helloName, account)
         client.nameLookup = nameLookup
+        (client.isExtended, client.mechanism) = (isExtended, account.map { _ in mechanism ?? "XCLIENT" })
         return client
     }
 

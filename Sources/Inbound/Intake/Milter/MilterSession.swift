@@ -33,7 +33,10 @@ package struct MilterClient: Sendable {
     /// Gives the name, which is usually not known yet at connect.
     package var nameLookup: Task<String?, Never>?
     package var helloName: String?
+    package var isExtended = false
     package var account: String?
+    /// The SASL mechanism of the login.
+    package var mechanism: String?
 
     package init(facts: ConnectionFacts, direction: MailDirection) {
         self.facts = facts

@@ -65,6 +65,9 @@ struct ClientTransaction: Sendable {
         language: DialTarget.Language
     ) {
         self.envelope = envelope
+        var peer = peer
+        // A pipelined group would end with DATA.
+        if envelope.endsAfterRecipients { peer.pipelining = false }
         self.peer = peer
         self.isWhole = isWhole
         held = content
@@ -211,6 +214,7 @@ struct ClientTransaction: Sendable {
         precondition(cursor < recipientStates.count, "a reply was owed to a recipient")
         if recipientStates[cursor] == .asked {
             switch parser.code / 100 {
+            case 2 where envelope.endsAfterRecipients: settle(cursor, .delivered(parser.reply))
             case 2:
                 recipientStates[cursor] = .accepted
                 acceptedCount += 1

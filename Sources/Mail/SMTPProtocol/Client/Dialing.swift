@@ -134,6 +134,8 @@ package struct OutboundTransaction: Sendable, Equatable {
     /// No content is sent before the recipients are answered. That costs a round trip with CHUNKING, and shows
     /// whether a connection was lost before the peer could have the message.
     package var waitsForRecipients = false
+    /// Only MAIL and RCPT are sent. The outcome of an accepted recipient is `delivered`.
+    package var endsAfterRecipients = false
     package var sizeOctets: Int
     package var body: MailCommand.Body?
     package var smtpUTF8: Bool

@@ -138,7 +138,7 @@ extension MilterSettings {
 }
 
 extension SettingKind where Value == NeighbourAddress {
-    fileprivate static var neighbour: SettingKind {
+    static var neighbour: SettingKind {
         SettingKind("the absolute path of a socket, `host:port`, `inet:host:port` or `unix:/path`") {
             NeighbourAddress($0)
         }

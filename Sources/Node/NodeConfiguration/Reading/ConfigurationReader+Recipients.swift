@@ -1,12 +1,10 @@
 import HostSystem
 import MailValues
 import RoutingPolicy
+import SmallFiles
 import Yams
 
 extension ConfigurationReader {
-    /// The largest recipient file.
-    private static let recipientFileOctets = 256 << 20
-
     /// `above`: the domain above a pattern like `.example.org`, if the node accepts no mail for it.
     func readRecipients(_ section: Section, _ pattern: String, above: String?) -> RecipientDirectory? {
         guard let node = section.node("recipients") else {
@@ -23,6 +21,14 @@ extension ConfigurationReader {
             )
             return .any
         }
+        if node.scalar?.string == "verify"
+            || ["ldap", "http", "verify"].contains(where: { node.mapping?[$0] != nil })
+        {
+            guard let source = node.mapping == nil ? .atRoute : RecipientSource(section.section("recipients"))
+            else { return nil }
+            problems.recipientSources.append((pattern, source, node.place))
+            return .external(pattern)
+        }
         let domain = Domain(pattern.drop { $0 == "." })
         if case .mapping = node {
             let source = section.section("recipients")
@@ -31,15 +37,22 @@ extension ConfigurationReader {
                 return nil
             }
             let path = source.value("file", .file())
-            let countLeast = source.value("at-least", .count(1...1_000_000_000)) ?? 0
-            let directory = path.flatMap { readRecipientFile($0, domain, above: above, source) }
-            if case .listed(let recipients)? = directory, recipients.count < countLeast {
+            let countLeast = source.value("at-least", .count(1...1_000_000_000))
+            let version = path.flatMap { SmallFile($0).version }
+            guard let path, let recipients = readRecipientFile(path, domain, above: above, source) else {
+                return nil
+            }
+            problems.recipientFiles.append(
+                RecipientFile(
+                    path: path, domain: domain, countLeast: countLeast, recipients: recipients,
+                    version: version))
+            if let countLeast, recipients.count < countLeast {
                 source.error(
                     "at-least",
                     "is \(countLeast), but the file has \(recipients.count) recipients; restore the file, or lower the number"
                 )
             }
-            return directory
+            return .listed(recipients)
         }
         // A word such as `all` would become the only mailbox, and every real recipient would get 550.
         if case .scalar(let word) = node, let remedy = RecipientForm.remedy(for: word.string) {
@@ -78,13 +91,13 @@ extension ConfigurationReader {
 
     private func readRecipientFile(
         _ path: String, _ domain: Domain, above: String?, _ source: Section
-    ) -> RecipientDirectory? {
+    ) -> RecipientSet? {
         let place = source.place(of: "file")
-        guard let octets = paths.files.read(path, Self.recipientFileOctets) else {
+        guard let octets = paths.files.read(path, RecipientFile.octetsLargest) else {
             problems.error(
                 at: place,
                 "\(path) cannot be read by the user \(Privileges.userName), or is larger than "
-                    + "\(sizeText(Self.recipientFileOctets)); check its permissions and size")
+                    + "\(sizeText(RecipientFile.octetsLargest)); check its permissions and size")
             return nil
         }
         do {
@@ -101,7 +114,7 @@ extension ConfigurationReader {
             if let above, let (address, line) = RecipientList.firstAddress(in: octets) {
                 problems.warning(at: place, "\(path), line \(line): \(Self.refused(address, above: above))")
             }
-            return .listed(RecipientSet(list.localParts))
+            return RecipientSet(list.localParts)
         } catch {
             problems.error(at: place, "\(path), line \(error.line): \(error.message)")
             return nil
@@ -114,6 +127,13 @@ enum RecipientForm {
     /// How to write what was meant. Nil if the word is an ordinary recipient.
     static func remedy(for word: String) -> String? {
         let plain = LookalikeLetter.replaced(in: word).filter { !"\"' ".contains($0) }
+        let forms = [
+            "verify": "verify", "ldap": "{ldap: NAME}", "ldaps": "{ldap: NAME}", "http": "{http: URL}",
+            "https": "{http: URL}",
+        ]
+        if let form = forms[plain.prefix { $0 != ":" }.lowercased()] {
+            return "to ask a server write `\(form)`; see runbooks/directories.md"
+        }
         if let remedy = fileRemedy(for: plain) {
             // `sales/support` and `news.list` may be mailboxes; `/etc/list` and `hash:list` are not.
             let isPath = plain.hasPrefix("/") || plain.contains(":")

@@ -113,7 +113,7 @@ extension ConfigurationReader {
 }
 
 extension SettingKind where Value == HostPort {
-    fileprivate static func hostPort(defaultPort: UInt16) -> SettingKind {
+    static func hostPort(defaultPort: UInt16) -> SettingKind {
         SettingKind(
             "a host and port such as mail.example.org:\(defaultPort) or \"[2001:db8::1]:\(defaultPort)\""
         ) { text in

@@ -18,6 +18,10 @@ package final class ProblemList {
     /// The hosts of all routes, to compare them with the listeners, which are read later.
     var nextHops: [(hop: HostPort, place: Place)] = []
 
+    /// Of relay domains, until the routes are read.
+    var recipientSources: [(pattern: String, source: RecipientSource, place: Place)] = []
+    var recipientFiles: [RecipientFile] = []
+
     /// The names of each section, in the order in which they are read.
     package private(set) var names: [String: [String]] = [:]
 

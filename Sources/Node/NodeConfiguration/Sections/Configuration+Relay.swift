@@ -104,6 +104,8 @@ extension Configuration {
             (UserPrincipalName) and SIP addresses in it are not recipients. A file with fewer recipients than `at-least` \
             is an error. Without that setting, a reload refuses a file that has lost more than half of them. `any` also accepts mail \
             for recipients that do not exist; the bounces go to forged senders.
+            - `recipients: verify`, `{ldap: DIRECTORY}` and `{http: URL}` ask a server, and a file is read again when it \
+            changes; see runbooks/directories.md.
             - aliases: a name, and one or several targets, also in other domains. "*" gets the mail for all unknown names.
             - `{alias-of: example.org}` in place of `recipients`: mail goes to the same user in that relay domain.
             - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.

@@ -40,6 +40,7 @@ extension RelayNode {
         services.add(directories, stops: .afterSessions) {
             self.directories.adopt($0.configuration.directories)
         }
+        addLookupServices()
         services.add(dropped, stops: .first)
         services.add(spoolService, stops: .first)
         services.add(removedDomainService, stops: .first) {

@@ -24,6 +24,7 @@ import Quarantine
 import QueueEngine
 import QueueHandover
 import QueueStorage
+import RecipientSources
 import SMTPProtocol
 import SMTPTransport
 import Services
@@ -70,6 +71,8 @@ package final class RelayNode: Sendable {
     let hosts: HostWatch
     let page = Mutex<Page?>(nil)
     let milters: Milters
+    let policyServices: PolicyServices
+    let recipients: RecipientSources
     let directories = LDAPDirectories()
     let quarantine: QuarantineService
     let dropped: DroppedMail
@@ -227,6 +230,10 @@ package final class RelayNode: Sendable {
         hosts.attach(dispatcher)
         filter = MailFilter(environment, more: [RspamdPart(), hosts])
         milters = Milters(version: NodeVersion.text, metrics: metrics.registry)
+        policyServices = PolicyServices(before: milters)
+        recipients = RecipientSources(
+            directories: directories, hops: NextHops(dialer: seams.dialer, targets: dispatcher.targets),
+            metrics: metrics.registry, clock: Self.monotonicClock)
         var random = SystemRandomNumberGenerator()
         ids = QueueIDSource(using: &random)
         quarantine = QuarantineService(
@@ -242,7 +249,8 @@ package final class RelayNode: Sendable {
             authenticator: authenticator, resolver: resolver,
             budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
             ids: ids, gate: knowledge, responder: quarantine, bounces: bounces,
-            reports: ReportReader(filter, senders: hosts), senders: hosts, milters: milters,
+            reports: ReportReader(filter, senders: hosts), senders: hosts, milters: policyServices,
+            recipients: recipients,
             clock: context.clock)
         quarantine.attach(intake.bar)
         injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)

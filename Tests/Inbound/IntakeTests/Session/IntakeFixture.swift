@@ -46,6 +46,7 @@ final class IntakeFixture: Sendable {
         var responder: (any MailResponder)?
         var bounces: (any BounceHandler)?
         var milters: (any MilterSource)?
+        var lookup: (any RecipientLookup)?
         var holdsMessages = false
         var recordsSubjects = false
         var pools: PoolChoice?
@@ -77,6 +78,7 @@ final class IntakeFixture: Sendable {
                 workers: ImpatientWorkers()),
             resolver: wishes.resolver, budget: budget, census: census, ids: QueueIDSource(using: &random),
             gate: wishes.gate, responder: wishes.responder, bounces: wishes.bounces, milters: wishes.milters,
+            recipients: wishes.lookup,
             slowing: wishes.slowing,
             clock: { [clock] in clock.now })
     }

@@ -7,7 +7,23 @@ extension ClientTranscript {
     private static let chunking = opening("PIPELINING", "CHUNKING")
     private static let lmtp = opening("PIPELINING").replacing("EHLO", with: "LHLO")
 
+    private static var probe: OutboundTransaction {
+        var probe = envelope()
+        probe.endsAfterRecipients = true
+        return probe
+    }
+
     static let transactions: [ClientTranscript] = [
+        ClientTranscript(
+            title: "a check of a recipient sends no content", envelope: probe,
+            text: chunking + """
+                > begin
+                C: MAIL FROM:<a@us.example>
+                S: 250 ok
+                C: RCPT TO:<b@mx.example>
+                S: 250 known
+                * finished usable: delivered 250 known
+                """),
         ClientTranscript(
             title: "with PIPELINING the envelope and DATA are one group",
             text: ready + """

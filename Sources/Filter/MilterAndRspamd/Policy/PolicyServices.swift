@@ -1,0 +1,104 @@
+package import Intake
+import MailValues
+package import MilterAndSpamdProtocols
+import PeerSockets
+package import SMTPProtocol
+package import Services
+import Synchronization
+import Timers
+
+/// The policy servers of a node. To intake they are milters that run before the others.
+package final class PolicyServices: MilterSource, Service {
+    private let servers = Mutex<[PolicyServer]>([])
+    private let milters: any MilterSource
+
+    package init(before milters: any MilterSource) { self.milters = milters }
+
+    package func adopt(_ settings: [PolicySettings]) {
+        servers.withLock { servers in
+            servers = settings.map { [servers] new in
+                servers.first { $0.settings == new } ?? PolicyServer(new)
+            }
+        }
+    }
+
+    package func session(at listener: ListenerName) -> (any MilterSession)? {
+        let next = milters.session(at: listener)
+        let chosen = servers.withLock { $0 }.filter {
+            $0.settings.listeners.isEmpty || $0.settings.listeners.contains(listener)
+        }
+        return chosen.isEmpty ? next : PolicySession(chosen, before: next)
+    }
+
+    package var sources: [SourceHealth] { servers.withLock { $0 }.map(\.health) }
+}
+
+/// The connections to one policy server, which all sessions share. Answers are not cached, because servers count requests.
+final class PolicyServer: Sendable {
+    static let connectionsMost = 64
+    static let lineOctetsLongest = 8192
+    static let linesMost = 100
+    /// Firewalls drop idle connections without notice.
+    private static let idleLongest = Duration.seconds(60)
+
+    let settings: PolicySettings
+    let health: SourceHealth
+    private let slots = Slots(connectionsMost)
+    private let idle = Mutex<[(socket: PeerSocket, since: ContinuousClock.Instant)]>([])
+
+    init(_ settings: PolicySettings) {
+        self.settings = settings
+        health = SourceHealth(
+            "the policy service \(settings.name)",
+            advice:
+                "on-failure is \(settings.onFailure.rawValue); check that it runs, and that the node's user can "
+                + "connect to \(settings.address?.description ?? "it")")
+    }
+
+    /// Nil after a failure.
+    func ask(_ request: [UInt8]) async -> PolicyAction? {
+        guard health.mayAsk() else { return nil }
+        let result = await Timeout.answer(within: settings.timeout) {
+            [self] () -> Result<[UInt8], any Error> in
+            do {
+                let text = try await slots.with { try await self.exchange(request) }
+                return .success(text)
+            } catch { return .failure(error) }
+        }
+        do {
+            guard let result else { throw NeighbourFailure("no answer in time") }
+            let action = try PolicyAction(result.get()[...])
+            health.succeeded()
+            return action
+        } catch {
+            // A server that dislikes a request closes the connection. One client must not turn it off for all.
+            let isReachable = (try? result?.get()) != nil || error as? NeighbourFailure == PeerSocket.closed
+            health.failed("\(error)", isReachable: isReachable)
+            return nil
+        }
+    }
+
+    private func exchange(_ request: [UInt8]) async throws -> [UInt8] {
+        let kept = idle.withLock { idle in
+            idle.removeAll { $0.since + Self.idleLongest < .now }
+            return idle.popLast()?.socket
+        }
+        if let kept, kept.isQuiet, let action = try? await exchange(request, on: kept) { return action }
+        guard let address = settings.address, !Task.isCancelled else { throw PeerSocket.closed }
+        return try await exchange(request, on: PeerSocket.connect(to: address, timeout: settings.timeout))
+    }
+
+    private func exchange(_ request: [UInt8], on socket: PeerSocket) async throws -> [UInt8] {
+        try await socket.write(request)
+        var action: [UInt8]?
+        for _ in 0..<Self.linesMost {
+            let line = try await socket.readLine(octetsLongest: Self.lineOctetsLongest)
+            if line.starts(with: "action=".utf8) { action = Array(line.trimmingPrefix("action=".utf8)) }
+            guard line.isEmpty else { continue }
+            guard let action else { throw NeighbourFailure("its answer has no action") }
+            if socket.isQuiet { idle.withLock { $0.append((socket, .now)) } }
+            return action
+        }
+        throw NeighbourFailure("its answer has more than \(Self.linesMost) lines")
+    }
+}
