@@ -13,6 +13,8 @@ package enum ImportLimits {
     static let listeners = 64
     /// Entries of `smtpd_milters`.
     static let milters = 64
+    /// Senders that have routes of their own, times the domains that have one.
+    static let senderRoutes = 1_000_000
     /// Phrases that one regular expression may stand for.
     static let phrases = 64
     static let patternOctets = 1024

@@ -1,8 +1,8 @@
 import MailValues
 
 /// One key of the resulting configuration. All text passes through here, so none of it can become YAML syntax.
-struct YAMLEntry: Equatable {
-    enum Value: Equatable {
+struct YAMLEntry: Hashable {
+    enum Value: Hashable {
         case text(String)
         case list([String])
         case section([YAMLEntry])

@@ -14,17 +14,12 @@ struct PostfixRecipientsTests {
     private static let noDomains = #""::1"] routes"#
 
     private static let recipients: [Case] = [
-        Case(listed + virtual, info, gives: "recipients: [all, bob, info]"),
+        Case(listed + virtual, info, gives: "aliases: info@a.example: [bob@a.example]"),
         Case(
             listed + "recipient_canonical_maps = hash:/etc/postfix/v", info,
-            gives: "recipients: [all, bob, info]"),
-        Case(
-            listed + virtual + "myorigin = a.example", ["v": "info bob"],
-            gives: "recipients: [all, bob, info]"),
-        Case(listed + virtual, ["v": "info bob\n@a.example bob"], gives: "recipients: [all, bob] routes"),
-        Case(listed + virtual, ["v": "info@b.a.example bob"], gives: "b.a.example: recipients: [info]"),
-        Case(
-            listed + virtual + list + "inline:{info@a.example=REJECT}", info, gives: "recipients: [all, bob]"),
+            gives: "recipients: info@a.example: bob@a.example"),
+        Case(listed + virtual, ["v": "info@b.a.example bob@a.example"], gives: "b.a.example: recipients: []"),
+        Case(listed + virtual + list + "inline:{info@a.example=REJECT}", info, gives: "rewrite: separators"),
         Case(listed + access, refused, gives: "recipients: [bob]"),
         Case(listed + access, ["p": "all@ 550 no"], gives: "recipients: [bob]"),
         Case(listed + access, ["p": "a.example REJECT\nbob@a.example DUNNO"], gives: "recipients: [bob]"),
@@ -59,14 +54,8 @@ struct PostfixRecipientsTests {
 
     private static let steps: [Case] = [
         Case(
-            virtual, ["v": "root bob\ninfo bob"],
-            gives: "refuses mail for the aliases `info@machine.example.org`."),
-        Case(listed + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
-        Case(open + virtual, info, gives: "Create the aliases `info@a.example` on the next hop"),
-        Case(listed + virtual, ["v": "@a.example bob"], gives: "refuses mail for the aliases `@a.example`"),
-        Case(
-            virtual + "virtual_alias_domains = a.example", info,
-            gives: "refuses mail for the aliases `info@a.example`"),
+            listed + virtual + list + "inline:{info@a.example=REJECT}", info,
+            gives: "`info@a.example`, so it is in a comment"),
         Case(
             listed + access, refused,
             gives: "who may send to `all@a.example`, so the node refuses their mail"),
@@ -77,7 +66,7 @@ struct PostfixRecipientsTests {
         Case(listed + access, gives: "`check_recipient_access` restricted: cannot read /etc/postfix/p"),
         Case(
             open + list + "reject_unverified_recipient",
-            gives: "`reject_unverified_recipient` did, and needs a list"),
+            gives: "`reject_unverified_recipient` did only at a fixed next hop"),
     ]
 
     @Test("a To do names the addresses that the node treats differently", arguments: steps)

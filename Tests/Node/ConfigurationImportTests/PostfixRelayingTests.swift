@@ -54,7 +54,7 @@ struct PostfixRelayingTests {
         Case(
             client + "check_sender_access hash:/etc/postfix/a", ["a": "a@example.org OK"],
             gives: "127.0.0.1, 10.0.0.0/22"),
-        Case(client + "check_policy_service inet:127.0.0.1:9", gives: "127.0.0.1"),
+        Case(client + "check_policy_service unix:private/policy", gives: "127.0.0.1"),
         Case(
             client + "permit_mynetworks check_policy_service inet:127.0.0.1:9",
             gives: "127.0.0.1, 10.0.0.0/22"),

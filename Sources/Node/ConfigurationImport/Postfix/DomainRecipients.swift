@@ -16,11 +16,10 @@ struct DomainRecipients {
 
     /// Why `recipients: any` would accept much more mail than Postfix did.
     func obstacleToAny(at pattern: String) -> String? {
-        if has(.restricted, "", pattern) { return "`check_recipient_access` restricts who may send to them" }
-        return has(.verified, "", pattern)
-            ? "Chappe cannot verify recipients as `reject_unverified_recipient` did, and needs a list of them"
-            : nil
+        has(.restricted, "", pattern) ? "`check_recipient_access` restricts who may send to them" : nil
     }
+
+    func isVerified(at pattern: String) -> Bool { has(.verified, "", pattern) }
 
     /// The names that every client could send to.
     mutating func unrestricted(_ names: [String], at domain: String) -> [String] {
@@ -51,13 +50,13 @@ struct DomainRecipients {
         if !exposed.isEmpty {
             steps.append(
                 "Every client can send to \(exposed.withoutRepeats.shown), which `check_recipient_access` restricted. "
-                    + "Replace `recipients: any` with a list without them.")
+                    + "Give their domain a list of `recipients` without them.")
         }
         return steps
     }
 
     /// Chappe always accepts mail for postmaster and abuse.
-    private func isRestricted(_ name: String, _ domain: String) -> Bool {
+    func isRestricted(_ name: String, _ domain: String) -> Bool {
         !PostfixImport.roles.contains(name) && has(.restricted, name, domain)
     }
 

@@ -1,6 +1,8 @@
 extension PostfixImport {
     struct Aliases {
         var settings: [YAMLEntry] = []
+        /// The names at `hostname` that have a reader.
+        var names: Set<String> = []
         var postmaster: String?
         var abuse: String?
     }
@@ -47,6 +49,7 @@ extension PostfixImport {
         let file = table.isEmpty ? [] : [YAMLEntry("aliases-file", "none")]
         return Aliases(
             settings: [YAMLEntry("aliases", entries)] + file,
+            names: Set(entries.map(\.key) + Self.roles + ["root"]),
             postmaster: Self.address(of: "postmaster", in: targets) ?? Self.address(of: "root", in: targets),
             abuse: Self.address(of: "abuse", in: targets))
     }

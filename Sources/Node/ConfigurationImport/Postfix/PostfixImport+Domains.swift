@@ -8,8 +8,12 @@ extension PostfixImport {
 
     private typealias Recipients = [String: [String]]
 
-    /// The entries of `relay.domains`. A domain whose recipients or next hop are unknown becomes a comment.
-    func domains(routes: inout PostfixRoutes) -> [YAMLEntry] {
+    /// The entries of `relay.domains`, and the sections that change addresses.
+    ///
+    /// A domain whose recipients or next hop are unknown becomes a comment.
+    func domains(
+        routes: inout PostfixRoutes, aliases: Set<String>
+    ) -> (domains: [YAMLEntry], rewriting: [YAMLEntry]) {
         // In this order Postfix decides which class a domain belongs to.
         let classes = [
             AddressClass(
@@ -27,31 +31,45 @@ extension PostfixImport {
         ]
         var entries: [YAMLEntry] = []
         var access = DomainRecipients(recipientAccess)
-        var aliases = VirtualAliases(self)
-        var aliasDomains: Set<String> = []
+        var tables = AddressTables(self)
+        var aliasDomains: [String] = []
         for kind in classes {
             let patterns = patterns(in: kind.domains, except: seen).filter { seen.insert($0).inserted }
-            if kind.domains == "mydestination" {
-                aliases.localDomains.formUnion(patterns)
-                aliasDomains.formUnion(patterns)
-            }
+            if kind.domains == "mydestination" { tables.localDomains.formUnion(patterns) }
             if kind.transport.isEmpty {
-                aliasDomains.formUnion(patterns)
-                guard !patterns.isEmpty else { continue }
-                report(kind.domains, .notTaken, "Chappe has aliases only for its own host name")
-                steps.append("The node refuses mail for the domains of `\(kind.domains)`.")
+                // A key without a dot is a local name.
+                aliasDomains = patterns.filter { $0.contains(".") }
+                entries += aliasDomains.map { YAMLEntry($0, [YAMLEntry("recipients", list: [])]) }
+                report(ifSet: kind.domains, as: .taken, "relay.domains that have only aliases")
             } else if patterns.isEmpty {
                 for name in [kind.domains, kind.recipients, kind.transport] where !reported.contains(name) {
                     report(
                         ifSet: name, as: .notTaken, "\(kind.domains) names no domain that can be taken over")
                 }
             } else {
-                entries += domains(patterns, of: kind, aliases: aliases, routes: &routes, access: &access)
+                entries += domains(patterns, of: kind, tables: tables, routes: &routes, access: &access)
             }
         }
         if !entries.isEmpty { steps += access.steps }
-        aliases.report(domains: entries, aliasDomains: aliasDomains)
-        return entries
+        // The node would accept the mail of an alias that leads to one of these, and then have to bounce it.
+        let unserved = seen.subtracting(entries.filter(\.isActive).map(\.key)).union(aliasDomains)
+        let hostname = parameters["myhostname"].domainName ?? ""
+        let known = Set(
+            tables.entries(of: "virtual_alias_maps").map(\.key) + aliases.map { "\($0)@\(hostname)" })
+        let rewriting = rewriting(tables) { entry in
+            if access.isRestricted(entry.name, entry.domain) {
+                return
+                    "`check_recipient_access` restricted who may send to \(entry.key.shown), so it is in a comment"
+            }
+            let isStranded = entry.targets?.contains { target in
+                let (name, domain) = target.cut(at: "@") ?? ("", "")
+                return !name.isEmpty && unserved.contains(domain)
+                    && known.isDisjoint(with: lookupKeys(of: target.lowercased()))
+            }
+            return isStranded == true
+                ? "entries that lead to a domain without a next hop are in a comment" : nil
+        }
+        return (entries, rewriting)
     }
 
     private func patterns(in name: String, except earlier: Set<String>) -> [String] {
@@ -102,37 +120,43 @@ extension PostfixImport {
     }
 
     private func domains(
-        _ patterns: [String], of kind: AddressClass, aliases: VirtualAliases, routes: inout PostfixRoutes,
+        _ patterns: [String], of kind: AddressClass, tables: AddressTables, routes: inout PostfixRoutes,
         access: inout DomainRecipients
     ) -> [YAMLEntry] {
-        let (table, obstacle) = entries(of: kind.recipients)
+        var (table, obstacle) = entries(of: kind.recipients)
+        var directory: YAMLEntry?
+        do {
+            directory = try recipientsInLDAP(kind.recipients)
+            if directory != nil { obstacle = nil }
+        } catch { obstacle = error }
         let acceptsAll =
             parameters[kind.recipients].isEmpty && kind.domains != "virtual_mailbox_domains"
-            || table.contains { $0.key.isEmpty }
+            || table.contains { $0.key.isEmpty } || directory != nil
         let recipients = acceptsAll ? [:] : recipients(in: table, of: kind.recipients)
         let own = Set(patterns)
         var entries: [YAMLEntry] = []
         var causes: [String] = []
         // Postfix looks up the whole address, so only the subdomains in the table have recipients.
-        let subdomains = Set(recipients.keys).union(aliases.domains).filter {
+        let rewritten = AddressTables.forRecipients.flatMap(tables.entries).map(\.domain)
+        let subdomains = Set(recipients.keys).union(rewritten).filter {
             !own.contains($0) && $0.parentPatterns.contains(where: own.contains)
         }
         for pattern in acceptsAll ? patterns : patterns.filter({ !$0.hasPrefix(".") }) + subdomains.sorted() {
             let names =
                 (recipients[pattern] ?? []) + (kind.domains == "mydestination" ? recipients[""] ?? [] : [])
-                + aliases.names(at: pattern)
             let isOpen = acceptsAll || names.contains("")
             let unknown =
                 isOpen
                 ? access.obstacleToAny(at: pattern)
                 : obstacle.map { "their recipients are unknown (\(kind.recipients): \($0))" }
-            let cause = routes.add(pattern, transport: kind.transport) ?? unknown
+            let verifies = isOpen && directory == nil && access.isVerified(at: pattern)
+            let cause = routes.add(pattern, transport: kind.transport, verifies: verifies) ?? unknown
             let list: YAMLEntry
             if unknown != nil {
                 let name = pattern.hasPrefix(".") ? "subdomains" + pattern : pattern
                 list = YAMLEntry("recipients", [YAMLEntry("file", "recipients/\(name)")])
             } else if isOpen {
-                list = YAMLEntry("recipients", "any")
+                list = directory ?? YAMLEntry("recipients", verifies ? "verify" : "any")
                 access.acceptAny(at: pattern)
             } else {
                 list = YAMLEntry("recipients", list: access.unrestricted(names.withoutRepeats, at: pattern))

@@ -19,8 +19,9 @@ extension PostfixImport {
     }
 
     /// `relay.networks` applies to all listeners, so it comes from the main service, and a stricter service is left out.
-    func listeners(hasCertificate: Bool) throws(ImportError) -> (listeners: YAMLEntry, networks: [YAMLEntry])
-    {
+    func listeners(
+        hasCertificate: Bool, peers: inout ListenerPeers
+    ) throws(ImportError) -> (listeners: YAMLEntry, networks: [YAMLEntry]) {
         let found = services.filter { $0.type == "inet" && ["smtpd", "postscreen"].contains($0.command) }
         if let extra = found.dropFirst(ImportLimits.listeners).first {
             throw ImportError(
@@ -53,7 +54,9 @@ extension PostfixImport {
                 continue
             }
             used += receiver.addresses.map { ($0, receiver.port) }
-            sections.append(section(for: receiver, hasCertificate: hasCertificate, names: &names))
+            let section = section(for: receiver, hasCertificate: hasCertificate, names: &names)
+            sections.append(section)
+            reading(as: receiver.service) { peers.add(listener: section[0].summary) }
         }
         if isFree(.v4(0x7F00_0001), 2525) {
             sections.append([
@@ -199,11 +202,6 @@ extension PostfixImport {
         } else if receiver.offersLogin {
             differences.append("it offers no login until you set `authentication: true`")
         }
-        if receiver.offersLogin {
-            steps.append(
-                "Logins are not imported. Set `authentication.accounts`, and create each one with `chappe account add`."
-            )
-        }
         if kind == "inside", !receiver.isLocal {
             differences.append(
                 "it accepts only clients in `relay.networks`, because a restriction list refuses all others")
@@ -241,7 +239,7 @@ extension PostfixImport {
         where !restrictions.isEmpty && parameters.isSet(name) {
             let applied = [
                 "permit", "permit_mynetworks", "reject", "reject_unauth_destination",
-                "defer_unauth_destination",
+                "defer_unauth_destination", "check_policy_service", "reject_unverified_recipient",
             ]
             let others = restrictions.map(\.name).withoutRepeats.filter {
                 !applied.contains($0) && !Self.isBlockList($0)
@@ -251,7 +249,7 @@ extension PostfixImport {
             report(name, others.isEmpty ? .taken : .changed, "used to find out who may relay" + rest)
             if others.contains(where: { $0.hasPrefix("check_") }) {
                 steps.append(
-                    "Access tables and policy services are not taken over. See `chappe block add` and `chappe allow add`."
+                    "Access tables are not taken over. See `chappe block add` and `chappe allow add`."
                 )
             }
         }

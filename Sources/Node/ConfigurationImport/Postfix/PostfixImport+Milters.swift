@@ -52,7 +52,7 @@ extension PostfixImport {
     /// `word` is an address, or `{ address, option=value, … }`.
     private func milter(_ word: String, names: inout Set<String>) -> YAMLEntry? {
         let parts = word.withoutBraces.words()
-        guard let (name, address) = parts.first.flatMap(milterAddress) else {
+        guard let (name, address) = parts.first.flatMap(peerAddress) else {
             leaveMilter(
                 "\(word.shown) is not `inet:host:port`, or `unix:` with a path of at most \(Self.socketPathOctetsLongest) bytes"
             )
@@ -100,7 +100,8 @@ extension PostfixImport {
         }
     }
 
-    private func milterAddress(_ text: String) -> (name: String, address: String)? {
+    /// Reads `inet:host:port` or `unix:path`.
+    func peerAddress(_ text: String) -> (name: String, address: String)? {
         guard let (kind, rest) = text.cut(at: ":"), !rest.isEmpty else { return nil }
         if kind == "inet" {
             let (host, number) = rest.hostAndPort

@@ -11,6 +11,8 @@ package final class PostfixImport {
     var recipientAccess: [RecipientAccess] = []
     /// The first host of each route that has hosts.
     var routeHosts: [String] = []
+    /// The entries of `directories`.
+    var directories: [YAMLEntry] = []
     /// The parameters that have an item.
     private(set) var reported: Set<String> = []
     private var tableCache: [String: Result<PostfixTable, Obstacle>] = [:]
@@ -42,16 +44,18 @@ package final class PostfixImport {
         let aliases = aliases()
         settings.append(YAMLEntry("postmaster", aliases.postmaster ?? assumedPostmaster(hostname)))
         let certificates = certificates()
-        let intake = try listeners(hasCertificate: certificates.isActive)
+        var peers = ListenerPeers(self)
+        let intake = try listeners(hasCertificate: certificates.isActive, peers: &peers)
         var routes = PostfixRoutes(self)
-        let domains = domains(routes: &routes)
+        let (domains, rewriting) = domains(routes: &routes, aliases: aliases.names)
         let abuse = aliases.abuse.map { [YAMLEntry("abuse", $0)] } ?? []
         settings += [
             intake.listeners, YAMLEntry("tls", certificates.value == .sections([]) ? [] : [certificates]),
             YAMLEntry("limits", limits()), YAMLEntry("filter", filter()),
             YAMLEntry("relay", intake.networks + [YAMLEntry("domains", domains)] + abuse),
         ]
-        settings += routes.settings() + aliases.settings
+        settings += routes.settings() + aliases.settings + rewriting
+        settings += [YAMLEntry("directories", directories)] + peers.settings
         settings.append(YAMLEntry("delivery", delivery(hostname: hostname) + [routes.tlsForMX()]))
         settings.append(YAMLEntry("milters", milters()))
         reportTheRest()
@@ -73,6 +77,13 @@ package final class PostfixImport {
 
     func report(ifSet names: String..., as state: ImportItem.State, _ reason: String) {
         for name in names where parameters.isSet(name) { report(name, state, reason) }
+    }
+
+    /// Reports that mail will flow differently until the operator acts.
+    func leaveOut(_ name: String, _ cause: String, at place: Place? = nil) {
+        reported.insert(name)
+        items.append(ImportItem(place ?? parameters.place(of: name), name, .notTaken, cause))
+        steps.append("`\(name)` is not taken over completely: \(cause).")
     }
 
     private func reportTheRest() {

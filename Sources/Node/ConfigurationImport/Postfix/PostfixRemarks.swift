@@ -11,10 +11,12 @@ enum PostfixRemarks {
         content_filter smtpd_proxy_filter|!Chappe passes no mail through an SMTP filter; use `filter` or `milters`
         receive_override_options|Chappe passes no mail through an SMTP filter
         *header_checks *body_checks|!Chappe does not change or check mail with such tables; see `filter.rules`
-        *canonical_maps smtp_generic_maps masquerade_domains|!Chappe does not rewrite addresses; for SRS see `srs`
-        *canonical_classes masquerade_* append_* myorigin *_rewrite_*|Chappe does not rewrite or complete addresses
-        always_bcc *_bcc_maps|!Chappe sends no copies
-        sender_dependent_*|!Chappe chooses the route by the recipient's domain only
+        smtp_generic_maps|!Chappe rewrites addresses when it accepts a message; see `rewrite.senders`
+        propagate_unmatched_extensions|!Chappe always keeps the extension of a rewritten address
+        append_* myorigin *_rewrite_*|Chappe completes a name without a domain with `hostname`
+        *canonical_classes masquerade_* *_bcc_maps *sender_dependent_*|there are no entries that it applies to
+        address_verify_* unverified_*|`recipients: verify` has its own cache and replies; see runbooks/directories.md
+        smtpd_policy_service_*|each entry of `policy-services` has its own settings
         smtp_fallback_relay fallback_relay|!Chappe has no fallback; a route can list several smarthosts
         relay_clientcerts|!list the SHA-256 fingerprints in `relay.client-certificates`
         smtpd_sender_login_maps|!give each account its senders with `chappe account add --sender`
@@ -24,7 +26,7 @@ enum PostfixRemarks {
         *_upstream_proxy_*|set `proxy-protocol-from` of a listener
         smtpd_authorized_xclient_hosts|!set `xclient-from` of a listener
         proxy_interfaces|!list the addresses in `delivery.own-addresses`
-        smtpd_sasl_* broken_sasl_auth_clients|Chappe has its own accounts; see `chappe account add`
+        smtpd_sasl_* broken_sasl_auth_clients|see `authentication`
         smtp_sasl_*|Chappe chooses the login mechanism itself, and sends a password only with TLS
         smtpd_tls_auth_only|Chappe offers a login only with TLS, unless `allow-clear-authentication` is set
         smtp_tls_CA*|Chappe uses the system's CA store, or `tls.server-authorities`
@@ -34,7 +36,7 @@ enum PostfixRemarks {
         recipient_delimiter|Chappe always treats `user+tag` as `user`, and knows no other delimiter
         mynetworks_style|Postfix ignores it if mynetworks is set
         alias_maps|its tables have no entries
-        virtual_alias_maps virtual_maps|!Chappe rewrites addresses only at its own host name, with `aliases`; create the others on the server that has the mailboxes
+        virtual_maps|it is read as the default of virtual_alias_maps
         alias_database|Chappe needs no alias database
         mailbox_* home_mailbox mail_spool_* virtual_* local_* luser_relay biff forward_* fallback_transport*|Chappe has no mailboxes
         *_directory *_path mail_owner setgid_group default_privs *_database_type|it describes the installation of Postfix

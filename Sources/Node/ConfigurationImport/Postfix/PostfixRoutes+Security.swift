@@ -62,9 +62,12 @@ extension PostfixRoutes {
 
     // MARK: Logins
 
-    /// Postfix looks up the host name first, and then the next hop as it is written.
+    /// Postfix looks up the sender first if it is told to, then the host name, and then the next hop as it is written.
     func password(for host: Host) -> PostfixTable.Entry? {
-        source.entry(in: "smtp_sasl_password_maps", for: [host.name, host.written])
+        let name = "smtp_sasl_password_maps"
+        let isBySender = source.parameters.isOn(Self.senderLogins) && sender != "<>"
+        return (isBySender ? entryOfSender(in: name) : nil)
+            ?? source.entry(in: name, for: [host.name, host.written])
     }
 
     /// The `credentials` line of a route. It is a comment if the password is in no file of Chappe's.

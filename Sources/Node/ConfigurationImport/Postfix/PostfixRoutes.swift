@@ -11,6 +11,8 @@ struct PostfixRoutes {
     var logins: [String: YAMLEntry] = [:]
     var credentials: [YAMLEntry] = []
     var credentialNames: Set<String> = []
+    /// The sender whose routes are being read.
+    var sender: String?
     private let table: (entries: [PostfixTable.Entry], obstacle: Obstacle?)
     /// The entries of the table by domain pattern, or by `*`.
     private var transports: [String: PostfixTable.Entry] = [:]
@@ -46,9 +48,12 @@ struct PostfixRoutes {
     }
 
     /// Adds one of the server's own domains. Returns the cause if its route cannot be taken over.
-    mutating func add(_ pattern: String, transport: String) -> String? {
+    mutating func add(_ pattern: String, transport: String, verifies: Bool) -> String? {
         do {
-            _ = try route(for: pattern, transport: transport)
+            if try route(for: pattern, transport: transport).value == .text("mx"), verifies {
+                return
+                    "Chappe verifies recipients as `reject_unverified_recipient` did only at a fixed next hop"
+            }
             if let obstacle = table.obstacle {
                 return "their next hop is unknown (transport_maps: \(obstacle))"
             }
@@ -60,7 +65,8 @@ struct PostfixRoutes {
     mutating func settings() -> [YAMLEntry] {
         let general = entry(for: "*")
         var routes = [general]
-        for pattern in Set(transports.keys).union(classes.keys).sorted() where pattern != "*" {
+        let patterns = Set(transports.keys).union(classes.keys).sorted().filter { $0 != "*" }
+        for pattern in patterns {
             let entry = entry(for: pattern)
             if transports[pattern] != nil || entry.value != general.value { routes.append(entry) }
         }
@@ -71,12 +77,16 @@ struct PostfixRoutes {
         if !table.entries.isEmpty {
             source.report("transport_maps", .taken, "`routes`; see the lines for its entries")
         }
+        let bySender = senderRoutes(for: patterns, common: routes)
         reportLogins()
-        return [YAMLEntry("routes", routes), YAMLEntry("credentials", credentials)]
+        return [
+            YAMLEntry("routes", routes), YAMLEntry("sender-routes", bySender),
+            YAMLEntry("credentials", credentials),
+        ]
     }
 
     /// If a route cannot be taken over, its mail is refused. Otherwise it would leave on a way that nobody chose.
-    private mutating func entry(for pattern: String) -> YAMLEntry {
+    mutating func entry(for pattern: String) -> YAMLEntry {
         let key = pattern == "*" ? "default" : pattern
         let transport = ([pattern] + pattern.parentPatterns).lazy.compactMap { [classes] in classes[$0] }
             .first
@@ -97,6 +107,7 @@ struct PostfixRoutes {
             (state, reason) = (.notTaken, "the route for \(key) refuses mail, because \(error)")
             source.steps.append("Replace each route that says `No route is configured`: \(error).")
         }
+        guard sender == nil else { return YAMLEntry(key, value: value) }
         if let entry = transports[pattern] {
             source.items.append(ImportItem(entry.place, "transport_maps", state, reason))
         }
@@ -109,10 +120,11 @@ struct PostfixRoutes {
         func parts(_ text: String) -> (String, String) {
             text.cut(at: ":").map { ($0.trimmed, $1.trimmed) } ?? (text, "")
         }
-        var (transport, nextHop) = parts(source.parameters[parameter])
+        let ofSender = parameter == "default_transport" ? entryOfSender(in: Self.senderTransports) : nil
+        var (transport, nextHop) = parts(ofSender?.value ?? source.parameters[parameter])
         if nextHop.isEmpty, ["default_transport", "relay_transport"].contains(parameter), transport != "error"
         {
-            nextHop = source.parameters["relayhost"]
+            nextHop = entryOfSender(in: Self.senderRelays)?.value ?? source.parameters["relayhost"]
         }
         if let entry = ([pattern] + pattern.parentPatterns + ["*"]).lazy.compactMap({ [transports] in
             transports[$0]

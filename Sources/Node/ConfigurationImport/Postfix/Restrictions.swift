@@ -121,6 +121,11 @@ struct Restrictions {
                 if ["permit", "permit_mynetworks"].contains(restriction.name) { break }
                 if Self.refusingRelay.contains(restriction.name) {
                     undecided = Networks()
+                } else if restriction.name == "check_policy_service",
+                    ListenerPeers.policyAddress(restriction.argument, source: source) != nil
+                {
+                    // The node asks it too.
+                    continue
                 } else if !Self.harmless.contains(where: restriction.name.hasPrefix),
                     !apply(restriction, of: parameter, to: &undecided, permitted: &permitted)
                 {
