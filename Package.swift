@@ -433,7 +433,7 @@ let node: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Campaigns", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
-            "HandoverProtocol", "SharedLimits", "EtcdService",
+            "HandoverProtocol", "SharedLimits", "EtcdService", "MailAuthentication",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "HTTPClient", "TLSPolicies",

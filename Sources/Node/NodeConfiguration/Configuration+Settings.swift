@@ -47,6 +47,10 @@ extension Configuration {
             Setting("delivery", group: DeliveryConfiguration.settings, "Outgoing mail.")
             Setting("dns", section: \.dns, DNSConfiguration.settings, "DNS lookups.", .needsRestart)
             Setting(
+                "check-records", list: \.checkedDomains, .domain,
+                "Domains whose MX, SPF, DKIM and DMARC records `chappe doctor` checks, with the node's A and PTR records."
+            )
+            Setting(
                 "queue", section: \.queue, QueueConfiguration.settings, "Storage of the mail queue.",
                 .needsRestart)
             Setting(

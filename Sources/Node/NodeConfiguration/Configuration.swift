@@ -12,6 +12,8 @@ package import RoutingPolicy
 package struct Configuration: Sendable {
     package var hostname: Domain
     package var postmaster: Mailbox
+    /// The domains whose DNS records `chappe doctor` checks.
+    package var checkedDomains: [Domain] = []
     package var dataDirectory = "/var/lib/chappe"
     package var user = "chappe"
     package var group = "chappe"

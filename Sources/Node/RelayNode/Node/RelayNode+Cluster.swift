@@ -99,6 +99,7 @@ extension RelayNode: ClusterBackend {
         {
             dns = [Checkup.Finding(.degraded, problem.what, advice: problem.remedy)]
         }
+        if dns.isEmpty { dns = await recordFindings() }
         let status = try await status()
         let findings = status.problems.map {
             Checkup.Finding($0.severity, $0.what, advice: $0.advice)
