@@ -24,7 +24,7 @@ struct Chappe: ParsableCommand {
             """,
         version: NodeVersion.text,
         subcommands: [
-            StatusCommand.self, QueueCommand.self, DroppedCommand.self,
+            SetupCommand.self, StatusCommand.self, QueueCommand.self, DroppedCommand.self,
             FindCommand.self, ExplainCommand.self, RouteCommand.self, ConfigCommand.self,
             ReloadCommand.self, ScoreCommand.self, RulesCommand.self, LearnCommand.self, ModelCommand.self,
             ListsCommand.self,

@@ -14,10 +14,11 @@ final class ImportFolder {
     private var created: [String] = []
     private var certificateCount = 0
 
-    var configurationPath: String { path + "/chappe.yaml" }
+    let configurationPath: String
 
-    init(_ path: String) throws(Obstacle) {
+    init(_ path: String, file: String = "chappe.yaml") throws(Obstacle) {
         self.path = PostfixFiles.absolute(path)
+        configurationPath = "\(self.path)/\(file)"
         guard access(configurationPath, F_OK) != 0 else {
             throw Obstacle("\(configurationPath) exists; move it away, or give --into another directory")
         }
@@ -47,6 +48,17 @@ final class ImportFolder {
                 "cannot give \(file) to the user \(Self.nodeUser) (\(SmallFileError.system(errno: errno)))")
         }
         return file
+    }
+
+    /// Like `create`, but numbers the name if it is taken. Returns the path from this directory.
+    func add(_ folder: String, _ name: String, with octets: [UInt8]) throws(Obstacle) -> String {
+        let free = String(Self.freePath("\(path)/\(folder)/\(name)").trimmingPrefix("\(path)/\(folder)/"))
+        _ = try create(folder, free, with: octets)
+        return "\(folder)/\(free)"
+    }
+
+    static func freePath(_ path: String) -> String {
+        (1...).lazy.map { $0 == 1 ? path : "\(path).\($0)" }.first { access($0, F_OK) != 0 } ?? path
     }
 
     /// The configuration contains no secret, so everybody may read it.

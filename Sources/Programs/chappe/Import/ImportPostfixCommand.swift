@@ -33,7 +33,7 @@ struct ImportPostfixCommand: ScreenCommand {
         try ImportPage.reporting {
             let files = PostfixFiles(path ?? (root ?? "") + "/etc/postfix", root: root)
             let (main, master) = (try SourceFile.named(files.mainPath), try files.master())
-            let target = try into.map(ImportFolder.init)
+            let target = try into.map { try ImportFolder($0) }
             do {
                 var result = try PostfixImport.result(
                     of: main, master: master, on: files.machine(target: target))

@@ -55,6 +55,9 @@ final class Screen {
         return ["y", "yes"].contains(answer.lowercased())
     }
 
+    /// Nil if nobody is there, or the input has ended.
+    func answer(to prompt: String) -> String? { question?(prompt) }
+
     private static func ask(_ text: String) -> String? {
         write(Array(text.utf8), to: STDERR_FILENO)
         return readLine()

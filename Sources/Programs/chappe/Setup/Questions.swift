@@ -1,0 +1,37 @@
+/// Takes a value from its option, or else asks for it on a terminal, or else uses its default.
+struct Questions {
+    let screen: Screen
+
+    /// The answer `none` declines a default.
+    func optional(_ given: String?, _ question: String, default usual: String? = nil) throws -> String? {
+        let answer = try given ?? ask("\(question) [\(usual ?? "none")]: ") ?? usual
+        return answer == "none" ? nil : answer
+    }
+
+    func required(
+        _ given: String?, _ option: String, _ question: String, default usual: String? = nil
+    ) throws -> String {
+        guard let answer = try given ?? ask(question + (usual.map { " [\($0)]: " } ?? ": ")) ?? usual else {
+            throw Complaint("\(option) is missing (\(question))", .usage)
+        }
+        return answer
+    }
+
+    /// - Parameter option: nil if the list may be empty.
+    func list(_ given: [String], _ option: String?, _ question: String) throws -> [String] {
+        let joined = given.isEmpty ? nil : given.joined(separator: ",")
+        let text = try option.map { try required(joined, $0, question) } ?? optional(joined, question) ?? ""
+        let words = text.split { $0 == "," || $0 == ";" || $0.isWhitespace }.map(String.init)
+        if let option, words.isEmpty { throw Complaint("\(option) is empty", .usage) }
+        return words
+    }
+
+    private func ask(_ prompt: String) throws -> String? {
+        guard screen.isInteractive else { return nil }
+        guard let line = screen.answer(to: prompt) else {
+            throw Complaint("the input ended; nothing was changed", .usage)
+        }
+        let words = line.split(whereSeparator: \.isWhitespace)
+        return words.isEmpty ? nil : words.joined(separator: " ")
+    }
+}

@@ -1,0 +1,130 @@
+import AdminProtocol
+import ArgumentParser
+import ConfigurationImport
+import Cryptography
+import Glibc
+import HostSystem
+import MailAuthentication
+import MailValues
+import NodeConfiguration
+import SmallFiles
+
+/// `chappe setup`: needs no running node.
+struct SetupCommand: ScreenCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "setup",
+        abstract: "Write the first configuration, create DKIM keys, and print the DNS records.",
+        discussion: """
+            Roles:
+              gateway       filters mail in front of your mail server, and sends its mail
+              smarthost     sends the mail of an office's printers, programs and users
+              bulk          sends newsletters and receipts, and reads their bounces
+              another-node  changes only `hostname`, in a copy of another node's directory
+
+            On a terminal, the command asks for what the options leave out. Otherwise it reads passwords from standard \
+            input, one per line, the directory's first. The guides are /usr/share/doc/chappe/runbooks/start-*.md.
+            """)
+
+    @Argument(help: "What the node is for.") var role: String?
+    @OptionGroup var answers: SetupOptions
+    @Option(help: "The directory of chappe.yaml.") var into = "/etc/chappe"
+    @Flag(help: "Replace an edited chappe.yaml. It is kept as chappe.yaml.old.") var replace = false
+
+    private var path: String { into + "/chappe.yaml" }
+
+    func perform(on screen: Screen) throws -> Outcome {
+        let ask = Questions(screen: screen)
+        let word = try ask.required(role, "the role", "Role: gateway, smarthost, bulk or another-node")
+        let role = FirstConfiguration.Role(rawValue: word)
+        guard role != nil || word == "another-node" else {
+            throw Complaint("the role must be gateway, smarthost, bulk or another-node", .usage)
+        }
+        guard access(into, W_OK) == 0 || errno == ENOENT else {
+            throw Complaint("cannot write to \(into); use sudo")
+        }
+        let present = try? Configuration.text(path: path, files: .system)
+        let isEdited =
+            access(path, F_OK) == 0
+            && present != (try? Configuration.text(path: ShippedFiles.folder + "/start.yaml", files: .system))
+        guard role == nil || !isEdited || replace else {
+            throw Complaint("\(path) was edited; edit it again, or add --replace")
+        }
+        try? SmallFile(path + ".new").remove()
+        let folder = try ImportFolder(into, file: "chappe.yaml.new")
+        do {
+            let yaml =
+                try role.map { try first(for: $0, in: folder, on: screen) }
+                ?? renamed(isEdited ? present : nil, ask)
+            try folder.finish(with: yaml)
+            try check(folder.configurationPath, on: screen)
+            if isEdited, role != nil { try keepOld() }
+            guard rename(folder.configurationPath, path) == 0 else {
+                throw SmallFileError.system(errno: errno)
+            }
+        } catch {
+            folder.removeCreatedFiles()
+            throw error
+        }
+        try finish(createsKeys: role != nil, on: screen)
+        return .ok
+    }
+
+    private func first(
+        for role: FirstConfiguration.Role, in folder: ImportFolder, on screen: Screen
+    ) throws -> String {
+        var first = try answers.configuration(for: role, in: folder, on: screen)
+        if ImportFolder.nodeIdentity == nil { first.user = Privileges.userName }
+        if access(into + "/accounts", F_OK) != 0 { _ = try folder.create(".", "accounts", with: []) }
+        return first.yaml
+    }
+
+    private func renamed(_ text: String?, _ ask: Questions) throws -> String {
+        var lines = text?.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline) ?? []
+        guard let index = lines.firstIndex(where: { $0.hasPrefix("hostname:") }) else {
+            throw Complaint("first copy \(into) from a node that is set up, with its owners and modes")
+        }
+        lines[index] = "hostname: \(try answers.nodeName(ask))"
+        return lines.joined(separator: "\n")
+    }
+
+    private func check(_ file: String, on screen: Screen) throws {
+        let report = ConfigurationCheck.report(on: file)
+        for finding in report.findings {
+            screen.warn(Table.harmless("\(finding.severity.rawValue): \(finding.message)"))
+        }
+        if report.hasErrors {
+            throw Complaint("these answers give no valid configuration; nothing was changed")
+        }
+    }
+
+    private func keepOld() throws {
+        guard link(path, ImportFolder.freePath(path + ".old")) == 0 else {
+            throw Complaint("cannot keep \(path) (\(SmallFileError.system(errno: errno))); move it away")
+        }
+    }
+
+    private func finish(createsKeys: Bool, on screen: Screen) throws {
+        let configuration = try Configuration.load(path: path)
+        let source = try DKIMKeys.Options.parse(["--config", path])
+        for domain in configuration.checkedDomains where createsKeys {
+            let keys = try DKIMKeys(
+                source, domain: domain.name, mayBeEmpty: true, willChange: true, on: screen)
+            if !keys.entries.contains(where: { $0.use == .active }) {
+                _ = try keys.create(.rsa, selector: nil, as: .active, now: screen.now)
+            }
+        }
+        let keys = try DKIMKeys(source, domain: nil, mayBeEmpty: true, on: screen).entries.filter {
+            $0.use == .active
+        }
+        let records = configuration.publishedRecords(signer: DKIMSigner(keys.map(\.key))).lines
+        screen.say(
+            "Wrote \(path). Publish these records in DNS; change MX records last, when the node runs:\n")
+        for line in records { screen.say(line) }
+        screen.say(
+            "\nNext: `systemctl enable --now chappe`; restart a node that runs. `chappe doctor` checks the records."
+        )
+        if configuration.tls.certificates.isEmpty {
+            screen.warn("warning: without `tls.certificates`, clients cannot encrypt their mail or log in")
+        }
+    }
+}

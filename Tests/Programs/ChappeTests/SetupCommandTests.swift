@@ -1,0 +1,64 @@
+import Foundation
+import MailValues
+import NodeConfiguration
+import Testing
+
+@testable import chappe
+
+@Suite("chappe setup")
+final class SetupCommandTests {
+    private let folder = "/tmp/chappe-setup-\(UUID())"
+    private var text: String { (try? String(contentsOfFile: folder + "/chappe.yaml", encoding: .utf8)) ?? "" }
+
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private func setup(_ line: String, answer: String? = nil) throws -> CommandRun {
+        let common = "setup --into \(folder) --scanner none --hostname mx.a.example --domain A.example "
+        return try CommandRun.here((common + line).split(separator: " ").map(String.init), answer: answer)
+    }
+
+    @Test(
+        "each role gets a short valid file, a key and the records that it needs",
+        arguments: [
+            ("gateway --mail-server 10.0.0.25", "A MX TXT TXT TXT PTR"), ("smarthost", "A TXT TXT TXT PTR"),
+            ("smarthost --smarthost smtp.b.example:25", "TXT TXT TXT"),
+            ("bulk --postmaster me@b.example", "A MX TXT TXT TXT PTR"),
+        ])
+    func roles(line: String, types: String) throws {
+        let run = try setup(line)
+        try #require(run.outcome == .ok, "\(run.errors)")
+        let records = run.output.split(separator: "\n").filter { $0.contains(". IN ") }
+        #expect(records.map { $0.split(separator: " ")[2] }.joined(separator: " ") == types)
+        #expect(run.output.contains("._domainkey.a.example. IN TXT"))
+        #expect(text.split(separator: "\n").count < 47)
+        #expect(try Configuration.load(path: folder + "/chappe.yaml").checkedDomains == [Domain("a.example")])
+    }
+
+    @Test("an edited file stays unless --replace is given and the new one is valid; keys stay too")
+    func replaces() throws {
+        let first = try setup("smarthost")
+        let before = text
+        #expect(try setup("smarthost --network 10.0.0.0/24").errors.contains("--replace"))
+        #expect(try setup("smarthost --replace --network 0.0.0.0/0").outcome == .refused)
+        #expect(text == before)
+        #expect(try setup("smarthost --replace --network 10.0.0.0/24").output == first.output)
+        #expect(text.contains("10.0.0.0/24"))
+        #expect(try String(contentsOfFile: folder + "/chappe.yaml.old", encoding: .utf8) == before)
+    }
+
+    @Test("another node changes only the host name of the copied file")
+    func anotherNode() throws {
+        #expect(try setup("another-node").errors.contains("first copy"))
+        _ = try setup("gateway --mail-server 10.0.0.25")
+        let before = text
+        #expect(try setup("another-node --hostname mx2.a.example").output.contains("IN MX 10 mx2.a.example."))
+        #expect(text == before.replacingOccurrences(of: "mx.a.example", with: "mx2.a.example"))
+    }
+
+    @Test("an empty answer takes the default, and a missing one names its option")
+    func questions() throws {
+        #expect(try setup("gateway", answer: "").errors.contains("--mail-server is missing"))
+        #expect(try setup("smarthost", answer: "").outcome == .ok)
+        #expect(text.contains("postmaster: postmaster@a.example"))
+    }
+}
