@@ -11,6 +11,7 @@ extension ClientSession {
         case last
         /// Messages of ours that are sent: first, final, and the empty one that takes the server's proof.
         case scram(sent: Int)
+        case xoauth2(isTokenSent: Bool)
     }
 
     mutating func open(now: Timestamp, _ actions: inout [ClientAction]) {
@@ -132,6 +133,12 @@ extension ClientSession {
         // A password goes out in clear only where the route says that there is no TLS, and allows it by name: with
         // `may`, whoever sits on the wire would just have to hide STARTTLS.
         let mayShowPassword = tls != nil || (target.tls == .none && target.allowsClearCredentials)
+        if credentials.tokenGrant != nil {
+            guard mayShowPassword else {
+                return leave(target.tls == .none ? .clearPasswordNotAllowed : .tlsNotOffered, &actions)
+            }
+            return beginXOAuth2(credentials.xoauth2Message, now: now, &actions)
+        }
         var usable = offer.mechanisms
         if !offersSCRAM { usable.remove(.scramSHA256) }
         if !mayShowPassword { usable.subtract([.plain, .login]) }
@@ -160,6 +167,17 @@ extension ClientSession {
         }
     }
 
+    private mutating func beginXOAuth2(_ message: [UInt8], now: Timestamp, _ actions: inout [ClientAction]) {
+        guard offer.mechanisms.contains(.xoauth2) else {
+            return leave(
+                .broken(detail: "the route logs in with OAuth, but the host does not offer AUTH XOAUTH2"),
+                &actions)
+        }
+        let fits = message.count <= Self.initialResponseOctets
+        state = .authenticating(.xoauth2(isTokenSent: fits))
+        sendLine(fits ? "AUTH XOAUTH2 " : "AUTH XOAUTH2", base64: fits ? message : [], now: now, &actions)
+    }
+
     mutating func takeAuthentication(
         _ exchange: Authentication, now: Timestamp, _ actions: inout [ClientAction]
     ) {
@@ -179,6 +197,13 @@ extension ClientSession {
         case .loginPassword where code == 334:
             state = .authenticating(.last)
             sendLine(base64: Array(credentials.password.utf8), now: now, &actions)
+        case .xoauth2(isTokenSent: false) where code == 334:
+            state = .authenticating(.xoauth2(isTokenSent: true))
+            sendLine(base64: credentials.xoauth2Message, now: now, &actions)
+        case .xoauth2 where code == 334:
+            // The challenge describes an error. The refusal follows an empty line.
+            state = .authenticating(.last)
+            send("\r\n", now: now, &actions)
         case .scram(let sent) where code == 334 && sent < 3:
             guard let challenge = parser.text.withUnsafeBytes({ Base64.decode($0) }) else {
                 return breakOff(detail: "the challenge is not base64", &actions)
@@ -187,14 +212,15 @@ extension ClientSession {
             actions.append(.authenticate(challenge: challenge))
         // The third message follows the server's proof alone: the shell gives up where there is none (RFC
         // 5802 §3).
-        case .scram(3) where code == 235, .plain where code == 235, .last where code == 235:
+        case .scram(3) where code == 235, .plain where code == 235, .last where code == 235,
+            .xoauth2(isTokenSent: true) where code == 235:
             finishOpening(&actions)
-        case .plain, .loginUser, .loginPassword, .last, .scram:
+        case .plain, .loginUser, .loginPassword, .last, .scram, .xoauth2:
             breakOff(detail: "unexpected reply to AUTH: \(parser.reply)", &actions)
         }
     }
 
-    /// The longest message that fits into `AUTH PLAIN` of 512 octets; a longer one follows the 334 (RFC 4954 §4).
+    /// The longest message that fits into an AUTH command of 512 octets; a longer one follows the 334 (RFC 4954 §4).
     private static let initialResponseOctets = 372
 
     /// RFC 4616 §2.
@@ -209,7 +235,7 @@ extension ClientSession {
         switch exchange {
         case .scram: offer.mechanisms.remove(.scramSHA256)
         case .plain: offer.mechanisms.remove(.plain)
-        case .loginUser, .loginPassword, .last: return false
+        case .loginUser, .loginPassword, .last, .xoauth2: return false
         }
         return !offer.mechanisms.isDisjoint(with: [.plain, .login])
     }

@@ -48,9 +48,17 @@ package struct DialTarget: Sendable, Equatable {
     package struct Credentials: Sendable, Equatable {
         package var user: String
         package var password: String
-        package init(user: String, password: String) {
+        /// If set, the login uses XOAUTH2, and the dialer puts an access token of this grant into `password`.
+        package var tokenGrant: String?
+
+        package init(user: String, password: String, tokenGrant: String? = nil) {
             self.user = user
             self.password = password
+            self.tokenGrant = tokenGrant
+        }
+
+        package var xoauth2Message: [UInt8] {
+            Array("user=\(user)\u{1}auth=Bearer \(password)\u{1}\u{1}".utf8)
         }
     }
 

@@ -6,6 +6,7 @@ struct PeerOffer: Sendable, Equatable {
         static let plain = Mechanisms(rawValue: 1)
         static let login = Mechanisms(rawValue: 2)
         static let scramSHA256 = Mechanisms(rawValue: 4)
+        static let xoauth2 = Mechanisms(rawValue: 8)
     }
 
     var capabilities = PeerCapabilities()
@@ -45,6 +46,7 @@ struct PeerOffer: Sendable, Equatable {
         case "PLAIN": mechanisms.insert(.plain)
         case "LOGIN": mechanisms.insert(.login)
         case "SCRAM-SHA-256": mechanisms.insert(.scramSHA256)
+        case "XOAUTH2": mechanisms.insert(.xoauth2)
         default: break
         }
     }
