@@ -6,6 +6,8 @@ package struct Account: Sendable, Equatable {
     package let verifier: ScramVerifier
     /// What it may send as, in the words of `SenderScope` of `RoutingPolicy`, which judges them.
     package let senders: [String]
+    /// The web page asks for its code. SMTP cannot.
+    package var secondFactor: TOTPSecret?
 
     package init(name: PreparedName, verifier: ScramVerifier, senders: [String]) {
         self.name = name
@@ -27,9 +29,10 @@ package struct AccountFileError: Error, Equatable, CustomStringConvertible {
 /// alice SCRAM-SHA-256$15000:c2FsdA==$storedKey:serverKey alice@example.com,@example.org
 /// ```
 /// The verifier is written as PostgreSQL writes it (and RFC 5803 nearly so). Fields are divided by spaces or
-/// tabs.
+/// tabs. A fourth field, `totp:` and a key in hexadecimal, is the second factor.
 package enum AccountFile {
     package static let sizeLimitOctets = 64 << 20
+    private static let totpMark = "totp:"
 
     package static func parse(_ text: [UInt8]) throws(AccountFileError) -> [Account] {
         var accounts: [Account] = []
@@ -55,7 +58,7 @@ package enum AccountFile {
         let fields = line.text.split { $0 == " " || $0 == "\t" }
         guard let first = fields.first, !first.hasPrefix("#") else { return nil }
         guard !line.isGuess else { throw wrong(FileText.guessRemedy) }
-        guard fields.count == 3 else {
+        guard fields.count == 3 || fields.count == 4 && fields[3].hasPrefix(totpMark) else {
             throw wrong("expected a name, a verifier and senders, found \(fields.count) fields")
         }
         guard let name = PreparedName(first) else { throw wrong("the first field is not an account name") }
@@ -66,7 +69,13 @@ package enum AccountFile {
         guard senders.allSatisfy(isSender) else {
             throw wrong("a sender is longer than an address may be, or unprintable")
         }
-        return Account(name: name, verifier: verifier, senders: senders)
+        var account = Account(name: name, verifier: verifier, senders: senders)
+        if fields.count == 4 {
+            account.secondFactor = [UInt8](hexDigits: fields[3].dropFirst(totpMark.count)).flatMap(
+                TOTPSecret.init(octets:))
+            guard account.secondFactor != nil else { throw wrong("the fourth field is not a TOTP key") }
+        }
+        return account
     }
 
     /// Whether the text can stand among an account's senders, with a comma before and behind it.
@@ -79,7 +88,8 @@ package enum AccountFile {
         var text = Array("# Accounts of chappe: name, verifier, senders. Written by `chappe account`.\n".utf8)
         for account in accounts {
             let senders = account.senders.isEmpty ? "-" : account.senders.joined(separator: ",")
-            text.append(contentsOf: "\(account.name.text) \(account.verifier.text) \(senders)\n".utf8)
+            let key = account.secondFactor.map { " " + totpMark + $0.octets.hexDigits } ?? ""
+            text.append(contentsOf: "\(account.name.text) \(account.verifier.text) \(senders)\(key)\n".utf8)
         }
         return text
     }

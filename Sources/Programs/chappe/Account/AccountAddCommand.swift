@@ -78,9 +78,10 @@ struct AccountAddCommand: ScreenCommand {
         let owner = Privileges.isRoot ? Configuration.identity(path: config) : nil
         var old: Int?
         try file.change(mayCreate: true, newOwner: owner) { accounts in
-            let account = Account(
+            var account = Account(
                 name: prepared, verifier: verifier, senders: try allowedSenders(of: prepared, in: accounts))
             old = accounts.firstIndex { $0.name == prepared }
+            account.secondFactor = old.flatMap { accounts[$0].secondFactor }
             if let old { accounts[old] = account } else { accounts.append(account) }
         }
         screen.say(

@@ -9,7 +9,10 @@ struct AccountCommand: ParsableCommand {
         commandName: "account", abstract: "List, add and remove accounts that may send mail after a login.",
         discussion:
             "The account file stores SCRAM verifiers, not passwords. Run `chappe reload` after a change.",
-        subcommands: [AccountAddCommand.self, AccountRemoveCommand.self, AccountListCommand.self])
+        subcommands: [
+            AccountAddCommand.self, AccountRemoveCommand.self, AccountListCommand.self,
+            AccountTOTPCommand.self,
+        ])
 }
 
 struct AccountFileOptions: ParsableArguments {

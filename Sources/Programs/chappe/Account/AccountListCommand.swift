@@ -14,6 +14,8 @@ struct AccountListCommand: ScreenCommand {
         var name: String
         var senders: [String]
         var iterations: Int
+        /// True, or left out.
+        var totp: Bool?
     }
 
     private struct Page: Encodable {
@@ -23,14 +25,19 @@ struct AccountListCommand: ScreenCommand {
 
     func perform(on screen: Screen) throws -> Outcome {
         let rows = try file.load().map {
-            Row(name: $0.name.text, senders: $0.senders, iterations: $0.verifier.iterations)
+            Row(
+                name: $0.name.text, senders: $0.senders, iterations: $0.verifier.iterations,
+                totp: $0.secondFactor.map { _ in true })
         }
-        var table = Table([("NAME", .left), ("SENDERS", .left), ("ROUNDS", .right)])
+        let showsTOTP = rows.contains { $0.totp != nil }
+        var table = Table(
+            [("NAME", .left), ("SENDERS", .left), ("ROUNDS", .right)] + (showsTOTP ? [("TOTP", .left)] : []))
         for row in rows {
-            table.add([
+            let cells = [
                 row.name, row.senders.isEmpty ? "-" : row.senders.joined(separator: ", "),
                 "\(row.iterations)",
-            ])
+            ]
+            table.add(showsTOTP ? cells + [row.totp == nil ? "no" : "yes"] : cells)
         }
         try screen.answer(
             form, Page(accounts: rows), rows: rows, brief: rows.map(\.name), page: form.lines(table))
