@@ -258,6 +258,13 @@ let inputOutput: [Target] = [
     library(5, "LDAPClient", on: ["CLDAP", "MailValues", "DNSRecords", "Threads", "Timers", "Services"]),
     // The event file
     library(5, "EventRecording", on: ["MailValues", "Telemetry", "Threads"]),
+    // Access tokens for smarthosts, and OpenID Connect for the web page
+    library(
+        5, "OAuth",
+        on: [
+            "MailValues", "SMTPProtocol", "Cryptography", "AdminProtocol", "TransportSecurity", "SmallFiles",
+            "Timers", "Services",
+        ]),
     // The admin socket and the metrics port
     library(
         5, "AdminServer",
@@ -275,7 +282,7 @@ let services: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "AdminProtocol", "BlockLists", "SenderPolicy", "VirusProtocols", "MailAuthentication",
             "RoutingPolicy", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine", "ContentRules",
-            "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles", "MessageChanges",
+            "SpamModel", "FilterPolicy", "Intake", "SourceWatch", "SmallFiles", "OAuth", "MessageChanges",
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
             "Injection", "LDAPClient", "HostProfiles", "MilterAndSpamdProtocols", "Timers",
@@ -309,6 +316,13 @@ let services: [Target] = [
             "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
             "QueueEngine",
             "Timers",
+        ]),
+    // Passwords that LDAP or Dovecot checks
+    library(
+        6, "ExternalLogins",
+        on: [
+            "MailValues", "SMTPProtocol", "Cryptography", "Intake", "PeerSockets", "LDAPClient", "Timers",
+            "Services",
         ]),
     // From an HTTP request to intake
     library(
@@ -373,6 +387,7 @@ let services: [Target] = [
         on: [
             "MailValues", "SMTPProtocol", "Cryptography", "HTTPMessages", "Telemetry", "AdminProtocol",
             "Intake", "SmallFiles", "SMTPTransport", "NodeConfiguration", "HTTPServing", "AdminServer",
+            "OAuth",
             nioCore, hummingbird,
         ]),
     // Limits that several nodes share: fixed shares, or etcd
@@ -433,7 +448,8 @@ let node: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts", "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Campaigns", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
-            "HandoverProtocol", "SharedLimits", "EtcdService", "MailAuthentication",
+            "HandoverProtocol", "SharedLimits", "EtcdService", "OAuth", "ExternalLogins",
+            "MailAuthentication",
             "SmallFiles", "SMTPTransport", "DNSResolution", "QueueStorage", "GossipTransport",
             "EventRecording", "AdminServer", "HostSystem", "NodeConfiguration", "QueueHandover",
             "ClusterSharing", "FilterService", "Quarantine", "ClusterNode", "HTTPClient", "TLSPolicies",
@@ -576,6 +592,8 @@ let suites: [Target] = [
     tests("SharingSimulationTests", on: ["SharingSimulation"]),
     tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
     tests("BounceServiceTests", on: ["BounceService", "TestSupport", "ConfigurationSupport"]),
+    tests("OAuthTests", on: ["OAuth", "TestSupport"]),
+    tests("ExternalLoginsTests", on: ["ExternalLogins"]),
     tests("InjectServiceTests", on: ["InjectService"]),
     tests("EtcdServiceTests", on: ["EtcdService", "TestSupport"]),
     tests("FilterServiceTests", on: ["FilterService", "SourceWatch", "TestSupport", "ConfigurationSupport"]),

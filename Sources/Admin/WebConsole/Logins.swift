@@ -1,6 +1,9 @@
+import AdminProtocol
 import Cryptography
 import Intake
 import MailValues
+import NodeConfiguration
+import OAuth
 import SMTPProtocol
 import Synchronization
 
@@ -8,70 +11,127 @@ import Synchronization
 ///
 /// Passwords are checked as for SMTP, with the same limits on failed attempts.
 final class Logins: Sendable {
-    enum Outcome: Equatable {
-        case session(token: String, name: String)
-        case wrong
-        /// Too many attempts have failed, or the node is busy.
-        case later
+    struct Credentials: Decodable {
+        var name: String
+        var password: String
+        var code: String?
+    }
+
+    private enum Proof {
+        case password(AuthenticationSession, secondFactor: TOTPSecret?)
+        case provider(OpenIDUser)
     }
 
     private struct Session {
         let name: String
         let expires: Timestamp
-        var proof: AuthenticationSession
+        var refreshed: Timestamp
+        var proof: Proof
     }
 
     /// A further login ends the oldest session of its account.
     static let sessionsPerAccount = 20
+    /// How often a session's user is looked up in the directory again.
+    static let refreshInterval = Duration.seconds(60)
 
-    private let authenticator: Authenticator
+    let authenticator: Authenticator
     /// By the SHA-256 of the token, so that the time of a lookup says nothing about it.
     private let sessions = Mutex<[[UInt8]: Session]>([:])
+    private let secondFactors = Mutex(SecondFactors())
 
     init(_ authenticator: Authenticator) { self.authenticator = authenticator }
 
-    /// - Parameter hasRole: an account without a role gets the same answer as a wrong password.
+    /// Returns the token of a new session. An account without a role gets the same answer as a wrong password.
     func logIn(
-        _ name: String, password: String, from facts: ConnectionFacts, lane: any Lane,
-        until expires: Timestamp, now: Timestamp,
-        hasRole: (String) -> Bool
-    ) async -> Outcome {
-        var proof = AuthenticationSession()
+        _ given: Credentials, from facts: ConnectionFacts, lane: any Lane, _ settings: WebConfiguration,
+        now: Timestamp
+    ) async -> Result<String, LoginRefusal> {
+        var login = AuthenticationSession()
         let answer: Answer = await withCheckedContinuation { continuation in
             let step = AuthenticationStep.begin(
-                mechanism: "PLAIN", initialResponse: Array("\0\(name)\0\(password)".utf8))
-            let early = authenticator.step(step, session: &proof, facts: facts, now: now, lane: lane) {
+                mechanism: "PLAIN", initialResponse: Array("\0\(given.name)\0\(given.password)".utf8))
+            let early = authenticator.step(step, session: &login, facts: facts, now: now, lane: lane) {
                 continuation.resume(returning: $0)
             }
             if let early { continuation.resume(returning: early) }
         }
-        if case .refuse(let reply) = answer, reply.isTransient { return .later }
-        guard case .authenticated(let account) = answer, hasRole(account) else { return .wrong }
-        var random = SecureRandom()
-        let token = random.octets(count: 48).map { String($0 & 15, radix: 16) }.joined()
-        sessions.withLock { [proof] sessions in
-            let own = sessions.filter { $0.value.name == account }.sorted {
-                $0.value.expires > $1.value.expires
-            }
-            for (key, _) in own.dropFirst(Self.sessionsPerAccount - 1) { sessions[key] = nil }
-            sessions[Self.key(token)] = Session(name: account, expires: expires, proof: proof)
+        if answer == AuthenticationReplies.sourceFailed { return .failure(.unavailable) }
+        if case .refuse(let reply) = answer, reply.isTransient { return .failure(.limited) }
+        guard case .authenticated(let name) = answer, settings.role(of: name, login.externalUser) != nil
+        else {
+            return .failure(.wrong)
         }
-        return .session(token: token, name: account)
+        let secret = authenticator.secondFactor(of: name)
+        if let secret {
+            let refusal = secondFactors.withLock { $0.refusal(of: given.code ?? "", name, secret, now: now) }
+            if let refusal { return .failure(refusal) }
+        } else if settings.requiresSecondFactor, login.externalUser == nil {
+            return .failure(.noSecondFactor)
+        }
+        return .success(open(name, .password(login, secondFactor: secret), settings, now))
     }
 
-    /// Nil also if the account was removed, or has another password now.
-    func name(for token: String, facts: ConnectionFacts, now: Timestamp) -> String? {
-        let key = Self.key(token)
-        return sessions.withLock { sessions in
-            guard var session = sessions.removeValue(forKey: key), session.expires > now,
-                authenticator.isGood(login: session.name, &session.proof, facts: facts)
-            else { return nil }
-            sessions[key] = session
-            return session.name
+    func logIn(
+        _ user: OpenIDUser, _ settings: WebConfiguration, now: Timestamp
+    ) -> Result<String, LoginRefusal> {
+        guard settings.openID?.role(of: user) != nil else { return .failure(.noRole) }
+        return .success(open(user.accountName, .provider(user), settings, now))
+    }
+
+    private func open(
+        _ name: String, _ proof: Proof, _ settings: WebConfiguration, _ now: Timestamp
+    ) -> String {
+        var random = SecureRandom()
+        let token = random.octets(count: 24).hexDigits
+        sessions.withLock { sessions in
+            sessions = sessions.filter { $0.value.expires > now }
+            let own = sessions.filter { $0.value.name == name }.sorted { $0.value.expires > $1.value.expires }
+            for (key, _) in own.dropFirst(Self.sessionsPerAccount - 1) { sessions[key] = nil }
+            sessions[Self.key(token)] = Session(
+                name: name, expires: now + settings.sessionTime, refreshed: now, proof: proof)
         }
+        return token
+    }
+
+    /// Nil also if the account has lost its role, was removed, or has another password or second factor now.
+    func user(
+        for token: String, facts: ConnectionFacts, _ settings: WebConfiguration, now: Timestamp
+    ) async -> (name: String, role: PageRole)? {
+        let key = Self.key(token)
+        await refreshIfDue(key, now: now)
+        return sessions.withLock { sessions in
+            guard var session = sessions.removeValue(forKey: key), session.expires > now else { return nil }
+            let role: PageRole?
+            switch session.proof {
+            case .provider(let user): role = settings.openID?.role(of: user)
+            case .password(var login, let secret):
+                guard authenticator.isGood(login: session.name, &login, facts: facts),
+                    authenticator.secondFactor(of: session.name) == secret,
+                    secret != nil || login.externalUser != nil || !settings.requiresSecondFactor
+                else { return nil }
+                session.proof = .password(login, secondFactor: secret)
+                role = settings.role(of: session.name, login.externalUser)
+            }
+            sessions[key] = session
+            return role.map { (session.name, $0) }
+        }
+    }
+
+    /// The time is recorded afterwards, so that no parallel request passes with the old groups.
+    private func refreshIfDue(_ key: [UInt8], now: Timestamp) async {
+        guard let session = sessions.withLock({ $0[key] }), now - session.refreshed >= Self.refreshInterval,
+            case .password(let login, _) = session.proof
+        else { return }
+        await authenticator.refresh(login)
+        sessions.withLock { $0[key]?.refreshed = now }
     }
 
     func logOut(_ token: String) { sessions.withLock { $0[Self.key(token)] = nil } }
 
     private static func key(_ token: String) -> [UInt8] { SHA256.digest(of: Array(token.utf8)) }
+}
+
+extension OpenIDUser {
+    /// The prefix keeps the provider's users apart from accounts in the event log.
+    var accountName: String { "oidc:\(name)" }
 }

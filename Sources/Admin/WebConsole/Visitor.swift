@@ -13,10 +13,12 @@ struct Visitor {
     let isSecure: Bool
     private(set) var facts: ConnectionFacts
     private(set) var token: String?
+    /// Of a login that has begun at the OpenID provider.
+    private(set) var ticket: String?
     /// The role is looked up for each request, so a reload applies at once.
     private(set) var user: (name: String, role: PageRole)?
 
-    init(_ fields: HTTPFields, on stream: any ClientStream, of console: WebConsole) {
+    init(_ fields: HTTPFields, on stream: any ClientStream, of console: WebConsole) async {
         (self.console, lane, facts) = (console, stream.lane, stream.facts)
         let settings = console.settings
         let isProxy = settings.proxies.contains(facts.client)
@@ -26,18 +28,22 @@ struct Visitor {
             // The proxy's certificate is not the user's.
             facts.tls?.forgetPeer()
         }
-        let cookie = fields[.cookie]?.split { $0 == ";" || $0 == " " }.first {
-            $0.hasPrefix(cookieName + "=")
+        let cookies = fields[.cookie]?.split { $0 == ";" || $0 == " " } ?? []
+        func cookie(_ name: String) -> String? {
+            cookies.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
         }
-        token = cookie.map { String($0.dropFirst(cookieName.count + 1)) }
-        let name =
-            token.flatMap { console.logins.name(for: $0, facts: facts, now: console.clock()) }
-            ?? facts.tls?.peerFingerprint.flatMap { settings.certificates[$0] }
-        user = name.flatMap { name in settings.roles[name].map { (name, $0) } }
+        (token, ticket) = (cookie(cookieName), cookie(ticketName))
+        if let token {
+            user = await console.logins.user(for: token, facts: facts, settings, now: console.clock())
+        }
+        if user == nil, let name = facts.tls?.peerFingerprint.flatMap({ settings.certificates[$0] }) {
+            user = settings.roles[name].map { (name, $0) }
+        }
     }
 
     /// Browsers share cookies between the ports of one host.
     var cookieName: String { "chappe-\(facts.localPort)" }
+    var ticketName: String { cookieName + "-oidc" }
 
     /// The last entry of X-Forwarded-For. The nearest proxy wrote it; a client can forge the others.
     private static func client(in list: String) -> IPAddress? {

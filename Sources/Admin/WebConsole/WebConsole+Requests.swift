@@ -14,11 +14,6 @@ import Telemetry
 extension WebConsole {
     typealias Context = SessionContext<Visitor>
 
-    private struct Credentials: Decodable {
-        var name: String
-        var password: String
-    }
-
     /// The fields of a change that decide who may make it.
     private struct Change: Decodable {
         var reason: String?
@@ -29,11 +24,7 @@ extension WebConsole {
     static func router(_ operations: [AdminOperation]) -> Router<Context> {
         let router = Router(context: Context.self, options: .autoGenerateHeadEndpoints)
         router.middlewares.add(NoRoute { missing(for: $1.client) })
-        router.post("login") { await $1.client.console.logIn($0, $1.client) }
-        router.post("logout") { _, context in
-            if let token = context.client.token { context.client.console.logins.logOut(token) }
-            return withCookie("", seconds: 0, context.client)
-        }
+        addLoginRoutes(to: router)
         router.get("session") { _, context -> Response in
             guard let user = context.client.user else { return missing(for: context.client) }
             return .json(["name": user.name, "role": user.role.rawValue])
@@ -51,7 +42,7 @@ extension WebConsole {
     }
 
     func answer(_ request: Request, on stream: any ClientStream) async throws -> Response {
-        let visitor = Visitor(request.headers, on: stream, of: self)
+        let visitor = await Visitor(request.headers, on: stream, of: self)
         switch request.method {
         case .get, .head:
             if let file = files.file(at: request.uri.path, isLoggedIn: visitor.user != nil) { return file }
@@ -72,34 +63,8 @@ extension WebConsole {
     }
 
     /// Without a login, a visitor does not learn which paths exist.
-    private static func missing(for visitor: Visitor) -> Response {
+    static func missing(for visitor: Visitor) -> Response {
         visitor.user == nil ? .problem(401, "log in first") : .problem(404, "there is no such page")
-    }
-
-    private func logIn(_ request: Request, _ visitor: Visitor) async -> Response {
-        guard let given: Credentials = await request.json() else {
-            return .problem(400, "send a name and a password")
-        }
-        let (settings, now) = (settings, clock())
-        let outcome = await logins.logIn(
-            given.name, password: given.password, from: visitor.facts, lane: visitor.lane,
-            until: now + settings.sessionTime, now: now
-        ) {
-            settings.roles[$0] != nil
-        }
-        var event = Event(.admin, at: now)
-        event.add("action", "web-login")
-        event.add("client", visitor.facts.client.description)
-        event.add("account", given.name.printable(limit: 64))
-        event.add("result", outcome == .wrong ? "wrong" : outcome == .later ? "limited" : "ok")
-        events.write(event.encoded())
-        switch outcome {
-        case .session(let token, _):
-            return Self.withCookie(token, seconds: settings.sessionTime.components.seconds, visitor)
-        case .wrong:
-            return .problem(401, "The name or the password is wrong, or the account has no role.")
-        case .later: return .problem(429, "Too many logins have failed. Try again in some minutes.")
-        }
     }
 
     private func use(
@@ -131,19 +96,11 @@ extension WebConsole {
         events.write(event.encoded())
         return response
     }
-
-    private static func withCookie(_ token: String, seconds: Int64, _ visitor: Visitor) -> Response {
-        var response = Response.json([String: String]())
-        response.headers[.setCookie] =
-            "\(visitor.cookieName)=\(token); Max-Age=\(seconds); HttpOnly; SameSite=Strict"
-            + (visitor.isSecure ? "; Secure" : "")
-        return response
-    }
 }
 
 extension Request {
     /// The session has received the whole body, so a handler can read it again.
-    fileprivate func json<Value: Decodable>() async -> Value? {
+    func json<Value: Decodable>() async -> Value? {
         try? JSONDecoder().decode(Value.self, from: Data(await body.collect(upTo: .max).readableBytesView))
     }
 }

@@ -4,6 +4,7 @@ import Hummingbird
 package import Intake
 package import MailValues
 package import NodeConfiguration
+package import OAuth
 import SMTPProtocol
 package import SMTPTransport
 import Synchronization
@@ -20,6 +21,7 @@ package final class WebConsole: Sendable {
     let routes: RouterResponder<SessionContext<Visitor>>
     let files: PageFiles
     let logins: Logins
+    let openID: OpenIDService
     let events: any EventSink
     let clock: @Sendable () -> Timestamp
     let monotonicClock: @Sendable () -> Timestamp
@@ -27,12 +29,13 @@ package final class WebConsole: Sendable {
     private let connections = Mutex<[IPAddress: Int]>([:])
 
     package init(
-        folder: String, authenticator: Authenticator, events: any EventSink,
+        folder: String, authenticator: Authenticator, openID: OpenIDService, events: any EventSink,
         clock: @escaping @Sendable () -> Timestamp, monotonicClock: @escaping @Sendable () -> Timestamp,
         operations: [AdminOperation]
     ) {
         files = PageFiles(folder: folder)
         logins = Logins(authenticator)
+        self.openID = openID
         self.events = events
         self.clock = clock
         self.monotonicClock = monotonicClock

@@ -1,10 +1,18 @@
+import Cryptography
 import MailValues
 import QueueEngine
 import Reputation
+import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
 extension IntakeSession {
+    /// The senders of a user that LDAP or Dovecot has logged in. Nil for other clients.
+    var externalSenders: SenderScope? {
+        guard let user = authentication.externalUser, user.name.text == account else { return nil }
+        return user.senders
+    }
+
     func authenticate(_ step: AuthenticationStep, _ ticket: Ticket, _ asker: any AnswerTaker) -> Answer? {
         let answer = flow.authenticator.step(
             step, session: &authentication, facts: facts, now: flow.clock(), lane: asker.lane
@@ -18,6 +26,7 @@ extension IntakeSession {
     private func admitted(_ answer: Answer, _ ticket: Ticket, _ asker: any AnswerTaker) -> Answer? {
         var answer = answer
         if case .authenticated(let name) = answer {
+            if authentication.externalUser?.maySubmit == false { answer = AuthenticationReplies.wrong }
             if let refusal = refusal(ofAccount: name) { answer = .refuse(refusal) }
         } else if answer == AuthenticationReplies.wrong {
             count(.failedLogin)

@@ -67,6 +67,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
     var clientIdentity: ClientIdentity {
         ClientIdentity(
             address: facts.client, listener: kind, listenerName: listener, account: account,
+            senders: externalSenders,
             certificateFingerprint: facts.tls?.peerFingerprint,
             certificateNames: facts.tls?.verifiedPeerNames ?? [])
     }

@@ -34,7 +34,9 @@ extension SenderScope {
 
 extension RelayPolicy {
     /// Whether `account` may send what these are said to have written. nil: yes.
-    package func authorDecision(account: String, _ rule: AuthorRule, _ named: NamedAuthors) -> Reply? {
-        (scope(of: account) ?? SenderScope()).covers(named, by: rule) ? nil : Replies.notYourName
+    package func authorDecision(
+        account: String, senders: SenderScope? = nil, _ rule: AuthorRule, _ named: NamedAuthors
+    ) -> Reply? {
+        (senders ?? scope(of: account) ?? SenderScope()).covers(named, by: rule) ? nil : Replies.notYourName
     }
 }

@@ -14,6 +14,8 @@ package struct ClientIdentity: Sendable, Equatable {
     /// After PROXY and XCLIENT.
     package var address: IPAddress
     package var account: String?
+    /// The senders of an account that is not in the account file.
+    package var senders: SenderScope?
     /// SHA-256 of the client's certificate, lower-case hexadecimal.
     package var certificateFingerprint: String?
     /// Names in a client certificate that chains to the named authority.
@@ -23,6 +25,7 @@ package struct ClientIdentity: Sendable, Equatable {
 
     package init(
         address: IPAddress, listener: ListenerKind, listenerName: String = "", account: String? = nil,
+        senders: SenderScope? = nil,
         certificateFingerprint: String? = nil,
         certificateNames: [String] = []
     ) {
@@ -30,6 +33,7 @@ package struct ClientIdentity: Sendable, Equatable {
         self.listener = listener
         self.listenerName = listenerName
         self.account = account
+        self.senders = senders
         self.certificateFingerprint = certificateFingerprint
         self.certificateNames = certificateNames
     }

@@ -108,9 +108,11 @@ package final class RelayPolicy: Sendable {
             return Replies.notThisNetwork
         }
         guard let account = client.account else { return nil }
-        guard let scope = scope(of: account), !scope.isEmpty else { return Replies.noSenders }
+        guard let scope = client.senders ?? scope(of: account), !scope.isEmpty else {
+            return Replies.noSenders
+        }
         if sender.mailbox.map(scope.allows) ?? true { return nil }
-        return accounts[account] == nil ? Replies.noSenders : Replies.notYourAddress
+        return (client.senders ?? accounts[account]) == nil ? Replies.noSenders : Replies.notYourAddress
     }
 
     /// The senders of a client that may relay without a login. Nil if its network has no limit.

@@ -148,6 +148,6 @@ package struct SharedSections {
 
     private static func withoutVerifier(_ line: ArraySlice<UInt8>) -> [UInt8] {
         let fields = line.split { $0 == 0x20 || $0 == 0x09 }
-        return Array((fields.prefix(1) + fields.dropFirst(2)).joined(separator: [0x20]))
+        return Array((fields.prefix(1) + fields.dropFirst(2).prefix(1)).joined(separator: [0x20]))
     }
 }

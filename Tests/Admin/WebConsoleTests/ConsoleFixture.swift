@@ -3,6 +3,7 @@ import Cryptography
 import Intake
 import MailValues
 import NodeConfiguration
+import OAuth
 import SMTPProtocol
 import SMTPTransport
 import Synchronization
@@ -53,6 +54,8 @@ struct ConsoleFixture {
         let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4)
         console = WebConsole(
             folder: (root + ["ops/config/web"]).joined(separator: "/"), authenticator: authenticator,
+            openID: OpenIDService(
+                send: { _ in throw CancellationError() }, clock: { [clock] in clock.wallTime }),
             events: events, clock: { [clock] in clock.wallTime }, monotonicClock: { [clock] in clock.now },
             operations: Self.operations)
         change { $0.roles = ["anna": .administrator, "ben": .helpDesk, "vera": .view] }

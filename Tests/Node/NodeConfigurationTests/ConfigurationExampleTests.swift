@@ -165,7 +165,7 @@ struct ConfigurationExampleTests {
             whole.relay.routes.route(for: Domain("lists.example.org"))
                 == .lmtp(SmarthostRoute(hosts: [HostPort(host: "127.0.0.1", port: 24)])))
         #expect(whole.relay.sharedNetworks.map { $0.name } == ["office-cloud"])
-        #expect(whole.credentials.keys.sorted() == ["partner"])
+        #expect(whole.credentials.keys.sorted() == ["cloud", "partner"])
         #expect(whole.dns.hosts == [Domain("relay.corp.example"): [IPAddress("10.0.0.25")!]])
         let refusal = Reply(550, EnhancedStatus(5, 7, 1), "This domain has moved to new.example")
         #expect(whole.relay.routes.route(for: Domain("old.example")) == .refuse(refusal))

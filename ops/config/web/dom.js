@@ -69,5 +69,5 @@ export async function request(address, body) {
   const response = await fetch(address, options).catch(() => { throw new Error('The node does not answer.'); });
   const answer = await response.json().catch(() => ({message: `The answer has status ${response.status}.`}));
   if (response.ok) return answer;
-  throw Object.assign(new Error([answer.message, answer.advice].filter(Boolean).join(': ')), {status: response.status});
+  throw Object.assign(new Error([answer.message, answer.advice].filter(Boolean).join(': ')), {status: response.status, result: answer.result});
 }

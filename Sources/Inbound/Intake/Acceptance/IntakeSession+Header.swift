@@ -119,7 +119,8 @@ extension IntakeSession {
     func authorRefusal(_ edit: HeaderEdit, _ client: ClientIdentity, by rule: AuthorRule) -> Reply? {
         guard rule != .any else { return nil }
         if let account = client.account {
-            return policy.relay.authorDecision(account: account, rule, NamedAuthors(in: edit))
+            return policy.relay.authorDecision(
+                account: account, senders: client.senders, rule, NamedAuthors(in: edit))
         }
         let isAllowed =
             policy.relay.networkScope(of: client)?.covers(NamedAuthors(in: edit), by: rule) ?? true

@@ -26,6 +26,11 @@ package final class AccountTable: Sendable {
 
     package subscript(name: PreparedName) -> Account? { accounts[name] }
 
+    /// Whether a user of a `LoginSource` must not have this name, because it would get the rights of an account.
+    func reserves(_ name: PreparedName) -> Bool {
+        accounts[name] != nil || name.text.hasPrefix("certificate:")
+    }
+
     /// The account's verifier, or for a name that nobody has one that no password fits.
     func verifier(for name: PreparedName, secret: [UInt8]) -> ScramVerifier {
         accounts[name]?.verifier

@@ -1,5 +1,6 @@
 internal import Cryptography
 internal import MailValues
+internal import Synchronization
 
 /// Where one session stands in its SASL exchange. It lives on the session's lane.
 package struct AuthenticationSession: Sendable {
@@ -21,10 +22,14 @@ package struct AuthenticationSession: Sendable {
     /// The accounts when the exchange began, and whether a certificate spoke in it: what its login rests on.
     var accounts: AccountTable?
     var isByCertificate = false
+    var external: ExternalLogin?
     /// Who the client says it is, for the events: printable, and no longer than `claimOctets`.
     private(set) var claim: String?
 
     private static let claimOctets = 64
+
+    /// Nil unless a `LoginSource` has accepted the login.
+    package var externalUser: ExternalUser? { external?.user.withLock { $0 } }
 
     mutating func claim(_ name: some StringProtocol) {
         claim = name.isEmpty ? nil : name.printable(limit: Self.claimOctets)

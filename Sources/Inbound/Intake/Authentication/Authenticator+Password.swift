@@ -6,8 +6,10 @@ internal import Synchronization
 /// PLAIN and LOGIN: the password itself comes, and is digested away from the event loop.
 extension Authenticator {
     /// The answer, or nil if a worker will give it.
-    func check(_ message: PlainMessage, _ facts: ConnectionFacts, _ now: Timestamp, _ later: Later) -> Answer?
-    {
+    func check(
+        _ message: PlainMessage, _ session: inout AuthenticationSession, _ facts: ConnectionFacts,
+        _ now: Timestamp, _ later: Later
+    ) -> Answer? {
         let name = PreparedName(message.name)
         let attempt = FailureLimiter.Attempt(from: facts.client, account: name)
         guard let name, let password = OpaqueString(message.password),
@@ -16,6 +18,11 @@ extension Authenticator {
         else {
             let isBorne = memory.withLock { $0.failures.charge(attempt, now: now) }
             return isBorne ? AuthenticationReplies.wrong : AuthenticationReplies.tooManyFailures
+        }
+        if let source, accounts[name] == nil {
+            let login = ExternalLogin(source)
+            session.external = login
+            return check(name, message.password, login, facts, now, later)
         }
         let verifier = verifier(for: name)
         let (known, key) = recall(name, password, verifier, attempt, now)
@@ -32,7 +39,7 @@ extension Authenticator {
             later.lane.run { later.reply(answer) }
         }
         guard !isTaken else { return nil }
-        memory.withLock { $0.failures.refund(attempt, now: now) }
+        memory.withLock { $0.failures.refund(attempt) }
         return AuthenticationReplies.busy
     }
 
@@ -61,7 +68,7 @@ extension Authenticator {
         memory.withLock { memory in
             memory.passwords.remember(key, isRight: isRight, now: now)
             guard isRight else { return }
-            memory.failures.refund(attempt, now: now)
+            memory.failures.refund(attempt)
             memory.failures.succeeded(attempt)
         }
     }

@@ -42,7 +42,7 @@ extension Authenticator {
         do throws(ScramError) {
             let final = try exchange.finalMessage(answering: octets)
             memory.withLock {
-                $0.failures.refund(attempt, now: now)
+                $0.failures.refund(attempt)
                 $0.failures.succeeded(attempt)
             }
             session.state = .awaitingScramEnd(name: name)

@@ -1,4 +1,4 @@
-internal import Cryptography
+package import Cryptography
 package import MailValues
 package import SMTPProtocol
 internal import Synchronization
@@ -16,6 +16,7 @@ package final class Authenticator: Sendable {
     let workers: any PasswordWorkers
     let memory: Mutex<Memory>
     private let table: Mutex<AccountTable>
+    private let cachedSource = Mutex<CachedSource?>(nil)
     private let serverSecret: [UInt8]
 
     /// - Parameters:
@@ -40,11 +41,33 @@ package final class Authenticator: Sendable {
     /// From here on these accounts count; who has logged in is asked about by `isGood`.
     package func adopt(_ accounts: AccountTable) { table.withLock { $0 = accounts } }
 
+    /// Sets where other names log in, and forgets its results. Another source ends the logins of the old one.
+    package func adopt(source: (any LoginSource)?) {
+        cachedSource.withLock { $0 = source.map { CachedSource($0, capacity: settings.memoryEntries) } }
+    }
+
+    package func secondFactor(of account: String) -> TOTPSecret? {
+        PreparedName(account).flatMap { accounts[$0]?.secondFactor }
+    }
+
+    /// Counts a login without a password as failed, until it is refunded. False if too many have failed.
+    package func chargeFailure(to client: IPAddress, now: Timestamp) -> Bool {
+        memory.withLock { $0.failures.charge(.init(from: client, account: nil), now: now) }
+    }
+
+    package func refundFailure(to client: IPAddress) {
+        memory.withLock { $0.failures.refund(.init(from: client, account: nil)) }
+    }
+
     /// Whether a login is still one under the accounts of now: neither is the account gone, nor its password another.
     package func isGood(
         login account: String, _ session: inout AuthenticationSession, facts: ConnectionFacts
     ) -> Bool {
         let now = accounts
+        if let login = session.external {
+            guard let user = session.externalUser else { return false }
+            return login.source.source === source?.source && !now.reserves(user.name)
+        }
         guard session.accounts !== now else { return true }
         if session.isByCertificate {
             guard let tls = facts.tls, now.account(for: tls) == account else { return false }
@@ -58,6 +81,7 @@ package final class Authenticator: Sendable {
     }
 
     var accounts: AccountTable { table.withLock { $0 } }
+    var source: CachedSource? { cachedSource.withLock { $0 } }
 
     func verifier(for name: PreparedName) -> ScramVerifier {
         accounts.verifier(for: name, secret: serverSecret)
@@ -82,6 +106,7 @@ package final class Authenticator: Sendable {
             // Before the password is looked at: a login under accounts that changed meanwhile is no login.
             session.accounts = accounts
             session.isByCertificate = mechanism == "EXTERNAL"
+            session.external = nil
             session.forgetClaim()
             return begin(mechanism, initial, &session, facts, now, Later(lane: lane, reply: reply))
         case .response(let octets):
@@ -132,7 +157,7 @@ package final class Authenticator: Sendable {
             guard let message = PlainMessage(octets) else { return AuthenticationReplies.malformed }
             session.state = .verifying
             session.claim(message.name)
-            return check(message, facts, now, later)
+            return check(message, &session, facts, now, later)
         case .awaitingLoginName:
             guard let name = String(validating: octets, as: UTF8.self), !name.isEmpty,
                 octets.count <= ScramLimits.nameOctets
@@ -145,7 +170,7 @@ package final class Authenticator: Sendable {
                 return AuthenticationReplies.malformed
             }
             session.state = .verifying
-            return check(message, facts, now, later)
+            return check(message, &session, facts, now, later)
         case .awaitingScramFirst(let isPlus):
             return beginScram(octets, isPlus: isPlus, &session, facts, now)
         case .awaitingScramFinal(let exchange, let name):

@@ -28,6 +28,9 @@ struct FailureLimiter: Sendable {
         var count: Double
         var at: Timestamp
 
+        /// The moment stays. Setting it back to the start of a slow check would forgive that time twice.
+        var refunded: Debt { Debt(count: max(0, count - 1), at: at) }
+
         func forgiven(until now: Timestamp, ratePerMillisecond: Double) -> Double {
             max(0, count - ratePerMillisecond * Double(max(0, now.milliseconds - at.milliseconds)))
         }
@@ -71,14 +74,12 @@ struct FailureLimiter: Sendable {
     }
 
     /// The password was right, or nobody looked at it: the failure was none.
-    mutating func refund(_ attempt: Attempt, now: Timestamp) {
+    mutating func refund(_ attempt: Attempt) {
         if let network = attempt.network {
-            let owed = debt(byNetwork[network], limit: settings.failuresPerNetwork, now)
-            byNetwork[network] = Debt(count: max(0, owed - 1), at: now)
+            byNetwork[network] = byNetwork[network]?.refunded
         }
         guard let account = attempt.account else { return }
-        let owed = debt(byAccount[account], limit: settings.failuresPerAccount, now)
-        byAccount[account] = Debt(count: max(0, owed - 1), at: now)
+        byAccount[account] = byAccount[account]?.refunded
     }
 
     mutating func succeeded(_ attempt: Attempt) {

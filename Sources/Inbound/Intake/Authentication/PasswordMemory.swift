@@ -32,6 +32,11 @@ struct PasswordMemory: Sendable {
                 of: verifier.storedKey + Array(name.text.utf8) + [0] + password.octets, key: secret))
     }
 
+    /// For a `LoginSource`, which may allow a user only from some networks.
+    func key(_ name: PreparedName, _ password: String, from client: IPAddress) -> Key {
+        Key(code: HMACSHA256.code(of: Array("\(client)\0\(name.text)\0\(password)".utf8), key: secret))
+    }
+
     /// Nil: nobody knows.
     func isRight(_ key: Key, now: Timestamp) -> Bool? {
         guard let entry = entries[key], entry.until > now else { return nil }

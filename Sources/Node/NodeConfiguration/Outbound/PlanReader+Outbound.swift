@@ -79,7 +79,9 @@ extension PlanReader {
         let known = Set(accounts.map(\.name.text))
         func prepared(_ name: String) -> String {
             let text = name.hasPrefix("certificate:") ? name : PreparedName(name)?.text ?? name
-            if !known.contains(text), !name.hasPrefix("certificate:") {
+            if !known.contains(text), !name.hasPrefix("certificate:"),
+                !configuration.authentication.hasOtherUsers
+            {
                 note(.warning, "outbound", "there is no account `\(name)`; see `chappe account ls`")
             }
             return text

@@ -9,6 +9,7 @@ package import Intake
 package import MailAuthentication
 package import MailValues
 import MessageFormat
+package import OAuth
 package import Pacing
 import QueueEngine
 package import QueueStorage
@@ -33,6 +34,7 @@ package struct NodePlan: Sendable {
     package struct Outbound: Sendable {
         package let listenerAddresses: Set<IPAddress>
         package let credentials: [String: DialTarget.Credentials]
+        package let grants: [String: TokenGrant]
         package let pools: SourcePools
         package let signer: DKIMSigner
         let changes: ChangePolicy?
@@ -50,6 +52,7 @@ package struct NodePlan: Sendable {
     package var bounces: BounceSettings
     /// Nil unless the web page uses TLS.
     package var webTLS: TLSServerContext?
+    package var openID: OpenIDSettings?
 
     /// Warnings about the files that the configuration names.
     package let warnings: [ConfigurationProblem]
@@ -66,6 +69,8 @@ package struct NodePlan: Sendable {
         let identities = reader.identities(now: WallClock.now())
         let listeners = Self.listeners(reader, identities)
         webTLS = reader.webTLS(identities, accounts: accounts)
+        openID = reader.openID()
+        reader.judgeLoginDirectory()
         let outbound = Self.outbound(reader)
         let clientTLS = Self.clientTLS(reader)
         let pools = reader.poolChoice(accounts: accounts)
@@ -175,7 +180,7 @@ package struct NodePlan: Sendable {
         options.xclientPeers = listener.xclientPeers
         options.limits = listener.limits
         if listener.offersAuthentication {
-            options.authenticationMechanisms = configuration.authentication.mechanisms
+            options.authenticationMechanisms = configuration.authentication.offeredMechanisms
         }
         if !listener.offersDSN { options.withheldExtensions.insert("DSN") }
         return SessionSettings(options)
@@ -197,7 +202,7 @@ package struct NodePlan: Sendable {
     }
 
     /// Reads CA certificates, and checks that the TLS library accepts them.
-    private static func authorities(_ file: String) throws -> [UInt8] {
+    static func authorities(_ file: String) throws -> [UInt8] {
         let octets = try TextFile.read(file)
         _ = try TLSClientContext(settings: TLSClientSettings(authorities: .only(octets)))
         return octets
@@ -250,20 +255,11 @@ package struct NodePlan: Sendable {
 
     private static func outbound(_ reader: PlanReader) -> Outbound {
         let addresses = reader.listenerAddresses()
-        var credentials: [String: DialTarget.Credentials] = [:]
-        for (name, wished) in reader.configuration.credentials {
-            let file = wished.passwordFile
-            let password = reader.take("credentials.\(name).password-file", file: file) {
-                try TextFile.readSecret(file)
-            }
-            if let doubt = password.flatMap({ SecretText.doubt(about: $0, user: wished.user) }) {
-                reader.note(.warning, "credentials.\(name).password-file", "\(file): \(doubt)")
-            }
-            if let password { credentials[name] = .init(user: wished.user, password: password) }
-        }
+        let (credentials, grants) = reader.smarthostLogins()
         let (pools, signer) = (reader.pools(logins: credentials), reader.signer())
         return Outbound(
-            listenerAddresses: addresses, credentials: credentials, pools: pools, signer: signer,
+            listenerAddresses: addresses, credentials: credentials, grants: grants, pools: pools,
+            signer: signer,
             changes: reader.changePolicy(signer: signer),
             senderRewriting: reader.senderRewriting(signer: signer),
             security: reader.security(signer: signer),

@@ -9,10 +9,17 @@ extension PlanReader {
         guard web.address != nil else { return nil }
         for name in Set(web.roles.keys).subtracting(accounts.map(\.name.text)).subtracting(
             web.certificates.values
-        ).sorted() {
+        ).sorted() where !configuration.authentication.hasOtherUsers {
             note(
                 .warning, "admin.web.roles.\(name)",
                 "is not in `authentication.accounts`, so it cannot log in; run `chappe account add \(name)`")
+        }
+        for account in accounts where web.requiresSecondFactor && account.secondFactor == nil {
+            let name = account.name.text
+            guard web.roles[name] != nil else { continue }
+            note(
+                .warning, "admin.web.roles.\(name)",
+                "has no second factor, so its password does not log in; run `chappe account totp \(name)`")
         }
         if access(ShippedFiles.folder + "/web/index.html", R_OK) != 0 {
             note(

@@ -115,7 +115,7 @@ extension ConfigurationReader {
                 "allow-clear-authentication", "AUTH without TLS", listener, section, configuration.relay)
         }
         guard listener.offersAuthentication else { return }
-        if configuration.authentication.accountsFile == nil {
+        if configuration.authentication.accountsFile == nil, !configuration.authentication.hasOtherUsers {
             problems.warning(
                 at: section.place(of: "authentication"),
                 "\(listener.label) offers AUTH, but there are no accounts; set `authentication.accounts`")

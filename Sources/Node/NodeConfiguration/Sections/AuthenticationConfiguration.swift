@@ -1,9 +1,23 @@
+package import Intake
+
 /// How clients log in.
 package struct AuthenticationConfiguration: Sendable, Equatable {
     package var accountsFile: String?
     var tokensFile: String?
     package var mechanisms = ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
+    package var external = ExternalLoginSettings()
     package init() {}
+
+    /// Whether names outside the account file can log in.
+    var hasOtherUsers: Bool { external.isUsed }
+
+    /// LDAP and Dovecot need the password itself, and a client that fails with SCRAM seldom tries PLAIN.
+    ///
+    /// The default list also counts as the default where it is written out, as in the example file.
+    var offeredMechanisms: [String] {
+        external.isUsed && mechanisms == Self().mechanisms
+            ? mechanisms.filter { !$0.hasPrefix("SCRAM") } : mechanisms
+    }
 
     static var settings: SettingTable<Self> {
         let file = SettingKind.file(isSecret: true) { path in
@@ -25,8 +39,26 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
                 .example("tokens"), .comparedByContent)
             Setting<Self>(
                 "mechanisms", list: \.mechanisms, mechanism,
-                "SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate.",
+                """
+                SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. \
+                With `ldap` or `dovecot`, the node leaves SCRAM out of the default list.
+                """,
                 .needsRestartIf("-PLUS is added or removed") { $0.bindsChannel != $1.bindsChannel })
+            ExternalLoginSettings.settings.embedded(at: \Self.external)
+            Setting<Self>(step: { $1.check($0) })
+        }
+    }
+
+    private func check(_ section: Section) {
+        if external.isUsed, offeredMechanisms.contains(where: { $0.hasPrefix("SCRAM") }) {
+            section.warning(
+                "mechanisms",
+                "offers SCRAM, which fails for users of `ldap` and `dovecot`; remove it, or set their clients to PLAIN"
+            )
+        }
+        if !external.isUsed, !external.senders.isEmpty {
+            section.warning(
+                "senders", "applies only to `ldap` and `dovecot`; use `chappe account add --sender`")
         }
     }
 

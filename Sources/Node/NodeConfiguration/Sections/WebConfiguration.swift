@@ -1,7 +1,9 @@
 package import AdminProtocol
 import Cryptography
 import DNSRecords
+package import Intake
 package import MailValues
+package import OAuth
 
 /// The web page of a node.
 package struct WebConfiguration: Sendable, Equatable {
@@ -11,6 +13,9 @@ package struct WebConfiguration: Sendable, Equatable {
     private var tls: Bool?
     package var proxies = NetworkSet()
     package var roles: [String: Role] = [:]
+    package var groups: [GroupName: Role] = [:]
+    package var requiresSecondFactor = false
+    package var openID: OpenIDSettings?
     /// Names by the SHA-256 of the certificate, in lower case and without colons.
     package var certificates: [String: String] = [:]
     package var sessionTime = Duration.seconds(12 * 3600)
@@ -20,6 +25,14 @@ package struct WebConfiguration: Sendable, Equatable {
 
     package var usesTLS: Bool { tls ?? (address?.address.specialPurpose != .loopback) }
     package var recordsSubjects: Bool { subjects ?? (address != nil) }
+
+    /// The highest role of a login with a password.
+    package func role(of name: String, _ external: ExternalUser?) -> Role? {
+        guard let external else { return roles[name] }
+        // The role of a certificate is not for a user of the directory that has the same name.
+        let own = certificates.values.contains(name) ? nil : roles[name]
+        return ([own] + external.groups.map { groups[$0] }).compactMap { $0 }.max()
+    }
 
     /// Whether the change needs a new listener.
     func needsRestart(since old: Self) -> Bool {
@@ -38,19 +51,20 @@ package struct WebConfiguration: Sendable, Equatable {
             Setting(
                 "proxies", list: \.proxies, .network(ifAll: "every client can forge its address"),
                 "reverse proxies that set X-Forwarded-For")
-            Setting<Self>(
-                custom: "roles",
-                "Who may log in: accounts from `chappe account add`, as view, help-desk or administrator.",
-                .example(),
-                showing: [.yaml("anna: administrator"), .yaml("ben: help-desk")]
-            ) { section, name, web in
-                let table = section.section(name)
-                for (name, key) in table.keys(
-                    SettingKind<String>("an account name") { PreparedName($0)?.text })
-                {
-                    web.roles[key] = table.value(name, .choice)
-                }
-            }
+            Setting(
+                "roles", roles: \.roles,
+                by: SettingKind<String>("an account name") { PreparedName($0)?.text },
+                "Who may log in: accounts, or users of LDAP or Dovecot, as view, help-desk or administrator.",
+                example: "anna: administrator", "ben: help-desk")
+            Setting(
+                "groups", roles: \.groups, by: .group, "Roles for the groups of `authentication.ldap`.",
+                example: "\"cn=mail-admins,dc=example,dc=org\": administrator")
+            Setting(
+                "require-totp", \.requiresSecondFactor, .flag,
+                "refuse accounts that have no key from `chappe account totp`")
+            Setting(
+                "oidc", ifPresent: \.openID, OpenIDSettings(), OpenIDSettings.settings,
+                "Single sign-on with OpenID Connect; see runbooks/logins.md.")
             Setting<Self>(
                 custom: "certificates",
                 "Client certificates that log in without a password: a name from `roles`, and its SHA-256.",
@@ -84,7 +98,7 @@ package struct WebConfiguration: Sendable, Equatable {
             )
         }
         if !usesTLS, !certificates.isEmpty { section.error("certificates", "needs `tls: true`") }
-        if roles.isEmpty {
+        if roles.isEmpty, groups.isEmpty, openID == nil {
             section.warning("address", "is set, but nobody may log in; add an account to `admin.web.roles`")
         }
     }

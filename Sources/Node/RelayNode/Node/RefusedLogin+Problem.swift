@@ -8,6 +8,8 @@ extension RefusedLogin {
         return .init(
             .degraded,
             "\(host) refuses the login with `credentials.\(credentials)` (\(status)) and accepts no mail from this node",
-            advice: "correct its `user` or its password file, then `chappe reload`")
+            advice:
+                "correct its `user` or its password file, then `chappe reload`; with `oauth`, see runbooks/xoauth2.md"
+        )
     }
 }

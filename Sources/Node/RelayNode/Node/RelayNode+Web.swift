@@ -133,7 +133,8 @@ extension RelayNode {
         guard let socket else { return }
         let plan = inForce.withLock { $0.plan }
         let console = WebConsole(
-            folder: ShippedFiles.folder + "/web", authenticator: authenticator, events: events,
+            folder: ShippedFiles.folder + "/web", authenticator: authenticator, openID: openID,
+            events: events,
             clock: { WallClock.now() }, monotonicClock: Self.monotonicClock,
             operations: adminServer().operations)
         console.adopt(plan.configuration.admin.web)

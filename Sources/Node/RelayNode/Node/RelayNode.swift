@@ -20,6 +20,7 @@ import MailValues
 import MilterAndRspamd
 import NIOCore
 import NodeConfiguration
+import OAuth
 import Quarantine
 import QueueEngine
 import QueueHandover
@@ -82,6 +83,8 @@ package final class RelayNode: Sendable {
     let injection: InjectService
     let campaignWatch: CampaignWatch
     let authenticator: Authenticator
+    let tokens: AccessTokens
+    let openID = OpenIDService(send: OAuthRequest.overHTTP, clock: WallClock.now)
     let server: SMTPServer
     let certificates: [ListenerName: TLSServerContextStore]
     let sessions: Mutex<[ListenerName: SessionSettings]>
@@ -168,11 +171,14 @@ package final class RelayNode: Sendable {
         for warning in resolver.warnings { NodeLog.say("warning: \(warning)") }
 
         lanes = EventLoopLanes(count: configuration.eventLoopCount ?? System.coreCount)
+        tokens = AccessTokens(
+            folder: configuration.dataDirectory, send: OAuthRequest.overHTTP, clock: Self.monotonicClock)
         var dialing = DialerSettings()
         dialing.connectTimeout = configuration.delivery.connectTimeout
         var seams = DeliverySeams(
             store: store, resolver: resolver,
-            dialer: SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing),
+            dialer: TokenDialer(
+                SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing), tokens: tokens),
             events: events,
             clock: SystemDeliveryClock())
         let (own, system) = (NodePlan.resolver(configuration.dns).hosts, SystemHostsFile())

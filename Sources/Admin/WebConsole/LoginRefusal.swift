@@ -1,0 +1,30 @@
+/// Why a login at the page has failed. The raw value is the `result` of its event.
+enum LoginRefusal: String, Error, CustomStringConvertible {
+    case wrong, limited, unavailable, expired
+    case needsCode = "needs-code"
+    case wrongCode = "wrong-code"
+    case noSecondFactor = "no-second-factor"
+    case noRole = "no-role"
+
+    var status: Int {
+        switch self {
+        case .wrong, .expired, .needsCode, .wrongCode: 401
+        case .noSecondFactor, .noRole: 403
+        case .limited: 429
+        case .unavailable: 503
+        }
+    }
+
+    var description: String {
+        switch self {
+        case .wrong: "The name or the password is wrong, or the account has no role."
+        case .limited: "Too many logins have failed. Try again in some minutes."
+        case .unavailable: "The server that checks logins has failed. Try again later."
+        case .expired: "The login has expired, or it began at another address. Try again."
+        case .needsCode: "Enter the code from your authenticator app."
+        case .wrongCode: "The code is wrong, or it was used already."
+        case .noSecondFactor: "This account needs a second factor. Ask your administrator for one."
+        case .noRole: "Your account has no role on this page. Ask your administrator for one."
+        }
+    }
+}
