@@ -75,6 +75,14 @@ struct NoticeTests {
         #expect(sample.text.hasSuffix("\n"))
     }
 
+    @Test(
+        "text with a Western label is UTF-8 only if all of it is",
+        arguments: [("=84Gru=DF=93", "„Gruß“"), ("Gru=C3=9F", "Gruß")])
+    func western(body: String, text: String) throws {
+        let message = part("text/plain; charset=windows-1252", body, encoding: quoted)
+        #expect(try Sample(message, disclaimer("€")).leaves == [text + "\n\n€\n"])
+    }
+
     @Test("text stays text in HTML, and a whole page gives its body")
     func markup() {
         #expect(

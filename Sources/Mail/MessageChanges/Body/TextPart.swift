@@ -109,7 +109,9 @@ struct TextPart {
         let isUndeclared = charset.map { $0.contains("ascii") || $0.contains("unknown") } ?? true
         let isKnown = isUndeclared ? converted.utf8 == text && !text.contains(0x1B) : converted.fault == nil
         guard isKnown else { return false }
-        (text, charset) = (converted.utf8, "utf-8")
+        // In Windows-1252, `decode` takes for UTF-8 whatever looks like it. That is right only if all of the text does.
+        let isWestern = converted.utf8 != text && converted.utf8 == Charset.guess(text)
+        (text, charset) = (isWestern ? text.flatMap { Charset.western($0).utf8 } : converted.utf8, "utf-8")
         var type = "\(facts.type); charset=utf-8"
         let parameters = fields["content-type"].flatMap(ContentType.init)?.parameters ?? [:]
         // RFC 3676 §4: these are the other parameters that decide how the text is shown.
