@@ -39,7 +39,9 @@ extension Authenticator {
         _ name: PreparedName, _ password: String, _ login: ExternalLogin, _ facts: ConnectionFacts,
         _ now: Timestamp, _ later: Later
     ) -> Answer? {
-        let attempt = FailureLimiter.Attempt(from: facts.client, account: name)
+        // The domain in DOMAIN\name is not checked, so each new one would bring new guesses.
+        let bare = name.text.split(separator: "\\").last.flatMap { PreparedName($0) }
+        let attempt = FailureLimiter.Attempt(from: facts.client, account: bare)
         let key = memory.withLock { $0.passwords.key(name, password, from: facts.client) }
         let cache = login.source
         if let known = cache.results.withLock({ $0[key] }), known.until > now {
@@ -54,11 +56,11 @@ extension Authenticator {
             if result != .unavailable {
                 cache.results.withLock { $0[key] = (result, now + cache.source.cacheTime) }
             }
+            let answer = answer(result, login)
             memory.withLock { memory in
                 if result != .wrong { memory.failures.refund(attempt) }
-                if case .user = result { memory.failures.succeeded(attempt) }
+                if case .authenticated = answer { memory.failures.succeeded(attempt) }
             }
-            let answer = answer(result, login)
             later.lane.run { later.reply(answer) }
         }
         return nil

@@ -88,6 +88,12 @@ struct LoginSourceTests {
         #expect(source.count == 50 + AuthenticationSettings().failuresPerNetwork)
     }
 
+    @Test("guesses for one user count together, whatever Windows domain they name")
+    mutating func domains() async {
+        for number in 0..<25 { _ = await logIn("domain\(number)\\anna", "guess") }
+        #expect(source.count == AuthenticationSettings().failuresPerAccount)
+    }
+
     @Test("a source with too many open checks gets no more")
     mutating func busy() async throws {
         let cache = try #require(authenticator.source)
