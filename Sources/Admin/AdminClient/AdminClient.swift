@@ -1,6 +1,7 @@
 package import AdminProtocol
 import FoundationEssentials
 import HTTPClient
+import MailValues
 import TransportSecurity
 
 /// Client of the admin socket. Each request uses its own connection and blocks until it is answered.
@@ -90,8 +91,8 @@ package struct AdminClient: Sendable {
     private func answer(
         _ route: RouteOutline, _ argument: String = "", query: Query = [], body: [UInt8]? = nil
     ) throws(Failure) -> [UInt8] {
-        let pairs = query.map { HTTPCall.escaped($0.name) + "=" + HTTPCall.escaped($0.value) }
-        var url = "http://chappe\(AdminAPI.root)/" + route.path { _ in HTTPCall.escaped(argument) }
+        let pairs = query.map { $0.name.percentEncoded + "=" + $0.value.percentEncoded }
+        var url = "http://chappe\(AdminAPI.root)/" + route.path { _ in argument.percentEncoded }
         if !pairs.isEmpty { url += "?" + pairs.joined(separator: "&") }
         var call = HTTPCall(url, timeout: nil, answerOctetsLongest: Self.answerOctetsLongest)
         (call.method, call.body, call.socketPath) = (route.method.rawValue, body, path)

@@ -25,16 +25,6 @@ package struct HTTPCall: Sendable {
         (body, fields) = (json, [("Content-Type", "application/json")])
     }
 
-    /// Everything but unreserved characters as `%XX` (RFC 3986 §2.3).
-    package static func escaped(_ text: String) -> String {
-        text.utf8.map { octet in
-            switch octet {
-            case 0x30...0x39, 0x41...0x5A, 0x61...0x7A, 0x2D, 0x2E, 0x5F, 0x7E: String(Unicode.Scalar(octet))
-            default: (octet < 16 ? "%0" : "%") + String(octet, radix: 16, uppercase: true)
-            }
-        }.joined()
-    }
-
     /// For libcurl, `Name;` is an empty field, and `Name:` removes a field that it would add.
     var fieldLines: [String] {
         fields.map { $0.value.isEmpty ? "\($0.name);" : "\($0.name): \($0.value)" }

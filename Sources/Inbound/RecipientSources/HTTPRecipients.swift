@@ -1,4 +1,5 @@
 import HTTPClient
+import MailValues
 import RoutingPolicy
 import TransportSecurity
 
@@ -20,7 +21,7 @@ struct HTTPRecipients: RecipientServer {
         guard !["", ".", ".."].contains(address.name) else { return .exists(false) }
         // An escaped value has upper case after each `%`, so it contains no placeholder.
         let url = address.placeholders.reduce(url) {
-            $0.replacing("%\($1.key)", with: HTTPCall.escaped($1.value))
+            $0.replacing("%\($1.key)", with: $1.value.percentEncoded)
         }
         var call = HTTPCall(url, timeout: timeout, answerOctetsLongest: Self.answerOctetsLongest)
         if let token { call.fields = [("Authorization", "Bearer \(token)")] }

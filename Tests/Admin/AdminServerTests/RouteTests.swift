@@ -218,7 +218,7 @@ struct RouteTests {
             }
         }
         let found: Explanations = try await AdminHarness.serving(backend) { client in
-            try client.get("explain/\(HTTPCall.escaped(name))")
+            try client.get("explain/\(name.percentEncoded)")
         }
         #expect(found.messageID == "a/b+c@d" && found.omitted == 0)
         #expect(found.messages.map(\.id) == ids)

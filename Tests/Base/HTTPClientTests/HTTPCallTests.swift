@@ -52,7 +52,7 @@ final class HTTPCallTests: Sendable {
         #expect(Set(try await lines(socket)).isSuperset(of: ["POST / HTTP/1.1", "A: bC: d", "E:"]))
         try await socket.write(Self.success)
         #expect(try await first.value.body == [0x78])
-        let second = start { $0.url += HTTPCall.escaped("a/ü\n~") }
+        let second = start { $0.url += "a/ü\n~".percentEncoded }
         let head = try await lines(socket)
         #expect(head[0] == "GET /a%2F%C3%BC%0A~ HTTP/1.1" && !head.contains("E:"))
         try await socket.write(Self.success)
