@@ -130,6 +130,18 @@ tls:
   # CA certificates (PEM) for `tls: verify`, MTA-STS and REQUIRETLS. Default: the system's CA store.
   #server-authorities: tls/servers.pem # [restart]
 
+# LDAP directories, which recipients and logins refer to by name; see runbooks/directories.md.
+#directories:
+#  company:                        # any name
+#    kind: openldap                # active-directory or openldap
+#    servers: [ldaps://dc1.example.org] # tried in this order [required]
+#    tls: verify                   # for ldap://: verify (with STARTTLS) or none
+#    authorities: company-ca.pem   # CA certificates; default: the system's
+#    base: dc=example,dc=org       # where searches begin [required]
+#    user: chappe@example.org      # bind DN or login; default: anonymous
+#    password-file: secrets/ldap   # contains only the password; mode 0600
+#    timeout: 5s                   # for one request at one server
+
 # Client logins (SMTP AUTH).
 authentication:
   # Account file, written by `chappe account add`; mode 0600. It must exist, and the Debian package creates an empty
@@ -139,8 +151,28 @@ authentication:
   # File with an account and a token per line, for HTTP listeners; mode 0600. See runbooks/inject.md.
   #tokens: tokens
 
-  # SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate.
+  # SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. With `ldap` or
+  # `dovecot`, the node leaves SCRAM out of the default list.
   mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN, LOGIN] # [restart if -PLUS is added or removed]
+
+  # Check the names that are not in `accounts` in an LDAP directory; see runbooks/logins.md.
+  #ldap:
+  #  directory: company            # a name in `directories` [required]
+  #  filter: "(uid=%s)"            # finds the user; default: by name or address
+  #
+  #  # Only their members may send mail. Default: every user.
+  #  groups: ["cn=senders,dc=example,dc=org"]
+
+  # Check all other names with Dovecot's authentication service.
+  #dovecot:
+  #  socket: /run/dovecot/auth-chappe # a listener of its `service auth` [required]
+  #  timeout: 10s                  # must be longer than Dovecot's delay after a wrong password
+
+  # Senders that users of `ldap` and `dovecot` may use besides their own addresses. %u is the user's name without its
+  # domain, and %d that domain.
+  #senders: ["%u@example.org"]
+
+  cache: 1m                        # how long an answer of `ldap` or `dovecot` is used again
 
 # Limits for incoming mail.
 limits:
@@ -504,6 +536,11 @@ relay:
   # and other local programs.
   networks: [127.0.0.1, "::1"]     # [example] default: []
 
+  # Addresses and domains that a part of `networks` may use in MAIL and From, or "*" for all. The smallest network
+  # decides. Clients that are not listed may use any sender, and get a DKIM signature for it.
+  network-senders:
+    #127.0.0.1: [scanner@example.org, .example.org]
+
   # Provider networks that you share with other customers, such as Microsoft 365. The node relays their mail only if the
   # given header has the given value, and the envelope sender and the From header have the listed domains. The envelope
   # sender may be empty. Forwarded mail needs a listed domain in Resent-From, in Sender or in an SRS address. The node
@@ -528,11 +565,16 @@ relay:
   # SIP addresses in it are not recipients. A file with fewer recipients than `at-least` is an error. Without that
   # setting, a reload refuses a file that has lost more than half of them. `any` also accepts mail for recipients that
   # do not exist; the bounces go to forged senders.
+  # - `recipients: verify`, `{ldap: DIRECTORY}` and `{http: URL}` ask a server, and a file is read again when it
+  # changes; see runbooks/directories.md.
+  # - aliases: a name, and one or several targets, also in other domains. "*" gets the mail for all unknown names.
+  # - `{alias-of: example.org}` in place of `recipients`: mail goes to the same user in that relay domain.
   # - route: the next hop, written as in `routes`. Default: the matching entry of `routes`.
   # Mail for postmaster and abuse is always accepted. `user+tag` counts as `user`.
   domains:                         # [example] default: not set
     example.org:
       recipients: [anna, bob]
+      #aliases: {info: [anna, bob]}
       route:
         smarthost: 10.0.0.25:25
     #lists.example.org:
@@ -564,11 +606,75 @@ routes:
   #old.example:
   #  refuse: This domain has moved to new.example
 
+# Next hop by account, envelope sender or listener; the first of these that matches decides. `senders` counts only for
+# clients that may relay. `route` replaces `routes.default`, so domains with a route keep it. To change those too, add
+# `routes` to the entry.
+sender-routes:
+  #shop:
+  #  senders: [orders@example.org, shop.example]
+  #  accounts: []
+  #  listeners: []
+  #  route: {smarthost: "smtp.partner.example:587", tls: verify, credentials: partner}
+
+# Replaces addresses, in any domain; see runbooks/addresses.md. A key is an address, "@example.org", or .example.org for
+# all subdomains. The target "@example.org" keeps the local part. `file` names a table in the format of Postfix. `chappe
+# route ADDRESS` shows the result.
+rewrite:
+  separators: +                    # characters that begin the tag in user+tag
+
+  # For senders.
+  senders:
+    #www-data@web1.example.org: shop@example.org
+
+  # For recipients.
+  recipients:
+    #a.berg@example.org: anna@example.org
+
+  # For both, after those tables.
+  addresses:
+    #"@corp.internal": "@example.org"
+
+  # Domains whose subdomains are hidden: root@web1.example.org becomes root@example.org. The first match decides, and
+  # "!lab.example.org" keeps that domain as it is.
+  masquerade: []
+
+  masquerade-except: []            # users that keep their subdomain
+  masquerade-recipients: false     # also masquerade envelope recipients
+  headers: true                    # also rewrite the header, if the client may relay
+
+  # One envelope recipient to one or several, after all of the above.
+  aliases:
+    #alerts@monitor.example: [anna@example.org, bob@example.org]
+
+# Copies of mail: one address that gets all mail, or named rules. A rule applies if all its conditions hold. The sender
+# gets no report about a copy, and mail in quarantine is copied when it is released.
+# - direction: outgoing (from clients that may relay) or incoming. Default: both.
+# - senders, recipients: addresses and domains of the envelope; "!" excludes one. Default: all.
+# - follow-aliases: `recipients` also matches the targets of aliases.
+archive:
+  #sales:
+  #  to: sales@archive.example
+  #  direction: outgoing
+  #  senders: [example.org, "!bob@example.org"]
+  #  recipients: []
+  #  follow-aliases: false
+
 # Logins for smarthosts, which routes refer to by name.
 #credentials:
 #  partner:
 #    user: example.org             # login name [required]
-#    password-file: secrets/partner # contains only the password; mode 0600 [required]
+#    password-file: secrets/partner # contains only the password; mode 0600
+#  cloud:                          # logs in with XOAUTH2
+#    user: example.org             # login name [required]
+#    oauth:                        # instead of a password; see runbooks/xoauth2.md
+#      provider: microsoft         # microsoft or google: sets `token-url` and `scope`
+#      tenant: example.onmicrosoft.com # for microsoft
+#      token-url: https://login.example.net/token # for other providers
+#      scope: smtp                 # scopes, separated by spaces
+#      client-id: chappe           # the application's ID at the provider [required]
+#      client-secret-file: secrets/client # contains only the secret; mode 0600
+#      authorities: tls/provider.pem # default: `tls.server-authorities`
+#      refresh-token-file: secrets/refresh # without it, the node uses client credentials
 
 # Forwarding for local names: addresses at `hostname`, and names without a domain, such as `root` in mail from cron. The
 # node has no mailboxes. Each value is one or several addresses or other aliases.
@@ -701,6 +807,16 @@ delivery:
 
     without: []                    # names of shipped entries that do not apply
 
+# Servers for Postfix's policy protocol, in the order in which they are asked; see runbooks/directories.md.
+#policy-services:
+#  postfwd:                        # any name
+#    address: inet:127.0.0.1:10040 # a socket path or host:port [required]
+#    stages: [rcpt]                # connect, helo, mail, rcpt, data, end-of-message
+#    directions: [incoming, submission, outgoing] # the mail that it gets
+#    listeners: []                 # empty means all
+#    timeout: 10s                  # for one request
+#    on-failure: tempfail          # tempfail or accept
+
 # Milters such as opendkim, in the order in which they run; see runbooks/neighbours.md.
 #milters:
 #  opendkim:
@@ -825,6 +941,29 @@ dkim:
   # `chappe dkim new DOMAIN` creates a key. Default: `dkim` beside this file.
   #directory: dkim
 
+# ARC seals, so that later servers can trust this node's checks; see runbooks/changes.md.
+arc:
+  #domain: example.org             # its RSA key in `dkim.directory` seals all mail from outside
+
+# Subject tags, banners, disclaimers and header edits. All rules that match apply; see runbooks/changes.md.
+#changes:
+#  external:
+#    direction: incoming           # incoming, outgoing, internal or forwarded; one or several [required]
+#    senders: []                   # addresses and domains in From; empty means all
+#    except-senders: []            # mail from outside is excepted only if it is authenticated
+#    recipients: []                # addresses and domains; empty means all
+#    except-recipients: []         # addresses and domains
+#    first-contact: false          # only mail from senders that are new to the filter
+#    subject-tag: "[EXTERNAL]"     # text before the subject
+#    banner: This message is from outside. # text above the message, or {file: PATH}
+#    banner-html: <p>This message is from outside.</p> # the same for HTML; default: the text
+#    disclaimer: Example Ltd       # text below the message, or {file: PATH}
+#    disclaimer-html: <p>Example Ltd</p> # the same for HTML; default: the text
+#    add-headers: {X-Origin: outside} # they replace fields of the same name
+#    remove-headers: []            # names; `*` may end a name
+#    hide-client: false            # leave the client out of the node's Received header
+#    break-dkim: false             # change mail to other domains even if that breaks its author's signature
+
 # Sender rewriting, so that forwarded mail passes SPF; see runbooks/forwarding.md.
 srs:
   #domain: srs.example.org         # domain of the rewritten senders; its MX and SPF records must name your nodes.
@@ -868,6 +1007,9 @@ dns:                               # [restart]
   # File with the DNSSEC root key (Debian package dns-root-data), or none to turn validation off.
   trust-anchor: /usr/share/dns/root.key
 
+# Domains whose MX, SPF, DKIM and DMARC records `chappe doctor` checks, with the node's A and PTR records.
+check-records: []
+
 # Storage of the mail queue.
 queue:                             # [restart]
   ledger-size: 1GiB                # disk space for the message history that `chappe explain` shows
@@ -898,10 +1040,30 @@ admin:                             # [restart]
 
     proxies: []                    # reverse proxies that set X-Forwarded-For
 
-    # Who may log in: accounts from `chappe account add`, as view, help-desk or administrator.
+    # Who may log in: accounts, or users of LDAP or Dovecot, as view, help-desk or administrator.
     #roles:
     #  anna: administrator
     #  ben: help-desk
+
+    # Roles for the groups of `authentication.ldap`.
+    #groups:
+    #  "cn=mail-admins,dc=example,dc=org": administrator
+
+    require-totp: false            # refuse accounts that have no key from `chappe account totp`
+
+    # Single sign-on with OpenID Connect; see runbooks/logins.md.
+    #oidc:
+    #  issuer: https://login.example.org # exactly as the provider writes it [required]
+    #  client-id: chappe           # the application's ID at the provider [required]
+    #  client-secret-file: secrets/client # contains only the secret; mode 0600
+    #  authorities: tls/provider.pem # default: `tls.server-authorities`
+    #  page-url: https://mx.example.org:8025/ # also the redirect URI at the provider [required]
+    #  scope: openid profile email # some providers also need `groups`
+    #  groups-claim: groups        # the claim that lists groups or roles
+    #  groups:                     # roles by group
+    #    mail-admins: administrator
+    #  users:                      # roles by verified address, or by subject
+    #    vera@example.org: view
 
     # Client certificates that log in without a password: a name from `roles`, and its SHA-256.
     #certificates:
