@@ -24,7 +24,7 @@ struct RouteCommand: ScreenCommand {
     var address: String
 
     @Option(name: .long, help: "The envelope sender, or '<>' for a bounce.")
-    var from = "sender@sender.invalid"
+    var from: String?
 
     @Option(
         name: .long,
@@ -59,8 +59,8 @@ struct RouteCommand: ScreenCommand {
                 "\(Table.harmless(config)) cannot be used; `chappe config check` says why\n\(error)")
         }
         let recipient = try mailbox(address, plan)
-        let sender: ReversePath = ["", "<>"].contains(from) ? .null : .mailbox(try mailbox(from, plan))
         let client = try identity(for: recipient, plan)
+        let sender = try sender(of: client, plan)
         let preview = RoutePreview(
             recipient, from: sender, client: client, policy: plan.intake.relay,
             srs: plan.outbound.senderRewriting,
@@ -79,6 +79,13 @@ struct RouteCommand: ScreenCommand {
             form, page, rows: preview.deliveries, brief: preview.deliveries.map(\.recipient),
             page: lines.map { Table.harmless($0) })
         return preview.refusal == nil ? .ok : .refused
+    }
+
+    /// Without `--from`, a client that is limited to certain senders uses the null sender.
+    private func sender(of client: ClientIdentity, _ plan: NodePlan) throws -> ReversePath {
+        if let from { return ["", "<>"].contains(from) ? .null : .mailbox(try mailbox(from, plan)) }
+        let anybody = ReversePath.mailbox(Mailbox(localPart: "sender", domain: Domain("sender.invalid")))
+        return plan.intake.relay.senderDecision(anybody, client: client) == nil ? anybody : .null
     }
 
     private func mailbox(_ text: String, _ plan: NodePlan) throws -> Mailbox {
