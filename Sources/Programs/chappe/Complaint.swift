@@ -58,17 +58,10 @@ struct Complaint: Error, CustomStringConvertible {
     static func caught(on screen: Screen, _ body: () throws -> Outcome) -> Outcome {
         do {
             return try body()
-        } catch let failure as AdminClient.Failure {
-            return Complaint(failure).report(on: screen)
-        } catch let complaint as Complaint {
-            return complaint.report(on: screen)
         } catch {
-            return Complaint("\(error)").report(on: screen)
+            let complaint = Complaint(any: error)
+            screen.warn("chappe: \(complaint.message)")
+            return complaint.outcome
         }
-    }
-
-    private func report(on screen: Screen) -> Outcome {
-        screen.warn("chappe: \(message)")
-        return outcome
     }
 }

@@ -4,12 +4,11 @@ import ArgumentParser
 import Membership
 
 /// `chappe drain`
-struct DrainCommand: NodeCommand {
+struct DrainCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Stop accepting new SMTP sessions on a node. Delivery continues.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")
@@ -24,12 +23,11 @@ struct DrainCommand: NodeCommand {
 }
 
 /// `chappe undrain`
-struct UndrainCommand: NodeCommand {
+struct UndrainCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "undrain", abstract: "Accept new sessions on a drained node again.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")

@@ -4,7 +4,7 @@ import ArgumentParser
 import MailValues
 
 /// `chappe find`
-struct FindCommand: NodeCommand {
+struct FindCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "find",
         abstract: "Find accepted and refused messages in the history of all nodes, newest first.",
@@ -23,8 +23,7 @@ struct FindCommand: NodeCommand {
     @Option(help: "Only messages before that.") var olderThan: Span?
     @Flag(help: "Only refusals.") var refused = false
     @Option(help: "List at most this many; 0 lists all.") var limit = 50
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         var query = MessageQuery()

@@ -78,3 +78,22 @@ struct NodeOptions: ParsableArguments {
         return AdminAPI.socketPath
     }
 }
+
+/// A command that talks to a node and prints its answer as a table or as JSON.
+protocol ReportingCommand: NodeCommand {
+    var common: ReportingOptions { get }
+}
+
+extension ReportingCommand {
+    var node: NodeOptions { common.node }
+    var form: OutputOptions { common.form }
+}
+
+struct ReportingOptions: ParsableArguments {
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
+}
+
+extension NodeStatus.Health {
+    var outcome: Outcome { self == .ok ? .ok : self == .degraded ? .partial : .refused }
+}

@@ -3,22 +3,17 @@ import AdminProtocol
 import ArgumentParser
 
 /// `chappe status`
-struct StatusCommand: NodeCommand {
+struct StatusCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show the state of the cluster and of this node.",
         discussion: "Exits 0 if healthy, 1 if degraded, 2 if critical.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let status = try client.quick.get(Routes.status)
         try screen.answer(form, status, page: Self.lines(status, wide: form.output == .wide))
-        switch status.health {
-        case .ok: return .ok
-        case .degraded: return .partial
-        case .critical: return .refused
-        }
+        return status.health.outcome
     }
 
     static func lines(_ status: NodeStatus, wide: Bool) -> [String] {

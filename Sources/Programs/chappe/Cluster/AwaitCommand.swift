@@ -4,7 +4,7 @@ import ArgumentParser
 import MailValues
 
 /// `chappe await …`: lets a script wait for a condition.
-struct AwaitCommand: NodeCommand {
+struct AwaitCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "await", abstract: "Wait until the cluster is healthy, or all nodes run a version.",
         discussion: """
@@ -32,8 +32,7 @@ struct AwaitCommand: NodeCommand {
         }
     }
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Condition to wait for: healthy, or version=V.") var goal: Goal
     @Option(name: .long, help: "Maximum time to wait: 30s, 10m. With 0, the command checks once.")
     var timeout = Span(seconds: 600)

@@ -9,7 +9,7 @@ import ReplicatedFacts
 import RoutingPolicy
 
 /// `chappe campaign add FINGERPRINT`, or `--file MESSAGE`
-struct CampaignAddCommand: NodeCommand {
+struct CampaignAddCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Hold or refuse messages with these fingerprints on all nodes. Queued ones are held.",
@@ -20,8 +20,7 @@ struct CampaignAddCommand: NodeCommand {
             this needs the operator's key.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
     @Argument(help: "One or more fingerprints, as `chappe explain -o wide` shows them.")
     var fingerprint: [String] = []
@@ -143,7 +142,7 @@ struct CampaignAddCommand: NodeCommand {
 }
 
 /// `chappe campaign revoke FINGERPRINT`, or `--origin NODE`
-struct CampaignRevokeCommand: NodeCommand {
+struct CampaignRevokeCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke",
         abstract: "Stop blocking campaigns, by fingerprint or by the member that reported them.",
@@ -153,8 +152,7 @@ struct CampaignRevokeCommand: NodeCommand {
             operator's key.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
     @Argument(help: "One or more fingerprints or unique prefixes.")
     var fingerprint: [String] = []
@@ -178,7 +176,7 @@ struct CampaignRevokeCommand: NodeCommand {
         try orders.check(lifetime)
         if let origin {
             let mark = try client.get(Routes.mark, query: [("node", origin)])
-            let node = try Self.node(mark.node)
+            let node = try NodeID(sent: mark.node)
             let version = Version(incarnation: mark.incarnation, counter: mark.counter)
             let answer = try orders.revoke(
                 Revocation(.origin(node), covered: [node: version]), reason: reason, lifetime: lifetime)
@@ -201,7 +199,7 @@ struct CampaignRevokeCommand: NodeCommand {
         var covered: [NodeID: Version] = [:]
         // The reports of a standalone node have no versions.
         for origin in row?.origins ?? [] where orders.keyHolder != nil {
-            covered[try Self.node(origin.node)] = Version(
+            covered[try NodeID(sent: origin.node)] = Version(
                 incarnation: origin.incarnation, counter: origin.counter)
         }
         if let order = row?.order, !order.isLifted {
@@ -210,25 +208,17 @@ struct CampaignRevokeCommand: NodeCommand {
         let revocation = Revocation(.fingerprint(fingerprint), covered: covered)
         return (fingerprint, try orders.revoke(revocation, reason: reason, lifetime: lifetime))
     }
-
-    private static func node(_ hex: String) throws -> NodeID {
-        guard let id = NodeID(hex: hex) else {
-            throw Complaint("the node sent an invalid member id: \(Table.harmless(hex))")
-        }
-        return id
-    }
 }
 
 /// `chappe campaign drop FINGERPRINT`
-struct CampaignDropCommand: NodeCommand {
+struct CampaignDropCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "drop", abstract: "Delete the messages that are held for a campaign, on all nodes.",
         discussion:
             "Their senders are not notified, and `chappe dropped recover` undoes it. Without this command, they are delivered when the campaign ends."
     )
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
     @Option(help: "Reason, recorded in the event log.") var reason: String
 

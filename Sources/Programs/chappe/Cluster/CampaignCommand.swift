@@ -28,7 +28,7 @@ struct VerdictCommand: ParsableCommand {
 }
 
 /// `chappe campaign ls`
-struct CampaignListCommand: NodeCommand {
+struct CampaignListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the known campaigns and this node's action for each.",
         discussion: """
@@ -37,8 +37,7 @@ struct CampaignListCommand: NodeCommand {
             campaigns.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.campaigns)
@@ -51,13 +50,12 @@ struct CampaignListCommand: NodeCommand {
 }
 
 /// `chappe campaign show FINGERPRINT`
-struct CampaignShowCommand: NodeCommand {
+struct CampaignShowCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show which members reported a campaign, and the operator's orders about it.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -3,7 +3,7 @@ import AdminProtocol
 import ArgumentParser
 
 /// `chappe can-stop`
-struct CanStopCommand: NodeCommand {
+struct CanStopCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "can-stop",
         abstract: "Check whether the node can stop now without delaying mail.",
@@ -12,8 +12,7 @@ struct CanStopCommand: NodeCommand {
             2.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try CheckupPage.tell(client.get(Routes.canStop), nothing: "the node can stop", form, on: screen)
@@ -21,13 +20,12 @@ struct CanStopCommand: NodeCommand {
 }
 
 /// `chappe doctor`
-struct DoctorCommand: NodeCommand {
+struct DoctorCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the node and the cluster, and print how to fix each problem.",
         discussion: "Exits 0 if there is no problem, 1 if something is degraded, 2 if something is critical.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try CheckupPage.tell(client.get(Routes.doctor), nothing: "nothing is wrong", form, on: screen)
@@ -41,11 +39,7 @@ enum CheckupPage {
     ) throws -> Outcome {
         let found = checkup.findings.sorted { $0.severity > $1.severity }
         try screen.answer(form, checkup, rows: found, page: found.isEmpty ? [nothing] : lines(found))
-        switch checkup.health {
-        case .ok: return .ok
-        case .degraded: return .partial
-        case .critical: return .refused
-        }
+        return checkup.health.outcome
     }
 
     static func lines(_ findings: [Checkup.Finding]) -> [String] {

@@ -13,13 +13,12 @@ struct CoordinatorCommand: ParsableCommand {
             """,
         subcommands: [List.self, Add.self, Remove.self, Reset.self])
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "Show the coordinators, and whether their etcd works.",
             discussion: "Exits 1 if one of them has a problem.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try client.get(Routes.coordinators)
@@ -31,13 +30,12 @@ struct CoordinatorCommand: ParsableCommand {
         }
     }
 
-    struct Add: NodeCommand {
+    struct Add: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Run a member of etcd on this node.",
             discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try CoordinatorList.add(client, on: screen)
@@ -46,13 +44,12 @@ struct CoordinatorCommand: ParsableCommand {
         }
     }
 
-    struct Remove: NodeCommand {
+    struct Remove: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Take this node out of etcd, and delete its etcd data.",
             discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Flag(help: "Stop at once, even if etcd then has no quorum or no member.") var force = false
         // Other commands have this option. Without it here, the parser would suggest --force.
         @Option(name: .customLong("node"), help: .private) var other: String?
@@ -75,7 +72,7 @@ struct CoordinatorCommand: ParsableCommand {
         }
     }
 
-    struct Reset: NodeCommand {
+    struct Reset: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Replace an etcd that has lost its quorum for good with an empty one on this node.",
             discussion: """
@@ -83,8 +80,7 @@ struct CoordinatorCommand: ParsableCommand {
                 join it. It does not know what was sent before, so a rate can be exceeded once.
                 """)
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Flag(help: "Reset even if etcd answers or a member is down.") var force = false
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -5,7 +5,7 @@ import MailValues
 import Membership
 
 /// `chappe force-leave NODE`
-struct ForceLeaveCommand: NodeCommand {
+struct ForceLeaveCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "force-leave",
         abstract: "Evict a member that has failed permanently. Its queued mail is lost.",
@@ -18,8 +18,7 @@ struct ForceLeaveCommand: NodeCommand {
             operator's key.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Name or id prefix of the member.") var member: String
@@ -43,12 +42,7 @@ struct ForceLeaveCommand: NodeCommand {
                     "\(row.name) was not evicted: \(doubt). To evict it anyway, add --even-if-alive"))
         }
         for line in Self.warnings(row) { screen.warn(Table.harmless(line)) }
-        if !yes {
-            guard screen.isInteractive else {
-                throw Complaint("will not evict \(row.name) without confirmation: add --yes")
-            }
-            guard screen.confirms("evict \(row.name)?") else { throw Complaint("nothing was changed") }
-        }
+        if !yes { try screen.requireConfirmation(to: "evict \(row.name)") }
         let answer = try keyHolder.order(
             Order.Subject(.eviction, try row.id.octets), reason: reason, expires: nil)
         // The warning above gave the count. Those messages are not in this node's queue.

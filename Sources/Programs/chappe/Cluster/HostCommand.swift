@@ -62,12 +62,11 @@ struct BlockSubjectOptions: ParsableArguments {
 }
 
 /// `chappe host ls`
-struct HostListCommand: NodeCommand {
+struct HostListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List what is blocked, by whom, and until when.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.blocks)
@@ -99,7 +98,7 @@ struct HostListCommand: NodeCommand {
 }
 
 /// `chappe host block`
-struct HostBlockCommand: NodeCommand {
+struct HostBlockCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "block", abstract: "Block hosts, networks or accounts on all nodes.",
         discussion: """
@@ -108,8 +107,7 @@ struct HostBlockCommand: NodeCommand {
             """
     )
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 
@@ -152,7 +150,7 @@ struct HostBlockCommand: NodeCommand {
 }
 
 /// `chappe host release`
-struct HostReleaseCommand: NodeCommand {
+struct HostReleaseCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
         abstract: "Accept mail from blocked or restricted hosts, networks or accounts again, on all nodes.",
@@ -167,8 +165,7 @@ struct HostReleaseCommand: NodeCommand {
             """
     )
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 

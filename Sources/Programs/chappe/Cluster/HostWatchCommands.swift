@@ -46,13 +46,12 @@ struct InsideSenderOptions: ParsableArguments {
 }
 
 /// `chappe host top`
-struct HostTopCommand: NodeCommand {
+struct HostTopCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "top",
         abstract: "Show what our own hosts and accounts sent in the last hour, restricted ones first.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Option(help: "List at most this many.") var limit = 30
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -90,13 +89,12 @@ struct HostTopCommand: NodeCommand {
 }
 
 /// `chappe host show`
-struct HostShowCommand: NodeCommand {
+struct HostShowCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Report what one of our own hosts or accounts sent, and what was stopped where.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var who: InsideSenderOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -108,15 +106,14 @@ struct HostShowCommand: NodeCommand {
 }
 
 /// `chappe host isolate`
-struct HostIsolateCommand: NodeCommand {
+struct HostIsolateCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "isolate",
         abstract:
             "Hold the queued mail of one of our own hosts or accounts, and defer its new mail, on all nodes.",
         discussion: "It can still write to the postmaster. `chappe host release` ends the isolation.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var who: InsideSenderOptions
     @Option(help: "Reason, recorded in the event log.") var reason: String
 
@@ -128,14 +125,13 @@ struct HostIsolateCommand: NodeCommand {
 }
 
 /// `chappe host lift`
-struct HostLiftCommand: NodeCommand {
+struct HostLiftCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "lift",
         abstract: "Lift the limits of one of our own hosts or accounts, for example before a newsletter.",
         discussion: "Viruses, spam traps and mail that the filter stops still count.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var who: InsideSenderOptions
     @Option(name: .customLong("for"), help: "How long: 4h, 2d. 0 ends a lift.") var lifetime = Span(
         seconds: 86_400)

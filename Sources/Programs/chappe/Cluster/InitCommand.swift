@@ -6,7 +6,7 @@ import MailValues
 import Membership
 
 /// `chappe init`: this node becomes a cluster of one.
-struct InitCommand: NodeCommand {
+struct InitCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "init", abstract: "Create a cluster with this node as its first member.",
         discussion: """
@@ -15,8 +15,7 @@ struct InitCommand: NodeCommand {
             `chappe operator add`: only an authorized key can replace a lost one.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var identity: MemberOptions
     @OptionGroup var etcd: CoordinatorOption
@@ -96,20 +95,8 @@ struct MemberOptions: ParsableArguments {
 }
 
 extension ClusterFacts {
-    var identity: NodeID {
-        get throws {
-            guard let id = NodeID(hex: node) else { throw Complaint("the node sent an invalid node id") }
-            return id
-        }
-    }
+    var identity: NodeID { get throws { try NodeID(sent: node, as: "node id") } }
 
     /// The public link key. It has the length of a node id, so the same parser reads it.
-    var link: [UInt8] {
-        get throws {
-            guard let key = NodeID(hex: linkKey) else {
-                throw Complaint("the node sent an invalid link key")
-            }
-            return key.octets
-        }
-    }
+    var link: [UInt8] { get throws { try NodeID(sent: linkKey, as: "link key").octets } }
 }

@@ -4,13 +4,12 @@ import ArgumentParser
 import Membership
 
 /// `chappe join HOST:PORT --token T`: this node becomes a member.
-struct JoinCommand: NodeCommand {
+struct JoinCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Add this node to a cluster, with the line that `chappe join-cmd` printed.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var identity: MemberOptions
     @OptionGroup var etcd: CoordinatorOption
 

@@ -5,7 +5,7 @@ import MailValues
 import Membership
 
 /// `chappe leave`
-struct LeaveCommand: NodeCommand {
+struct LeaveCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
         abstract: "Hand a node's queue over to the other members, and remove the node from the cluster.",
@@ -15,8 +15,7 @@ struct LeaveCommand: NodeCommand {
             again, unless it was given with --node. A second call only shows the progress.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")
@@ -51,9 +50,11 @@ struct LeaveCommand: NodeCommand {
         if keepQueue {
             return try Departure.perform(try Operator.reason(reason), client, form, on: screen)
         }
-        let ordered = try other.order(
+        let ordered = try other.give(
             .leave, stay ? "stays" : "leaves", isLifted: stay, reason: reason, client, form, on: screen)
-        if let ordered { return stay ? .ok : noWait ? .partial : try watch(ordered, client, on: screen) }
+        if let ordered = ordered?.member {
+            return stay ? .ok : noWait ? .partial : try watch(ordered, client, on: screen)
+        }
         let request = LeaveRequest(reason: reason)
         if stay {
             let progress = try client.send(request, to: Routes.stay)

@@ -25,14 +25,7 @@ extension MemberList {
 }
 
 extension MemberRow {
-    var id: NodeID {
-        get throws {
-            guard let id = NodeID(hex: node) else {
-                throw Complaint("the node sent an invalid member id: \(Table.harmless(node))")
-            }
-            return id
-        }
-    }
+    var id: NodeID { get throws { try NodeID(sent: node) } }
 
     var isUp: Bool { letters.hasPrefix("U") }
 
@@ -94,4 +87,14 @@ enum MembersPage {
 
     /// Shortens a digest. People only compare it with others.
     static func brief(_ digest: String) -> String { String(digest.prefix(6)) }
+}
+
+extension NodeID {
+    /// Reads an id or a key from the node's answer.
+    init(sent hex: String, as name: String? = nil) throws {
+        guard let id = NodeID(hex: hex) else {
+            throw Complaint("the node sent an invalid \(name ?? "member id: \(Table.harmless(hex))")")
+        }
+        self = id
+    }
 }

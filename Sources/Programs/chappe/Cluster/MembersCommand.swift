@@ -4,7 +4,7 @@ import ArgumentParser
 import MailValues
 
 /// `chappe members`: a line for each node.
-struct MembersCommand: NodeCommand {
+struct MembersCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "members", abstract: "List the nodes of the cluster.",
         discussion: """
@@ -14,8 +14,7 @@ struct MembersCommand: NodeCommand {
             messages accepted per minute.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     @Flag(
         name: [.customShort("w"), .long],

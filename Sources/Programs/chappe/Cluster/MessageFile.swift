@@ -1,6 +1,7 @@
 import FilterService
 import FilterValues
 import Glibc
+import HostSystem
 import Intake
 import MailValues
 import MessageAnalysis
@@ -54,7 +55,7 @@ enum MessageFile {
     private static func fingerprints(of message: [UInt8], _ shape: Shape) -> [Fingerprint] {
         let octets = MessageOctets(saved: message)
         let examined = ExaminedMessage(
-            context: MailContext(receivedAt: Clock.now), octets: octets, view: MessageView(octets))
+            context: MailContext(receivedAt: WallClock.now()), octets: octets, view: MessageView(octets))
         return MessageFingerprints.of(message)
             + examined.shapeFingerprints(ownDomains: shape.ownDomains).filter {
                 shape.kinds.contains($0.kind)

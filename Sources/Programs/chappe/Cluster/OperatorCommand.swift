@@ -22,13 +22,12 @@ struct OperatorCommand: ParsableCommand {
 }
 
 /// `chappe operator list`
-struct OperatorListCommand: NodeCommand {
+struct OperatorListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the authorized and the removed keys.",
         aliases: ["ls"])
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.operators)
@@ -76,12 +75,11 @@ struct PublicKey: ExpressibleByArgument {
 }
 
 /// `chappe operator add KEY`
-struct OperatorAddCommand: NodeCommand {
+struct OperatorAddCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Authorize another operator's key.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Public key to add, as printed by `chappe operator key`: 64 hexadecimal digits.")
@@ -96,14 +94,13 @@ struct OperatorAddCommand: NodeCommand {
 }
 
 /// `chappe operator remove KEY`
-struct OperatorRemoveCommand: NodeCommand {
+struct OperatorRemoveCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove", abstract: "Remove an operator's key from the cluster.",
         discussion:
             "Orders that were signed with the key stay valid, and members that it admitted stay members.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "The key, as `chappe operator list` shows it.") var removed: PublicKey
@@ -118,13 +115,12 @@ struct OperatorRemoveCommand: NodeCommand {
 }
 
 /// `chappe operator replace OLD NEW`
-struct OperatorReplaceCommand: NodeCommand {
+struct OperatorReplaceCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace", abstract: "Replace an operator's key with a new one.",
         discussion: "Run it with any authorized key: the old one, or another one if the old one is lost.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Key to remove, as shown by `chappe operator list`.") var old: PublicKey

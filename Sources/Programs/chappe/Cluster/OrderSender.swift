@@ -34,12 +34,6 @@ struct OrderSender {
             Order.Subject(.block, subject.octets), isLifted: isLifted, reason: reason, expires: end)
     }
 
-    func entry(
-        _ text: String, in table: OrderedTable, isLifted: Bool = false, reason: String, lifetime: Span?
-    ) throws -> OrderAnswer {
-        try entries([text], in: table, isLifted: isLifted, reason: reason, lifetime: lifetime)
-    }
-
     /// Sends one or more entries in one request.
     func entries(
         _ texts: [String], in table: OrderedTable, isLifted: Bool, reason: String, lifetime: Span?

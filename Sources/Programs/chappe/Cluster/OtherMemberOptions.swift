@@ -13,14 +13,6 @@ struct OtherMemberOptions: ParsableArguments {
 
     @OptionGroup var key: OperatorKeyOptions
 
-    /// Sends the order and returns the member. Nil without --node.
-    func order(
-        _ kind: OrderKind, _ does: String, isLifted: Bool = false, reason: String, _ client: AdminClient,
-        _ form: OutputOptions, on screen: Screen
-    ) throws -> MemberRow? {
-        try give(kind, does, isLifted: isLifted, reason: reason, client, form, on: screen)?.member
-    }
-
     /// Sends the order, and returns the member and whether it received the order. Nil without --node.
     func give(
         _ kind: OrderKind, _ does: String, isLifted: Bool = false, reason: String, _ client: AdminClient,

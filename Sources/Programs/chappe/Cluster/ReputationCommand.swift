@@ -11,7 +11,7 @@ struct ReputationCommand: ParsableCommand {
 }
 
 /// `chappe reputation show SUBJECT`
-struct ReputationShowCommand: NodeCommand {
+struct ReputationShowCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the reputation of a sender, with each member's counters.",
         discussion: """
@@ -19,8 +19,7 @@ struct ReputationShowCommand: NodeCommand {
             Counters decay with a half-life of one day.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     @Argument(
         help: ArgumentHelp(

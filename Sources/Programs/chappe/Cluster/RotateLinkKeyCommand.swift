@@ -3,7 +3,7 @@ import AdminProtocol
 import ArgumentParser
 
 /// `chappe rotate-link-key`
-struct RotateLinkKeyCommand: NodeCommand {
+struct RotateLinkKeyCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "rotate-link-key",
         abstract: "Replace the key that secures this node's cluster connections, without a restart.",
@@ -12,8 +12,7 @@ struct RotateLinkKeyCommand: NodeCommand {
             from this node may stop working; run `chappe join-cmd` again.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let answer = try client.send(NoBody(), to: Routes.linkKey)

@@ -13,13 +13,12 @@ struct AntivirusCommand: ParsableCommand {
         abstract: "Check the virus scanners, update their database, or ignore a signature.",
         subcommands: [Status.self, Update.self, Ignore.self, Unignore.self])
 
-    struct Status: NodeCommand {
+    struct Status: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the virus scanners of all nodes and the age of their databases.",
             discussion: "Exits with 1 if there is a problem, and with 2 if it stops mail.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let status = try client.get(Routes.antivirus)
@@ -51,18 +50,17 @@ struct AntivirusCommand: ParsableCommand {
             try screen.answer(
                 form, status, rows: status.members, brief: [health.rawValue],
                 page: rows + notes.map(Table.harmless))
-            return health == .ok ? .ok : health == .degraded ? .partial : .refused
+            return health.outcome
         }
     }
 
-    struct Update: NodeCommand {
+    struct Update: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Download ClamAV's database on one node and copy it to the others.",
             discussion:
                 "Needs filter.viruses.update.directory. Public mirrors ban clients that download too often.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let update = try client.longRunning.send(NoBody(), to: Routes.updateAntivirus)
@@ -74,15 +72,14 @@ struct AntivirusCommand: ParsableCommand {
         }
     }
 
-    struct Ignore: NodeCommand {
+    struct Ignore: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract:
                 "Ignore a false signature on all nodes, and release the mail that it put in quarantine.",
             discussion:
                 "Released mail is not scanned again. To list it first: chappe quarantine ls --signature NAME")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var order: AddEntryOptions
         @Argument(help: "Exact name of the signature, as `chappe explain` prints it.") var signature: String
         @Flag(name: .long, help: "Do not release any mail.") var keepQuarantined = false
@@ -116,12 +113,11 @@ struct AntivirusCommand: ParsableCommand {
         }
     }
 
-    struct Unignore: NodeCommand {
+    struct Unignore: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Use an ignored signature again on all nodes.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var order: LiftEntryOptions
         @Argument(help: "Names, as `chappe av status` lists them.") var signatures: [String]
 

@@ -44,11 +44,10 @@ struct LearnCommand: ParsableCommand {
         }
     }
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List the lessons, newest first.")
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Option(help: "List at most this many; 0 lists all.") var limit = 100
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -12,7 +12,7 @@ struct ListsCommand: ParsableCommand {
 }
 
 /// `chappe lists ls`
-struct ListsListCommand: NodeCommand {
+struct ListsListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "Show each list with its health and its use.",
         discussion: """
@@ -21,8 +21,7 @@ struct ListsListCommand: NodeCommand {
             the terms of use.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let overview = try client.get(Routes.lists)
@@ -54,13 +53,12 @@ struct ListsListCommand: NodeCommand {
 }
 
 /// `chappe lists check SUBJECT`
-struct ListsCheckCommand: NodeCommand {
+struct ListsCheckCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "check", abstract: "Look up a host, domain, mail address or file hash in all lists.",
         discussion: "Exits with 1 if a block list contains the subject, or if a list could not be checked.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     @Argument(help: "An IP address, a domain, a mail address, or the SHA-256 of a file.") var subject: String
 

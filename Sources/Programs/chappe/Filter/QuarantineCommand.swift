@@ -9,12 +9,11 @@ struct QuarantineCommand: ParsableCommand {
         commandName: "quarantine", abstract: "List, release and delete quarantined mail on all nodes.",
         subcommands: [List.self, Show.self, Raw.self, Release.self, Delete.self])
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List quarantined messages, newest first.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var selection: QuarantineSelection
         @Option(name: .long, help: "List at most this many messages; 0 lists all.") var limit = 100
 
@@ -26,11 +25,10 @@ struct QuarantineCommand: ParsableCommand {
         }
     }
 
-    struct Show: NodeCommand {
+    struct Show: ReportingCommand {
         static let configuration = CommandConfiguration(abstract: "Show why a message is in quarantine.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "Id of the message, or its beginning.") var id: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -13,15 +13,14 @@ struct RelayCommand: ParsableCommand {
 }
 
 /// `chappe relay ls`
-struct RelayListCommand: NodeCommand {
+struct RelayListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the open relays of the last 7 days.",
         discussion:
             "STATE is for this node. `reported` means that another node blocks the host and this one does not."
     )
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let overview = try client.get(Routes.relays)
@@ -44,13 +43,12 @@ struct RelayListCommand: NodeCommand {
 }
 
 /// `chappe relay report HOST`
-struct RelayReportCommand: NodeCommand {
+struct RelayReportCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "report", abstract: "Print the evidence against a host, as a letter to its operator.",
         discussion: "The report names no recipient and no spam trap.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     @Argument(help: "The IP address of the host.") var host: String
 

@@ -11,7 +11,7 @@ struct RulesCommand: ParsableCommand {
         subcommands: [RulesListCommand.self, RulesTopCommand.self], defaultSubcommand: RulesListCommand.self)
 }
 
-struct RulesListCommand: NodeCommand {
+struct RulesListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List all findings with their weight, mode and hits.",
         discussion: """
@@ -21,8 +21,7 @@ struct RulesListCommand: NodeCommand {
 
     @Argument(help: "Only names that begin with this.") var prefix: String?
     @OptionGroup var source: FilterSource
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         var listing = try running(client, on: screen) ?? source.filter(offline: true, on: screen).listing
@@ -56,7 +55,7 @@ struct RulesListCommand: NodeCommand {
     }
 }
 
-struct RulesTopCommand: NodeCommand {
+struct RulesTopCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "top",
         abstract: "Show each finding's hits on all nodes, and how many of those messages were good.",
@@ -69,8 +68,7 @@ struct RulesTopCommand: NodeCommand {
 
     @Option(help: "Sort by hits, or by good messages that got points from the finding.") var by = Order.hits
     @Option(help: "List at most this many; 0 lists all.") var limit = 30
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     private struct Row: Encodable {
         var name: String

@@ -5,6 +5,7 @@ import FilterPolicy
 import FilterService
 import FilterValues
 import Glibc
+import HostSystem
 import MailValues
 import NodeConfiguration
 import SpamModel
@@ -200,7 +201,7 @@ struct FilterSource: ParsableArguments {
             screen.warn("chappe: you may not read \(Self.standardPath); using the shipped settings")
         }
         let configuration = try Configuration.withFilterOn(path: path)
-        var environment = FilterEnvironment { Clock.now }
+        var environment = FilterEnvironment { WallClock.now() }
         if !offline { environment.resolver = try UnboundResolver(NodePlan.resolver(configuration.dns)) }
         let filter = MailFilter(environment)
         filter.adopt(configuration)

@@ -74,13 +74,12 @@ private struct SenderOptions: ParsableArguments {
     }
 }
 
-private struct ListSenders<Parent: SenderEntryCommand>: NodeCommand {
+private struct ListSenders<Parent: SenderEntryCommand>: ReportingCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(commandName: "ls", abstract: "List the entries, with their reasons and expiry.")
     }
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let rows = try client.entries(in: .senderEntries).filter { SenderEntry($0.text)?.kind == Parent.kind }
@@ -89,7 +88,7 @@ private struct ListSenders<Parent: SenderEntryCommand>: NodeCommand {
     }
 }
 
-private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
+private struct AddSenders<Parent: SenderEntryCommand>: ReportingCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(
             commandName: "add", abstract: "Add entries on all nodes.",
@@ -99,8 +98,7 @@ private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
                 """)
     }
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var who: SenderOptions
     @OptionGroup var order: AddEntryOptions
 
@@ -136,13 +134,12 @@ private struct AddSenders<Parent: SenderEntryCommand>: NodeCommand {
     }
 }
 
-private struct RemoveSenders<Parent: SenderEntryCommand>: NodeCommand {
+private struct RemoveSenders<Parent: SenderEntryCommand>: ReportingCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(commandName: "rm", abstract: "Remove entries on all nodes.", aliases: ["remove"])
     }
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var who: SenderOptions
     @OptionGroup var order: LiftEntryOptions
 

@@ -2,14 +2,12 @@ import AdminProtocol
 import ArgumentParser
 import Cryptography
 import DNSResolution
-import Dispatch
 import Glibc
 import HostSystem
 import MailAuthentication
 import MailValues
 import NodeConfiguration
 import SmallFiles
-import Synchronization
 
 /// The keys that a `chappe dkim` command works on.
 struct DKIMKeys {
@@ -129,20 +127,18 @@ struct DKIMKeys {
     /// One element per entry; nil if its record is right.
     func problemsInDNS(of entries: [DKIMKeyFolder.Entry]) throws -> [String?] {
         let resolver = try UnboundResolver(NodePlan.resolver(configuration.dns))
-        let (found, finished) = (Found(), DispatchGroup())
-        let places = DispatchSemaphore(value: Self.concurrentLookupsMost)
-        for (index, entry) in entries.enumerated() {
-            places.wait()
-            finished.enter()
-            Task.detached {
-                let problem = await entry.key.problemInDNS(resolver: resolver)
-                found.problems.withLock { $0[index] = problem }
-                places.signal()
-                finished.leave()
+        return Blocking.run {
+            await withTaskGroup(of: (Int, String?).self) { lookups in
+                var problems = [String?](repeating: nil, count: entries.count)
+                for (index, entry) in entries.enumerated() {
+                    if index >= Self.concurrentLookupsMost, let (done, problem) = await lookups.next() {
+                        problems[done] = problem
+                    }
+                    lookups.addTask { (index, await entry.key.problemInDNS(resolver: resolver)) }
+                }
+                return await lookups.reduce(into: problems) { $0[$1.0] = $1.1 }
             }
         }
-        finished.wait()
-        return found.problems.withLock { problems in entries.indices.map { problems[$0] } }
     }
 
     static func showRecords(
@@ -154,10 +150,6 @@ struct DKIMKeys {
         }
         try screen.answer(
             form, Document(keys: rows), rows: rows, brief: entries.map(\.key.zoneLine), page: page + [then])
-    }
-
-    private final class Found: Sendable {
-        let problems = Mutex<[Int: String]>([:])
     }
 
     private static func name(_ text: String, _ expectation: String) throws -> String {

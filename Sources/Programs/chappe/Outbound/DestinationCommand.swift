@@ -10,7 +10,7 @@ struct DestinationCommand: ParsableCommand {
         abstract: "Show how fast this node sends to each provider, and which limit applies.",
         subcommands: [List.self, Show.self, Resume.self])
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls",
             abstract: "Show each source address and tenant at each provider that is in use.",
@@ -18,8 +18,7 @@ struct DestinationCommand: ParsableCommand {
                 "READY counts the deliveries that are due. Mail that waits for over a minute is in `chappe queue ls`."
         )
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let overview = try client.get(Routes.destinations)
@@ -42,12 +41,11 @@ struct DestinationCommand: ParsableCommand {
         }
     }
 
-    struct Show: NodeCommand {
+    struct Show: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the limits at one provider, and the replies that have lowered them.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -78,14 +76,13 @@ struct DestinationCommand: ParsableCommand {
         }
     }
 
-    struct Resume: NodeCommand {
+    struct Resume: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "End the pauses and lower limits that rules have set for a provider on this node.",
             discussion:
                 "After a change of members, it also lets this node use its new share of the rates at once.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -12,13 +12,12 @@ struct SourceCommand: ParsableCommand {
         commandName: "ip", abstract: "Show, check, suspend and resume the source addresses of all nodes.",
         subcommands: [List.self, Show.self, Check.self, Suspend.self, Resume.self])
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "Show each source address with its node, pools and state.",
             discussion: "The counts are recipients since 00:00 UTC, from all nodes.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let overview = try client.get(Routes.sources)
@@ -29,12 +28,11 @@ struct SourceCommand: ParsableCommand {
         }
     }
 
-    struct Show: NodeCommand {
+    struct Show: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show where an address is or was listed, who blocks it, and what it has sent.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "An address from `chappe ip ls`.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -45,13 +43,12 @@ struct SourceCommand: ParsableCommand {
         }
     }
 
-    struct Check: NodeCommand {
+    struct Check: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Look up an address in the watched lists now, and check its reverse DNS name.",
             discussion: "Exits with 1 if there is a problem, or if a check gave no result.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "Any IP address; it need not be configured yet.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -63,13 +60,12 @@ struct SourceCommand: ParsableCommand {
         }
     }
 
-    struct Suspend: NodeCommand {
+    struct Suspend: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract:
                 "Stop sending from an address on all nodes. Its mail moves to the pool's other addresses.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var order: AddEntryOptions
         @Argument(help: "Addresses from `chappe ip ls`.") var addresses: [IPAddress]
         @Option(
@@ -102,14 +98,13 @@ struct SourceCommand: ParsableCommand {
         }
     }
 
-    struct Resume: NodeCommand {
+    struct Resume: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "End the suspensions of an address, and the effect of an earlier --force.",
             discussion:
                 "An address that is listed, or that a provider blocks, returns by itself when that ends.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var order: LiftEntryOptions
         @Argument(help: "An address from `chappe ip ls`.") var address: IPAddress
         @Option(name: [.long, .customLong("dest")], help: "End only the suspension for this provider.")
@@ -144,12 +139,12 @@ struct SourceCommand: ParsableCommand {
             }
             guard force, outcome == .ok || outcome == .partial else { return outcome }
             _ = try client.source(address)
-            let answer = try OrderSender(order.key, client, now: screen.now).entry(
-                use.description, in: .sourceAddresses, reason: order.reason, lifetime: lifetime)
-            try OrderPage.tell(
+            let answer = try OrderSender(order.key, client, now: screen.now).entries(
+                [use.description], in: .sourceAddresses, isLifted: false, reason: order.reason,
+                lifetime: lifetime)
+            return try OrderPage.tell(
                 "\(address) is used for \(lifetime), also if it is listed or blocked", answer, form,
                 on: screen)
-            return OrderPage.outcome(of: answer)
         }
 
         private func nothingToEnd(_ client: AdminClient) throws -> Complaint {

@@ -12,15 +12,14 @@ struct SuppressCommand: ParsableCommand {
         discussion: "All nodes share the list. It needs `bounces.suppress: true`; see runbooks/bounces.md.",
         subcommands: [List.self, Show.self, Add.self, Remove.self])
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         enum Cause: String, ExpressibleByArgument, CaseIterable { case bounce, complaint, manual }
 
         static let configuration = CommandConfiguration(
             commandName: "ls",
             abstract: "List suppressed addresses. To export them, use --all with -q or -o jsonl.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: .addresses("address")) var pattern = "*"
         @Option(help: "Only entries with this reason.") var reason: Cause?
         @Flag(help: "Show all entries instead of \(AdminAPI.pageLimitDefault).") var all = false
@@ -56,12 +55,11 @@ struct SuppressCommand: ParsableCommand {
         }
     }
 
-    struct Show: NodeCommand {
+    struct Show: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show why an address is suppressed. Exits with 1 if it is not.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "A mail address.") var address: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -78,11 +76,10 @@ struct SuppressCommand: ParsableCommand {
         }
     }
 
-    struct Add: NodeCommand {
+    struct Add: ReportingCommand {
         static let configuration = CommandConfiguration(abstract: "Suppress addresses on all nodes.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var addresses: SuppressedAddresses
         @Option(help: "Reason, stored with each entry.") var reason: String
         @Option(name: .customLong("for"), help: "How long the entries apply: 2h, 7d. Default: until removed.")
@@ -95,12 +92,11 @@ struct SuppressCommand: ParsableCommand {
         }
     }
 
-    struct Remove: NodeCommand {
+    struct Remove: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Allow mail to addresses again, on all nodes.", aliases: ["rm"])
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var addresses: SuppressedAddresses
         @Option(help: "Reason, recorded in the event log.") var reason = "removed by an operator"
 

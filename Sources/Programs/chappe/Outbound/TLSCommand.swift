@@ -11,7 +11,7 @@ struct TLSCommand: ParsableCommand {
         abstract: "Show the DANE and MTA-STS policies of recipient domains, and the TLS reports.",
         subcommands: [Check.self, List.self, Report.self])
 
-    struct Check: NodeCommand {
+    struct Check: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show which hosts may get a domain's mail, and how each is verified.",
             discussion: """
@@ -19,8 +19,7 @@ struct TLSCommand: ParsableCommand {
                 host is skipped or a policy cannot be downloaded, and with 2 if no host is left.
                 """)
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "A recipient domain or address.") var domain: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -48,12 +47,11 @@ struct TLSCommand: ParsableCommand {
         }
     }
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "Show the MTA-STS policies that this node has cached.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try client.get(Routes.tlsPolicies)
@@ -71,15 +69,14 @@ struct TLSCommand: ParsableCommand {
         }
     }
 
-    struct Report: NodeCommand {
+    struct Report: ReportingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the TLS reports that this node has not sent yet, or send them now.",
             discussion:
                 "The node sends each report by itself between 00:00 and 04:00 UTC. `-o json` shows the whole text."
         )
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @Argument(help: "Only the reports for this domain.") var domain: String?
         @Flag(help: "Send them now. Later sessions begin a new report.") var send = false
 

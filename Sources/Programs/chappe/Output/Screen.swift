@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import MailValues
 
 /// Where a command writes: standard output and standard error, or a test's memory.
@@ -34,8 +35,8 @@ final class Screen {
             question: isInteractive ? { text in ask(text) } : nil, isTerminal: isatty(STDOUT_FILENO) == 1,
             wait: { span in
                 usleep(UInt32(clamping: span.wholeMilliseconds * 1000))
-                return Clock.now
-            }, now: Clock.now)
+                return WallClock.now()
+            }, now: WallClock.now())
     }
 
     func say(_ line: String) { output(Array((line + "\n").utf8)) }
@@ -57,6 +58,11 @@ final class Screen {
 
     /// Nil if nobody is there, or the input has ended.
     func answer(to prompt: String) -> String? { question?(prompt) }
+
+    func requireConfirmation(to plan: String) throws {
+        guard isInteractive else { throw Complaint("will not \(plan) without confirmation: add --yes") }
+        guard confirms("\(plan)?") else { throw Complaint("nothing was changed") }
+    }
 
     private static func ask(_ text: String) -> String? {
         write(Array(text.utf8), to: STDERR_FILENO)

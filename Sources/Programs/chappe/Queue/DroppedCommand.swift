@@ -64,12 +64,11 @@ struct DroppedCommand: ParsableCommand {
         }
     }
 
-    struct List: NodeCommand {
+    struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List the dropped messages of all nodes, newest first.")
 
-        @OptionGroup var node: NodeOptions
-        @OptionGroup var form: OutputOptions
+        @OptionGroup var common: ReportingOptions
         @OptionGroup var selection: Selection
         @Option(help: "List at most this many messages; 0 lists all.") var limit = 100
 

@@ -48,7 +48,10 @@ extension QueueChangeCommand {
             try tell(planned, on: screen)
             return planned.matched == 0 || !isWhole ? .partial : .ok
         }
-        try confirm(planned.matched, on: screen)
+        if planned.matched > Self.unaskedMost, !change.yes {
+            try screen.requireConfirmation(
+                to: "\(Self.action.rawValue) \(Wording.count(planned.matched, "message"))")
+        }
         let (done, failures) = try send(sound, client, on: screen)
         try tell(done, on: screen)
         return done.changed < done.matched || failures > 0 || !isWhole ? .partial : .ok
@@ -76,15 +79,6 @@ extension QueueChangeCommand {
             sound.append(filter)
         }
         return (sum, sound)
-    }
-
-    private func confirm(_ count: Int, on screen: Screen) throws {
-        guard count > Self.unaskedMost, !change.yes else { return }
-        let plan = "\(Self.action.rawValue) \(Wording.count(count, "message"))"
-        guard screen.isInteractive else {
-            throw Complaint("will not \(plan) without confirmation: add --yes", .refused)
-        }
-        guard screen.confirms("\(plan)?") else { throw Complaint("nothing was changed", .refused) }
     }
 
     /// Applies each filter, and continues after a failure. With a single filter, the failure is thrown.

@@ -4,12 +4,11 @@ import ArgumentParser
 import MailValues
 
 /// `chappe queue ls`: messages, oldest first.
-struct QueueListCommand: NodeCommand {
+struct QueueListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List queued messages, oldest first.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var filter: FilterOptions
 
     @Option(name: .long, help: "Maximum number of messages to list; 0 lists all.")

@@ -4,12 +4,11 @@ import ArgumentParser
 import MailValues
 
 /// `chappe queue show ID`: one message and each of its recipients.
-struct QueueShowCommand: NodeCommand {
+struct QueueShowCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show one queued message with all its recipients.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Full queue id of the message.") var id: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -6,13 +6,12 @@ import MailValues
 extension QueueSummary.Grouping: ExpressibleByArgument {}
 
 /// `chappe queue summary`
-struct QueueSummaryCommand: NodeCommand {
+struct QueueSummaryCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "summary",
         abstract: "Count the queued messages by domain, sender, state or last reply.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @OptionGroup var filter: FilterOptions
 
     @Option(name: .customLong("by"), help: "What to group the messages by.")

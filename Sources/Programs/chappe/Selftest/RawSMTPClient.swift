@@ -1,5 +1,6 @@
 import Glibc
 import MailValues
+import Sockets
 
 /// A blocking SMTP client that sends commands unchanged, including invalid ones.
 struct RawSMTPClient: ~Copyable {
@@ -27,11 +28,11 @@ struct RawSMTPClient: ~Copyable {
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, size)
         setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, size)
         if let source {
-            guard Self.withAddress(source, 0, { Glibc.bind(descriptor, $0, $1) }) == 0 else {
+            guard SocketAddress(source, port: 0).pass(to: { Glibc.bind(descriptor, $0, $1) }) == 0 else {
                 throw Self.failure("\(source) is not an address of this machine")
             }
         }
-        guard Self.withAddress(address, port, { Glibc.connect(descriptor, $0, $1) }) == 0 else {
+        guard SocketAddress(address, port: port).pass(to: { Glibc.connect(descriptor, $0, $1) }) == 0 else {
             throw Self.failure("connect")
         }
     }
@@ -95,32 +96,5 @@ struct RawSMTPClient: ~Copyable {
         Failure(
             description: errno == EAGAIN
                 ? "\(what): timed out" : "\(what): \(String(cString: strerror(errno)))")
-    }
-
-    private static func withAddress(
-        _ address: IPAddress, _ port: UInt16, _ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt
-    ) -> CInt {
-        if address.isV4 {
-            var name = sockaddr_in()
-            name.sin_family = sa_family_t(AF_INET)
-            name.sin_port = port.bigEndian
-            withUnsafeMutableBytes(of: &name.sin_addr) { $0.copyBytes(from: address.octets) }
-            return generic(&name, body)
-        }
-        var name = sockaddr_in6()
-        name.sin6_family = sa_family_t(AF_INET6)
-        name.sin6_port = port.bigEndian
-        withUnsafeMutableBytes(of: &name.sin6_addr) { $0.copyBytes(from: address.octets) }
-        return generic(&name, body)
-    }
-
-    private static func generic<Name>(
-        _ name: inout Name, _ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt
-    ) -> CInt {
-        withUnsafePointer(to: &name) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                body($0, socklen_t(MemoryLayout<Name>.size))
-            }
-        }
     }
 }

@@ -14,15 +14,14 @@ struct StoreCommand: ParsableCommand {
 }
 
 /// `chappe store backup DIR`
-struct StoreBackupCommand: NodeCommand {
+struct StoreBackupCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back up the store while the node runs.",
         discussion:
             "The node writes the backup. Under systemd, choose a path below /var/lib/chappe, not /tmp or /var/tmp. "
             + "A node that starts from the backup holds all messages until you release them.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Absolute path of the backup directory. It must not exist yet.") var directory: String
 
     func validate() throws {
@@ -39,13 +38,12 @@ struct StoreBackupCommand: NodeCommand {
 }
 
 /// `chappe store upgrade`
-struct StoreUpgradeCommand: NodeCommand {
+struct StoreUpgradeCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "upgrade",
         abstract: "Upgrade the store to the newest format, which older versions cannot read.")
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Flag(name: [.customShort("y"), .long], help: "Do not ask for confirmation.") var yes = false
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HostSystem
 import MailValues
 import QueueEngine
 import QueueStorage
@@ -14,15 +15,11 @@ struct StoreCountCommand: ScreenCommand {
         var options = StoreOptions()
         options.createIfMissing = false
         var count = 0
-        do {
-            let store = try RocksQueue.open(directory: directory, options: options, now: Clock.now)
-            defer { store.close() }
-            try store.scan { _ in
-                count += 1
-                return true
-            }
-        } catch {
-            throw Complaint("\(error)")
+        let store = try RocksQueue.open(directory: directory, options: options, now: WallClock.now())
+        defer { store.close() }
+        try store.scan { _ in
+            count += 1
+            return true
         }
         screen.say("\(count)")
         return .ok

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HostSystem
 import MailValues
 import QueueStorage
 
@@ -30,14 +31,11 @@ struct StoreRepairCommand: ScreenCommand {
         let report: RepairReport
         let progressLine = ProgressLine(on: screen)
         do {
-            report = try RocksQueue.repair(directory: directory, into: into, now: Clock.now) {
+            defer { progressLine.clear() }
+            report = try RocksQueue.repair(directory: directory, into: into, now: WallClock.now()) {
                 progressLine.show("\(Wording.count($0, "message")) …")
             }
-        } catch {
-            progressLine.clear()
-            throw Complaint(error.description)
         }
-        progressLine.clear()
         for line in Self.lines(report, wide: ids) { screen.say(Table.harmless(line)) }
         return report.isComplete ? .ok : .partial
     }

@@ -4,7 +4,7 @@ import ArgumentParser
 import QueueStorage
 
 /// `chappe store verify [DIR]`
-struct StoreVerifyCommand: NodeCommand {
+struct StoreVerifyCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
         abstract: "Read the whole store and compare every checksum.",
@@ -13,8 +13,7 @@ struct StoreVerifyCommand: NodeCommand {
             reads the store itself, and the node must be stopped. Nothing is changed.
             """)
 
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    @OptionGroup var common: ReportingOptions
     @Argument(help: "Store directory of a stopped node.") var directory: String?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -25,14 +24,11 @@ struct StoreVerifyCommand: NodeCommand {
         let progressLine = ProgressLine(on: screen)
         let verification: StoreVerification
         do {
+            defer { progressLine.clear() }
             verification = try RocksQueue.verify(directory: directory) { octets, all in
                 progressLine.show("\(Wording.octets(octets)) of \(Wording.octets(all)) …")
             }
-        } catch {
-            progressLine.clear()
-            throw Complaint(error.description)
         }
-        progressLine.clear()
         return try StorePage.tell(Self.answer(verification), form, on: screen)
     }
 
