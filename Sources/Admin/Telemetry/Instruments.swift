@@ -41,66 +41,6 @@ package final class GaugeTable<Label: CaseIterable & RawRepresentable<String> & 
     }
 }
 
-/// How durations or sizes are spread: a count for each range, and the sum.
-///
-/// Values are whole numbers of `unit` (microseconds, for instance); the page shows them divided by
-/// `unitsPerWhole`, because Prometheus wants seconds and an atomic wants integers.
-package final class Histogram: Sendable {
-    /// Inclusive upper bounds in ascending order; a last range without bound follows.
-    package let bounds: [UInt64]
-    let unitsPerWhole: UInt64
-    private let counts: [Counter]
-    private let total = Counter()
-
-    package init(bounds: [UInt64], unitsPerWhole: UInt64) {
-        precondition(bounds == bounds.sorted() && Set(bounds).count == bounds.count, "bounds ascend")
-        self.bounds = bounds
-        self.unitsPerWhole = unitsPerWhole
-        counts = (0...bounds.count).map { _ in Counter() }
-    }
-
-    /// Seconds in three steps a decade from 100 µs to 100 s; values are microseconds.
-    package static func latency() -> Histogram {
-        Histogram(
-            bounds: [
-                100, 250, 500, 1000, 2500, 5000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
-                1_000_000, 2_500_000, 10_000_000, 100_000_000,
-            ], unitsPerWhole: 1_000_000)
-    }
-
-    /// Seconds from one to five days; values are milliseconds.
-    package static func age() -> Histogram {
-        Histogram(
-            bounds: [
-                100, 1000, 5000, 15_000, 60_000, 300_000, 900_000, 3_600_000, 14_400_000, 86_400_000,
-                432_000_000,
-            ], unitsPerWhole: 1000)
-    }
-
-    /// Plain counts in powers of two up to 1,024.
-    package static func amount() -> Histogram {
-        Histogram(bounds: (0...10).map { 1 << $0 }, unitsPerWhole: 1)
-    }
-
-    /// In the histogram's own unit.
-    package func observe(_ value: UInt64) {
-        var index = 0
-        while index < bounds.count && value > bounds[index] { index &+= 1 }
-        counts[index].increment()
-        total.increment(by: Int(truncatingIfNeeded: value))
-    }
-
-    package func observe(_ duration: Duration) {
-        let (seconds, attoseconds) = duration.components
-        let units = Int64(unitsPerWhole)
-        observe(UInt64(max(0, seconds * units + attoseconds / (1_000_000_000_000_000_000 / units))))
-    }
-
-    /// The counts of each range, the unbounded one last, and the sum of all values, in the histogram's own
-    /// unit.
-    package var snapshot: (counts: [UInt64], sum: UInt64) { (counts.map(\.value), total.value) }
-}
-
 /// A counter for each case of a fixed set: `chappe_attempts_total{outcome="delivered"}`.
 ///
 /// The set is an enum, so that no stranger's word can become a label and grow the page without end.

@@ -60,28 +60,6 @@ package final class MetricRegistry: Sendable {
         add(name, help, "counter") { $0 += "\(name) \(read())\n" }
     }
 
-    package func histogram(_ name: StaticString, _ help: StaticString, _ histogram: Histogram) -> Histogram {
-        add(name, help, "histogram") { page in
-            let (counts, sum) = histogram.snapshot
-            var cumulative: UInt64 = 0
-            for (index, count) in counts.enumerated() {
-                cumulative += count
-                let bound =
-                    index < histogram.bounds.count
-                    ? Self.text(histogram.bounds[index], of: histogram) : "+Inf"
-                page += "\(name)_bucket{le=\"\(bound)\"} \(cumulative)\n"
-            }
-            page += "\(name)_sum \(Self.text(sum, of: histogram))\n\(name)_count \(cumulative)\n"
-        }
-        return histogram
-    }
-
-    /// `chappe_build_info{version="…"} 1`: what is known once and never changes.
-    package func info(_ name: StaticString, _ help: StaticString, label: StaticString, value: String) {
-        let safe = value.filter { $0 != "\"" && $0 != "\\" && !$0.isNewline }
-        add(name, help, "gauge") { $0 += "\(name){\(label)=\"\(safe)\"} 1\n" }
-    }
-
     /// The page, in Prometheus' text format 0.0.4.
     package func page() -> String {
         var page = ""
@@ -101,10 +79,6 @@ package final class MetricRegistry: Sendable {
                 !families.contains { "\($0.name)" == "\(name)" }, "two metrics of one name: \(name)")
             families.append(Family(name: name, help: help, kind: kind, samples: samples))
         }
-    }
-
-    private static func text(_ units: UInt64, of histogram: Histogram) -> String {
-        text(Double(units) / Double(histogram.unitsPerWhole))
     }
 
     /// Whole numbers without a point, which is how people read counts.
