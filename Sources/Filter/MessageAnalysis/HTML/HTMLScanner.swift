@@ -213,7 +213,6 @@ struct HTMLScanner {
         case .meta: readMeta(tag, text)
         case .base:
             base = base ?? tag.href.map { HTMLEntities.attribute(text, $0) }
-            facts.hasBase = base != nil
         case .html: facts.hasHTMLTag = true
         case .script, .style, .title: return readRawText(after: tag, text)
         case .empty: break
@@ -286,12 +285,7 @@ struct HTMLScanner {
     private mutating func readImage(_ tag: HTMLTag, _ text: [UInt8]) {
         facts.imageCount += 1
         if anchor != nil { facts.linkedImageCount += 1 }
-        if refer(to: tag.source ?? tag.href ?? tag.svgHref, text, as: .image),
-            let url = references.last?.url.trimmed,
-            url.begins("http") || url.begins("//")
-        {
-            facts.remoteImageCount += 1
-        }
+        refer(to: tag.source ?? tag.href ?? tag.svgHref, text, as: .image)
         func pixels(_ value: Range<Int>?) -> Int? {
             value.flatMap { text[$0].prefix(5).prefix { $0.isDigit }.number() }
         }

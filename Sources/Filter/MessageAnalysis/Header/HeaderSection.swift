@@ -28,7 +28,7 @@ struct HeaderSection {
             }
             let name = octets[start..<nameEnd]
             let field = MessageField(
-                name: String(lowering: name), rawName: name, raw: octets[colon + 1..<end].trimmed)
+                name: String(lowering: name), raw: octets[colon + 1..<end].trimmed)
             if field.raw.count > ViewLimits.fieldOctetsLongest,
                 ["from", "reply-to", "subject"].contains(field.name)
             {

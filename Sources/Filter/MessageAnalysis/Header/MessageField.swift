@@ -5,7 +5,6 @@ import MessageFormat
 package struct MessageField: Sendable {
     /// In lower case.
     package let name: String
-    package let rawName: ArraySlice<UInt8>
     /// The value as it was sent: folded and encoded, without the white space around it.
     package let raw: ArraySlice<UInt8>
 

@@ -29,7 +29,6 @@ package struct HTMLFacts: Sendable, Equatable {
     package var splitWordCount = 0
     package var unknownTagCount = 0
     package var imageCount = 0
-    package var remoteImageCount = 0
     /// Images inside an anchor.
     package var linkedImageCount = 0
     /// Images of at most 2 by 2 pixels.
@@ -43,6 +42,5 @@ package struct HTMLFacts: Sendable, Equatable {
     /// `iframe`, `frame`, `object` and `embed`.
     package var frameCount = 0
     package var hasMetaRefresh = false
-    package var hasBase = false
     package var hasHTMLTag = false
 }
