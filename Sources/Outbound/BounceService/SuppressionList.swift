@@ -35,10 +35,6 @@ final class SuppressionList: Sendable {
         var isLoaded = false
     }
 
-    private final class StoreThread: Lane {
-        func run(_ job: @escaping @Sendable () -> Void) { job() }
-    }
-
     static let bucketCount = 1 << bucketBits
     private static let bucketBits = 12
     private static let prefix = Array("suppress/".utf8)
@@ -176,7 +172,7 @@ final class SuppressionList: Sendable {
                 }
                 let changes = body(&state.index)
                 guard !changes.isEmpty else { return continuation.resume(returning: nil) }
-                store.commit(changes, lane: StoreThread()) { result in
+                store.commit(changes, lane: StoreThreadLane()) { result in
                     if case .failure(let error) = result { return continuation.resume(returning: error) }
                     continuation.resume(returning: nil)
                 }

@@ -38,7 +38,7 @@ enum StoreBenchmark {
         private let end: Int
         private let next: Atomic<Int>
         private let waiting: Atomic<Int>
-        private let lane = AnsweringThread()
+        private let lane = StoreThreadLane()
 
         init(_ store: RocksQueue, from first: Int, count: Int) {
             self.store = store
@@ -60,10 +60,6 @@ enum StoreBenchmark {
         func wait() {
             while waiting.load(ordering: .acquiring) > 0 { poll(nil, 0, 1) }
         }
-    }
-
-    private final class AnsweringThread: Lane {
-        func run(_ job: @escaping @Sendable () -> Void) { job() }
     }
 
     private static func changes(_ number: Int) -> [QueueChange] {

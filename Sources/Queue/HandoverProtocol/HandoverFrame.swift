@@ -81,23 +81,9 @@ package enum HandoverFrame: Sendable, Equatable {
         /// Nil in the machine's action; the shell reads it from the store.
         package var envelope: Envelope?
         /// The whole content. Empty if the receiver must fetch it in pieces (`envelope.chunkCount`).
-        package var content: [[UInt8]]
+        package var content: [[UInt8]] = []
         /// Lines of the ledger, oldest first.
-        package var history: [[UInt8]]
-
-        package init(
-            session: HandoverSession, nonce: UInt64, count: UInt64, id: QueueID, epoch: UInt64,
-            envelope: Envelope? = nil, content: [[UInt8]] = [], history: [[UInt8]] = []
-        ) {
-            self.session = session
-            self.nonce = nonce
-            self.count = count
-            self.id = id
-            self.epoch = epoch
-            self.envelope = envelope
-            self.content = content
-            self.history = history
-        }
+        package var history: [[UInt8]] = []
     }
 
     package struct Piece: Sendable, Equatable {
@@ -106,19 +92,7 @@ package enum HandoverFrame: Sendable, Equatable {
         package var count: UInt64
         package var id: QueueID
         package var number: UInt32
-        package var octets: [UInt8]
-
-        package init(
-            session: HandoverSession, nonce: UInt64, count: UInt64, id: QueueID, number: UInt32,
-            octets: [UInt8] = []
-        ) {
-            self.session = session
-            self.nonce = nonce
-            self.count = count
-            self.id = id
-            self.number = number
-            self.octets = octets
-        }
+        package var octets: [UInt8] = []
     }
 
     package struct ReceiptBatch: Sendable, Equatable {
@@ -129,14 +103,6 @@ package enum HandoverFrame: Sendable, Equatable {
         package var part: UInt32
         package var isLast: Bool
         package var receipts: [Receipt]
-
-        package init(subject: Subject, number: UInt64, part: UInt32, isLast: Bool, receipts: [Receipt]) {
-            self.subject = subject
-            self.number = number
-            self.part = part
-            self.isLast = isLast
-            self.receipts = receipts
-        }
     }
 }
 

@@ -11,10 +11,6 @@ package struct ReceiptTransfer: Sendable {
         /// The epoch in which the subject's receiver left. Nil for this node's own receipts.
         package var number: UInt64?
         package var receipts: [Receipt]
-        package init(number: UInt64?, receipts: [Receipt]) {
-            self.number = number
-            self.receipts = receipts
-        }
     }
 
     private(set) var isLoaded = false

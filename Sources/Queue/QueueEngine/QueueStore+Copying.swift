@@ -6,6 +6,12 @@ extension QueueStore {
         try await waiting { commit(changes, lane: $0, completion: $1) }
     }
 
+    /// Commits, and returns the error instead of throwing it.
+    package func failure(committing changes: [QueueChange]) async -> StoreError? {
+        do { try await commit(changes) } catch { return error }
+        return nil
+    }
+
     /// For changes whose loss does no harm.
     package func commitWithoutWaiting(_ changes: [QueueChange]) {
         commit(changes, lane: StoreThreadLane()) { _ in }
@@ -40,6 +46,8 @@ extension QueueStore {
     }
 }
 
-private final class StoreThreadLane: Lane {
-    func run(_ job: @escaping @Sendable () -> Void) { job() }
+/// Runs a completion on the thread that reports it.
+package final class StoreThreadLane: Lane {
+    package init() {}
+    package func run(_ job: @escaping @Sendable () -> Void) { job() }
 }

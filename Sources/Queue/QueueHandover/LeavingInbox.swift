@@ -20,7 +20,6 @@ final class LeavingInbox: Lane {
     private struct State {
         var inputs: [Input] = []
         var frameOctets = 0
-        var droppedFrames = 0
     }
 
     /// Total size of waiting frames. Further frames are dropped and counted.
@@ -38,10 +37,7 @@ final class LeavingInbox: Lane {
     func put(_ input: Input) {
         let isFirst = state.withLock { state in
             if case .frame(let octets, _) = input {
-                guard state.frameOctets + octets.count <= Self.frameOctetsMost else {
-                    state.droppedFrames += 1
-                    return false
-                }
+                guard state.frameOctets + octets.count <= Self.frameOctetsMost else { return false }
                 state.frameOctets += octets.count
             }
             state.inputs.append(input)
@@ -61,8 +57,6 @@ final class LeavingInbox: Lane {
     }
 
     func close() { signal.finish() }
-
-    var droppedFrames: Int { state.withLock { $0.droppedFrames } }
 
     func run(_ job: @escaping @Sendable () -> Void) { job() }
 }

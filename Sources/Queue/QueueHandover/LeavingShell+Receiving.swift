@@ -82,8 +82,9 @@ extension LeavingShell {
         var answers: [SessionKey: [OfferAnswer]] = [:]
         for adoption in adoptions {
             adopting.remove(adoption.receipt.id)
-            answers[SessionKey(adoption.leavingNode, adoption.session), default: []].append(
-                OfferAnswer(adoption.count, .taken))
+            answers[SessionKey(leavingNode: adoption.leavingNode, session: adoption.session), default: []]
+                .append(
+                    OfferAnswer(adoption.count, .taken))
         }
         for (handover, answers) in answers {
             handle(.receiver(.adopted(handover.leavingNode, handover.session, answers)))
@@ -93,10 +94,6 @@ extension LeavingShell {
     private struct SessionKey: Hashable {
         var leavingNode: NodeID
         var session: HandoverSession
-        init(_ leavingNode: NodeID, _ session: HandoverSession) {
-            self.leavingNode = leavingNode
-            self.session = session
-        }
     }
 
     /// For an adopted message, and for an own one that is no longer offered.

@@ -30,10 +30,7 @@ extension LeavingShell {
                             recipientCount: envelope.recipients.count))
                 return true
             }
-            for start in stride(from: 0, to: given.count, by: removedAtOnce) {
-                let part = Array(given[start..<min(start + removedAtOnce, given.count)])
-                if let error = await commit(part, to: store) { return error }
-            }
+            if let error = await commit(given, to: store) { return error }
             // This comes last, so that an interrupted run is repeated.
             return await commit([LeavingNotes.left(false)], to: store)
         } catch {
@@ -62,25 +59,17 @@ extension LeavingShell {
                 marked.append(.amend(envelope))
                 return true
             }
-            for start in stride(from: 0, to: marked.count, by: removedAtOnce) {
-                let part = Array(marked[start..<min(start + removedAtOnce, marked.count)])
-                if let error = await commit(part, to: store) { return error }
-            }
-            return nil
+            return await commit(marked, to: store)
         } catch {
             return error
         }
     }
 
     private static func commit(_ changes: [QueueChange], to store: any QueueStore) async -> StoreError? {
-        await withCheckedContinuation { continuation in
-            store.commit(changes, lane: LeavingInbox()) { result in
-                if case .failure(let error) = result {
-                    continuation.resume(returning: error)
-                } else {
-                    continuation.resume(returning: nil)
-                }
-            }
+        for start in stride(from: 0, to: changes.count, by: removedAtOnce) {
+            let part = Array(changes[start...].prefix(removedAtOnce))
+            if let error = await store.failure(committing: part) { return error }
         }
+        return nil
     }
 }

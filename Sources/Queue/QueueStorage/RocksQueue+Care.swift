@@ -8,15 +8,12 @@ extension RocksQueue {
     package var statistics: StoreStatistics {
         var statistics = health.statistics
         statistics.freeOctets = space.freeOctets
-        statistics.holdsBallast = space.holdsBallast
         statistics.reserveOctets = space.reserveOctets
         statistics.format = format
         _ = try? database.read { (database) throws(DatabaseError) in
             for family in Family.allCases {
                 statistics.tableOctets += database.property("rocksdb.total-sst-files-size", family)
                 statistics.blobOctets += database.property("rocksdb.total-blob-file-size", family)
-                statistics.memoryOctets += database.property("rocksdb.size-all-mem-tables", family)
-                statistics.tableFiles += database.property("rocksdb.num-blob-files", family)
             }
         }
         return statistics

@@ -25,15 +25,13 @@ final class StoreHealth: Sendable {
 
     private func log(_ line: String) { state.withLock { $0.log }(line) }
 
-    func batchWritten(commits: Int, octets: Int, growth: Int, removals: Int, took duration: Duration) {
+    func batchWritten(commits: Int, octets: Int, growth: Int, removals: Int) {
         state.withLock { state in
             state.statistics.commits += commits
             state.statistics.batches += 1
             state.statistics.batchOctets += octets
-            state.statistics.largestBatchCommits = max(state.statistics.largestBatchCommits, commits)
             state.statistics.waitingMessages = max(0, state.statistics.waitingMessages + growth)
             state.statistics.removedMessages += removals
-            state.statistics.recordSync(duration)
         }
     }
 

@@ -8,17 +8,10 @@ package struct StoreStatistics: Sendable, Equatable {
     package var batches = 0
     /// Octets of keys and values given to RocksDB.
     package var batchOctets = 0
-    package var largestBatchCommits = 0
     package var failedBatches = 0
-    /// Time of a write with its sync: batches that took less than 2^n microseconds, n being the index, and
-    /// not less than 2^(n−1).
-    package var syncMicroseconds: [Int] = Array(repeating: 0, count: 24)
-    package var tableFiles = 0
     package var tableOctets = 0
     package var blobOctets = 0
-    package var memoryOctets = 0
     package var freeOctets = 0
-    package var holdsBallast = false
     /// Kept back so that a full file system still has space for the progress of what is queued.
     package var reserveOctets = 0
     package var format: UInt32 = 0
@@ -30,10 +23,4 @@ package struct StoreStatistics: Sendable, Equatable {
     package var sickness: String?
 
     package init() {}
-
-    mutating func recordSync(_ duration: Duration) {
-        let (seconds, attoseconds) = duration.components
-        let microseconds = UInt64(clamping: seconds * 1_000_000 + attoseconds / 1_000_000_000_000)
-        syncMicroseconds[min(64 - microseconds.leadingZeroBitCount, syncMicroseconds.count - 1)] += 1
-    }
 }

@@ -243,8 +243,7 @@ final class Writer: @unchecked Sendable {
 
     private func finish(_ places: [Int], accepted: Int, _ database: Database) {
         guard !batch.isEmpty else { return answer(places, .success(())) }
-        let begun = ContinuousClock.now
-        if hasSmall { pace.smallCame(at: begun) }
+        if hasSmall { pace.smallCame(at: .now) }
         hasSmall = false
         do {
             try batch.write(to: database, synced: true)
@@ -254,8 +253,7 @@ final class Writer: @unchecked Sendable {
             hasWrittenUnsynced = false
             target.synced(commits: places.count, othersArrived: inbox.hasCommits)
             health.batchWritten(
-                commits: places.count, octets: batch.octets, growth: accepted,
-                removals: removals, took: ContinuousClock.now - begun)
+                commits: places.count, octets: batch.octets, growth: accepted, removals: removals)
             answer(places, .success(()))
             wrote(batch.octets)
         } catch {

@@ -1,6 +1,7 @@
-import HandoverProtocol
 import MailValues
 import QueueEngine
+
+@testable import HandoverProtocol
 
 extension HandoverNotation {
     /// The events of one `E:` line. `wait` also moves the clock.

@@ -1,8 +1,9 @@
-import HandoverProtocol
 import MailValues
 import QueueEngine
 import QueueStorage
 import Testing
+
+@testable import HandoverProtocol
 
 @Suite("The wire format of handover frames") struct LeavingWireTests {
     private static let wire = HandoverWire(limits: HandoverLimits(), envelopes: StoredEnvelopeCoding())

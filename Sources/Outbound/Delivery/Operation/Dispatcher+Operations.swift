@@ -301,10 +301,7 @@ extension Dispatcher {
             changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: line)))
             lines.append(line)
         }
-        let result = await withCheckedContinuation { continuation in
-            seams.store.commit(changes, lane: lane) { continuation.resume(returning: $0) }
-        }
-        if case .failure(let error) = result { throw .store(error) }
+        do { try await seams.store.commit(changes) } catch { throw .store(error) }
         for line in lines { seams.events.write(line) }
     }
 }

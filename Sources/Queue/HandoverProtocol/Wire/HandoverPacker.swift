@@ -9,8 +9,6 @@ package struct HandoverPacker: Sendable {
 
     package init(limits: HandoverLimits) { limit = limits.packOctets }
 
-    package var isEmpty: Bool { octets == 0 }
-
     /// Adds one body; `send` gets each frame that is full.
     package mutating func add(_ body: [UInt8], _ send: ([UInt8]) -> Void) {
         if octets + body.count > limit { finish(send) }

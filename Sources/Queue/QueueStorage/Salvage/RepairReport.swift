@@ -6,10 +6,6 @@ package struct RepairReport: Sendable, Equatable {
     package struct Gone: Sendable, Equatable {
         package var id: QueueID
         package var reason: String
-        package init(id: QueueID, reason: String) {
-            self.id = id
-            self.reason = reason
-        }
     }
 
     /// Messages in the store now; all of them held.
