@@ -473,7 +473,7 @@ let programs: [Target] = [
             "Intake", "SourceWatch", "Threads", "SmallFiles",
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
-            "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", arguments,
+            "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", "Sockets", arguments,
         ]),
     program(
         "sendmail",

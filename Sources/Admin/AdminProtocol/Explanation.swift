@@ -14,12 +14,6 @@ package struct Explanation: Codable, Hashable, Sendable {
     /// In a cluster, this field of each event names the member that recorded it.
     package static let memberField = "member"
 
-    package init(id: String, entry: QueueEntry?, events: [EventRecord]) {
-        self.id = id
-        self.entry = entry
-        self.events = events
-    }
-
     /// Appends `memberField` to a ledger line, unless the line got it in a handover.
     package static func naming(_ member: String, in line: [UInt8]) -> [UInt8] {
         let start = ",\"\(memberField)\":\"".utf8

@@ -25,7 +25,7 @@ package enum StoreTask: String, Codable, Sendable, CaseIterable { case backup, u
 
 /// The body of `POST /v1/store/<task>`.
 package struct StoreTaskRequest: Codable, Hashable, Sendable {
-    package var schema = AdminAPI.schema
+    package var schema: Int? = AdminAPI.schema
     /// Of a backup: a directory that does not exist yet, as the node sees it.
     package var directory: String?
     package init(directory: String? = nil) { self.directory = directory }
@@ -108,14 +108,6 @@ extension DrainRequest {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         self.init(reason: try fields.value(.reason, or: ""))
-        schema = try fields.value(.schema, or: AdminAPI.schema)
-    }
-}
-
-extension StoreTaskRequest {
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(directory: try fields.decodeIfPresent(String.self, forKey: .directory))
         schema = try fields.value(.schema, or: AdminAPI.schema)
     }
 }

@@ -9,9 +9,6 @@ package enum QueueAction: String, Codable, Sendable, CaseIterable {
     case bounce
     /// Gone: nobody hears of it.
     case delete
-
-    /// Cannot be taken back.
-    package var isFinal: Bool { self == .bounce || self == .delete }
 }
 
 /// The body of `POST /v1/queue/<action>`.

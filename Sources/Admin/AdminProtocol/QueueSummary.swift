@@ -27,12 +27,6 @@ package struct QueueSummary: Codable, Hashable, Sendable {
     /// Largest first.
     package var rows: [Row]
     package var total: Row
-
-    package init(grouping: Grouping, rows: [Row], total: Row) {
-        self.grouping = grouping
-        self.rows = rows
-        self.total = total
-    }
 }
 
 extension QueueSummary {

@@ -106,11 +106,7 @@ package final class EventFile: EventSink {
             content.isUrgent = true
             signal()
         }
-        let thread = thread.withLock { thread in
-            defer { thread = nil }
-            return thread
-        }
-        thread?.join()
+        thread.withLock { $0.take() }?.join()
     }
 
     // MARK: The writer

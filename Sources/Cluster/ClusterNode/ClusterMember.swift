@@ -10,14 +10,7 @@ package struct ClusterMember: Sendable, Hashable {
     /// Its newest key and, during a rotation, the previous one.
     package var linkKeys: Set<LinkKey>
     /// The last incarnation that the store knows of it; 0: none.
-    package var incarnation: UInt64
-
-    package init(node: NodeID, address: PeerAddress?, linkKeys: Set<LinkKey>, incarnation: UInt64 = 0) {
-        self.node = node
-        self.address = address
-        self.linkKeys = linkKeys
-        self.incarnation = incarnation
-    }
+    package var incarnation: UInt64 = 0
 }
 
 /// Why the driver ended.

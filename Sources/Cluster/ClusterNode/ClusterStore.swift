@@ -250,13 +250,13 @@ package struct ClusterStore: Sendable {
     /// Keeps join tokens valid across a restart.
     package func joinPort(until: Timestamp) async -> StoreError? {
         await commit([
-            .note(key: Self.joinPortKey, value: Self.octets(UInt64(clamping: until.milliseconds)))
+            .note(key: Self.joinPortKey, value: UInt64(clamping: until.milliseconds).bigEndianOctets)
         ])
     }
 
     /// Must complete before the node sends anything with this incarnation.
     package func persist(incarnation: UInt64) async -> StoreError? {
-        await commit([.note(key: Self.incarnationKey, value: Self.octets(incarnation))])
+        await commit([.note(key: Self.incarnationKey, value: incarnation.bigEndianOctets)])
     }
 
     /// This node's progress count and the marks of other members, with one sync. Refused while the store needs its
@@ -264,30 +264,23 @@ package struct ClusterStore: Sendable {
     package func persist(progress count: UInt64, marks: [ProgressMark]) async -> StoreError? {
         if let refusal = store.deliveryRefusal { return refusal }
         let notes = marks.map { QueueChange.note(key: Self.markKey + $0.node.octets, value: $0.octets) }
-        return await commit(notes + [.note(key: Self.progressKey, value: Self.octets(count))])
+        return await commit(notes + [.note(key: Self.progressKey, value: count.bigEndianOctets)])
     }
 
     package func persist(seen incarnation: UInt64, of node: NodeID) async -> StoreError? {
-        await commit([.note(key: Self.seenKey + node.octets, value: Self.octets(incarnation))])
+        await commit([.note(key: Self.seenKey + node.octets, value: incarnation.bigEndianOctets)])
     }
 
     package func persist(departed claim: Claim) async -> StoreError? {
-        let value = Self.octets(claim.incarnation) + Self.octets(UInt64(claim.refutation))
+        let value = claim.incarnation.bigEndianOctets + UInt64(claim.refutation).bigEndianOctets
         return await commit([.note(key: Self.departedKey + claim.node.octets, value: value)])
     }
 
-    private func commit(_ changes: [QueueChange]) async -> StoreError? {
-        await withCheckedContinuation { continuation in
-            store.commit(changes, lane: lane) { result in
-                switch result {
-                case .success: continuation.resume(returning: nil)
-                case .failure(let error): continuation.resume(returning: error)
-                }
-            }
-        }
-    }
-
     // MARK: Octets
+
+    private func commit(_ changes: [QueueChange]) async -> StoreError? {
+        await store.failure(committing: changes)
+    }
 
     private static func change(_ admission: Admission) -> QueueChange {
         .note(key: admissionKey + admission.node.octets, value: admission.octets)
@@ -311,14 +304,10 @@ package struct ClusterStore: Sendable {
     }
 
     private static func change(_ node: NodeID, evicted number: UInt64) -> QueueChange {
-        .note(key: evictionKey + node.octets, value: octets(number))
-    }
-
-    private static func octets(_ number: UInt64) -> [UInt8] {
-        withUnsafeBytes(of: number.bigEndian) { Array($0) }
+        .note(key: evictionKey + node.octets, value: number.bigEndianOctets)
     }
 
     private static func number(_ octets: [UInt8]) -> UInt64? {
-        octets.count == 8 ? octets.reduce(0) { $0 << 8 | UInt64($1) } : nil
+        octets.count == 8 ? UInt64(bigEndian: octets) : nil
     }
 }

@@ -70,16 +70,8 @@ package final class LocalOrders: Sendable {
 
     /// Stores all of them with one write, or none.
     package func keep(_ kept: [Order]) async -> StoreError? {
-        let failure: StoreError? = await withCheckedContinuation { continuation in
-            store.commit(
-                kept.map { .note(key: Self.key($0.subject), value: OrderFact($0).octets) }, lane: lane
-            ) { result in
-                switch result {
-                case .success: continuation.resume(returning: nil)
-                case .failure(let error): continuation.resume(returning: error)
-                }
-            }
-        }
+        let failure = await store.failure(
+            committing: kept.map { .note(key: Self.key($0.subject), value: OrderFact($0).octets) })
         if failure == nil {
             orders.withLock { orders in for order in kept { orders[order.subject] = order } }
         }

@@ -18,8 +18,6 @@ struct Timeline {
     private var heap = Heap<Entry>()
     private var order: UInt64 = 0
 
-    var isEmpty: Bool { heap.isEmpty }
-
     mutating func plan(_ event: WorldEvent, at time: Int64) {
         order += 1
         heap.insert(Entry(time: time, order: order, event: event))

@@ -10,15 +10,11 @@ struct Rumour: Fact {
 
     var octets: [UInt8]
 
-    static func octets(of subject: UInt32) -> [UInt8] {
-        [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: subject >> UInt32($0)) }
-    }
+    static func octets(of subject: UInt32) -> [UInt8] { subject.bigEndianOctets }
 
     static func subject(_ octets: [UInt8]) -> UInt32? {
-        octets.count == 4 ? octets.reduce(0) { $0 << 8 | UInt32($1) } : nil
+        octets.count == 4 ? UInt32(bigEndian: octets) : nil
     }
-
-    static func merge(_ said: [Said<Rumour>]) -> Int { said.count }
 }
 
 /// One fact that was said, and who knows it.

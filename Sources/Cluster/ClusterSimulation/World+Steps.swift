@@ -82,6 +82,14 @@ extension World {
         return now - since < 4_000_000
     }
 
+    /// Checks each node that runs and is not frozen.
+    func firstProblem(_ check: (Int) -> String?) -> String? {
+        for index in 0..<nodeCount where isThere(index) && processes[index].frozenSince == nil {
+            if let problem = check(index) { return problem }
+        }
+        return nil
+    }
+
     /// Whether the network is whole.
     var isWhole: Bool { !network.sides.contains { $0 != network.sides[0] } }
 

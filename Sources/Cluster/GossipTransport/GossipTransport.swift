@@ -9,7 +9,7 @@ import Threads
 /// say.
 package final class GossipTransport: Sendable {
     private let mailbox: Mailbox
-    private let statisticsOfLoop = SharedStatistics()
+    private let statisticsOfLoop = Guarded(TransportStatistics())
     private let thread: WorkerThread
     private let start: UInt32
     private let frameOctets: (control: Int, bulk: Int)
@@ -54,7 +54,7 @@ package final class GossipTransport: Sendable {
     /// A queued frame can still be lost if the link fails or the peer does not read.
     package func send(_ octets: [UInt8], to node: NodeID, on channel: Channel) -> Bool {
         guard octets.count <= (channel == .control ? frameOctets.control : frameOctets.bulk) else {
-            statisticsOfLoop.count { $0[channel].dropped.tooLong += 1 }
+            statisticsOfLoop.withLock { $0[channel].dropped.tooLong += 1 }
             return false
         }
         let header = FrameHeader(
@@ -73,11 +73,7 @@ package final class GossipTransport: Sendable {
     /// That the member signed for the key is for the caller to know.
     @discardableResult
     package func admit(_ key: LinkKey, for node: NodeID) async -> Bool {
-        await withCheckedContinuation { continuation in
-            if !mailbox.put(.admit(key, node) { continuation.resume(returning: $0) }) {
-                continuation.resume(returning: false)
-            }
-        }
+        await ask(ifStopped: false) { .admit(key, node, $0) }
     }
 
     /// One key of a member is good no longer.
@@ -96,31 +92,19 @@ package final class GossipTransport: Sendable {
     package func rotate(
         to next: LinkKeyPair, ports: BoundPorts = BoundPorts(control: 0, bulk: 0)
     ) async throws(TransportError) -> BoundPorts {
-        let result: Result<BoundPorts, TransportError> = await withCheckedContinuation { continuation in
-            if !mailbox.put(.rotate(next, ports) { continuation.resume(returning: $0) }) {
-                continuation.resume(returning: .failure(Self.stopped))
-            }
-        }
-        return try result.get()
+        try await ask(ifStopped: .failure(Self.stopped)) { .rotate(next, ports, $0) }.get()
     }
 
     /// Shows the newest key everywhere, and listens under no other.
     package func retire() async {
-        await withCheckedContinuation { continuation in
-            if !mailbox.put(.retire { continuation.resume() }) { continuation.resume() }
-        }
+        await ask(ifStopped: ()) { done in .retire { done(()) } }
     }
 
     // MARK: Strangers
 
     /// Lets strangers ask to join, for `span`; the port where they may. An open join port is closed first.
     package func openJoinPort(port: UInt16 = 0, for span: Duration) async throws(TransportError) -> UInt16 {
-        let result: Result<UInt16, TransportError> = await withCheckedContinuation { continuation in
-            if !mailbox.put(.openJoinPort(port, span) { continuation.resume(returning: $0) }) {
-                continuation.resume(returning: .failure(Self.stopped))
-            }
-        }
-        return try result.get()
+        try await ask(ifStopped: .failure(Self.stopped)) { .openJoinPort(port, span, $0) }.get()
     }
 
     package func closeJoinPort() { mailbox.put(.closeJoinPort) }
@@ -130,13 +114,22 @@ package final class GossipTransport: Sendable {
         mailbox.put(.answer(visitor, octets))
     }
 
+    /// Sends a command to the transport's thread, and waits for its answer.
+    private func ask<Answer: Sendable>(
+        ifStopped: Answer, _ command: (@escaping @Sendable (Answer) -> Void) -> Mailbox.Command
+    ) async -> Answer {
+        await withCheckedContinuation { waiter in
+            if !mailbox.put(command { waiter.resume(returning: $0) }) { waiter.resume(returning: ifStopped) }
+        }
+    }
+
     private static let stopped = TransportError.libraryFailed(
         during: "run a command", detail: "it was shut down")
 
     // MARK: Counters
 
     package var statistics: TransportStatistics {
-        var statistics = statisticsOfLoop.now
+        var statistics = statisticsOfLoop.withLock { $0 }
         let dropped = mailbox.dropped
         statistics.control.dropped.mailboxFull = dropped.control
         statistics.bulk.dropped.mailboxFull = dropped.bulk

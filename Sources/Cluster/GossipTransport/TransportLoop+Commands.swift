@@ -35,7 +35,7 @@ extension TransportLoop {
     /// † Keys are asked for at the handshake alone, so what stands must fall for one to be gone. The others
     /// are back within a moment.
     private func rebind() {
-        statistics.count { $0.rebinds += 1 }
+        statistics.withLock { $0.rebinds += 1 }
         control.rebind(now: now())
         bulk.rebind(now: now())
     }

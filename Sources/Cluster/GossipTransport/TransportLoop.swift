@@ -10,7 +10,7 @@ import Membership
 final class TransportLoop {
     let settings: TransportSettings
     let mailbox: Mailbox
-    let statistics: SharedStatistics
+    let statistics: Guarded<TransportStatistics>
     let onEvent: @Sendable (LinkEvent) -> Void
     let context: ZeroMQContext
     let authentication: Authentication
@@ -39,7 +39,8 @@ final class TransportLoop {
     }
 
     init(
-        _ settings: TransportSettings, pair: LinkKeyPair, mailbox: Mailbox, statistics: SharedStatistics,
+        _ settings: TransportSettings, pair: LinkKeyPair, mailbox: Mailbox,
+        statistics: Guarded<TransportStatistics>,
         onEvent: @escaping @Sendable (LinkEvent) -> Void
     ) throws(TransportError) {
         self.settings = settings
@@ -155,12 +156,12 @@ final class TransportLoop {
 
     func watch(_ sockets: ChannelSockets) {
         while let event = sockets.outwardMonitor.next(message) {
-            if case .turnedAway = event { statistics.count { $0.turnedAway += 1 } }
+            if case .turnedAway = event { statistics.withLock { $0.turnedAway += 1 } }
             perform(sockets.links.handle(event, now: now()), sockets)
         }
         while let event = sockets.inwardMonitor.next(message) {
             switch event {
-            case .turnedAway, .broken, .abandoned: statistics.count { $0.handshakesFailed += 1 }
+            case .turnedAway, .broken, .abandoned: statistics.withLock { $0.handshakesFailed += 1 }
             case .connected, .established, .disconnected, .retrying: break
             }
         }
@@ -170,7 +171,7 @@ final class TransportLoop {
         for action in actions {
             switch action {
             case .connect(let connection):
-                statistics.count { $0[sockets.channel].connections += 1 }
+                statistics.withLock { $0[sockets.channel].connections += 1 }
                 // What the library refuses here it will refuse again: the silence of the link makes it anew,
                 // slowly.
                 try? sockets.connect(connection, as: pairs[0])
@@ -214,12 +215,12 @@ final class TransportLoop {
     private func send(_ frame: Mailbox.Outgoing, by route: [UInt8], _ sockets: ChannelSockets) {
         switch sockets.outward.send(to: route, frame.header, frame.octets) {
         case .sent:
-            statistics.count {
+            statistics.withLock {
                 $0[sockets.channel].framesSent += 1
                 $0[sockets.channel].octetsSent += UInt64(frame.octets.count)
             }
         case .full:
-            statistics.count { $0[sockets.channel].dropped.peerFull += 1 }
+            statistics.withLock { $0[sockets.channel].dropped.peerFull += 1 }
         case .unroutable, .failed:
             drop(sockets.channel, \.notConnected)
             perform(sockets.links.unroutable(frame.node, now: now()), sockets)
@@ -252,7 +253,7 @@ final class TransportLoop {
         let age = age(of: header, GaugeKey(node: node, channel: sockets.channel))
         guard age <= sockets.limits.ageLongest else { return drop(sockets.channel, \.stale) }
         let body = Array(octets.dropFirst(FrameHeader.sizeOctets))
-        statistics.count {
+        statistics.withLock {
             $0[sockets.channel].framesReceived += 1
             $0[sockets.channel].octetsReceived += UInt64(body.count)
         }
@@ -269,19 +270,19 @@ final class TransportLoop {
     }
 
     private func drop(_ channel: Channel, _ reason: WritableKeyPath<TransportStatistics.Drops, UInt64>) {
-        statistics.count { $0[channel].dropped[keyPath: reason] += 1 }
+        statistics.withLock { $0[channel].dropped[keyPath: reason] += 1 }
     }
 
     // MARK: Who may
 
     private func decide(_ request: Authentication.Request?) -> Authentication.Answer {
         guard let request else {
-            statistics.count { $0.strangers += 1 }
+            statistics.withLock { $0.strangers += 1 }
             return .refuse
         }
         if request.domain == JoinPort.domain { return decideAtJoinPort(request) }
         guard request.domain == ChannelSockets.domain, let number = admissions.number(of: request.key) else {
-            statistics.count { $0.strangers += 1 }
+            statistics.withLock { $0.strangers += 1 }
             notifyOwner(ofRefused: request.key)
             return .refuse
         }
@@ -296,13 +297,4 @@ enum TransportClock {
         clock_gettime(CLOCK_BOOTTIME, &time)
         return Uptime(milliseconds: Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000)
     }
-}
-
-/// Counters that the thread writes and others read.
-final class SharedStatistics: Sendable {
-    private let values = Guarded(TransportStatistics())
-
-    func count(_ change: (inout TransportStatistics) -> Void) { values.withLock { change(&$0) } }
-
-    var now: TransportStatistics { values.withLock { $0 } }
 }

@@ -1,13 +1,10 @@
 package import MailValues
 
-/// A kind of fact: what its subjects and values look like, and what all that origins say about one subject
-/// comes to.
+/// A kind of fact: what its subjects and values look like.
 ///
 /// To add one is a file in the engine that owns it, its law test, and a line in the node's catalogue.
 package protocol Fact: Sendable, Equatable {
     associatedtype Subject: Hashable, Sendable
-    /// What the origins' words come to.
-    associatedtype View
 
     static var description: FactDescription { get }
 
@@ -18,9 +15,6 @@ package protocol Fact: Sendable, Equatable {
     var octets: [UInt8] { get }
     /// Nil for what no honest node writes. Fields that are not known are skipped: they are a newer version's.
     init?(octets: [UInt8])
-
-    /// The same for the same words, in whatever order they come.
-    static func merge(_ said: [Said<Self>]) -> View
 }
 
 /// What one origin says.
@@ -53,11 +47,6 @@ extension Replica {
             let version = Version(incarnation: log.incarnation, counter: record.counter)
             return Said(origin: origin, version: version, value: value, stamp: record.stamp)
         }
-    }
-
-    /// What all origins' words about a subject come to.
-    package func view<F: Fact>(_: F.Type, of subject: F.Subject, now: Uptime) -> F.View {
-        F.merge(said(F.self, about: subject, now: now))
     }
 
     /// Says a fact of ours.

@@ -66,6 +66,7 @@ package struct CampaignFact: Fact {
         package var isCertain = false
     }
 
+    /// The result does not depend on the order of `said`.
     package static func merge(_ said: [Said<CampaignFact>]) -> View {
         var view = View()
         for one in said {

@@ -39,6 +39,7 @@ package struct ReputationFact: Fact {
     }
 
     /// The sum, capped for each origin and each counter.
+    /// The result does not depend on the order of `said`.
     package static func merge(_ said: [Said<ReputationFact>]) -> Counters {
         Counters.cappedSum(said.map(\.value.counters))
     }

@@ -310,28 +310,6 @@ extension Result where Success == AdmissionBook, Failure == JoinRefusal {
         #expect(!"\(try #require(Token(text)).key)".contains(text.suffix(20)))
     }
 
-    @Test("what depends on the set uses the smaller of old and new until all have confirmed")
-    func sets() {
-        let (one, two, three) = (node(1), node(2), node(3))
-        var sets = AdmittedSets(number: 1, members: [one])
-        func share(_ set: Set<NodeID>) -> Int { 12 / set.count }
-        #expect(sets.least(share) == 12)
-        sets.change(to: [one, two], number: 2)
-        sets.change(to: [one, two, three], number: 3)
-        #expect(sets.least(share) == 4)
-        sets.change(to: [one, two], number: 4)
-        #expect(sets.least(share) == 4, "somebody may still go by three")
-        let half = sets.confirm([one: 4, two: 3])
-        #expect(!half && sets.missing([one: 4, two: 3]) == [two])
-        #expect(sets.least(share) == 4)
-        let silent = sets.confirm([one: 4])
-        #expect(!silent, "who says nothing has confirmed nothing")
-        let whole = sets.confirm([one: 4, two: 4])
-        #expect(whole && sets.least(share) == 6)
-        sets.change(to: [one], number: 3)
-        #expect(sets.number == 4)
-    }
-
     @Test("a newly signed link key is taken at once, the old one goes when all have confirmed")
     func linkKeys() {
         let town = Town()

@@ -32,19 +32,6 @@ import Testing
         #expect(fact.octets.count <= MemberFact.description.bounds.valueOctets)
     }
 
-    @Test("nobody speaks of another's links, and the order of words counts for nothing")
-    func merges() {
-        let said = (0..<3).map { number in
-            Said(
-                origin: keys[number].node, version: Version(incarnation: 1, counter: 1),
-                value: MemberFact(introduction(number == 2 ? 0 : number), confirmed: [:], oldestSerial: 1),
-                stamp: Timestamp(seconds: 1))
-        }
-        let merged = MemberFact.merge(said)
-        #expect(Set(merged.keys) == [keys[0].node, keys[1].node])
-        #expect(MemberFact.merge(said.reversed()) == merged)
-    }
-
     @Test("a newer key is taken beside the one before, until its owner says that that is gone")
     func directory() {
         var directory = MemberDirectory(cluster: cluster)

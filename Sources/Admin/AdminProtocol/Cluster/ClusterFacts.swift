@@ -42,7 +42,7 @@ package struct ClusterFacts: Codable, Hashable, Sendable {
 /// The body of `POST /v1/cluster/init`: a token, signed by the operator, that lets this node create a
 /// cluster.
 package struct FoundRequest: Codable, Hashable, Sendable {
-    package var schema = AdminAPI.schema
+    package var schema: Int? = AdminAPI.schema
     package var token: String
     /// nil: the node's host name.
     package var name: String?
@@ -58,7 +58,7 @@ package struct FoundRequest: Codable, Hashable, Sendable {
 
 /// The body of `POST /v1/cluster/join`.
 package struct JoinRequestBody: Codable, Hashable, Sendable {
-    package var schema = AdminAPI.schema
+    package var schema: Int? = AdminAPI.schema
     /// The sponsor's, a number.
     package var host: String
     package var port: Int
@@ -78,7 +78,7 @@ package struct JoinRequestBody: Codable, Hashable, Sendable {
 
 /// The body of `POST /v1/cluster/door`.
 package struct JoinPortRequest: Codable, Hashable, Sendable {
-    package var schema = AdminAPI.schema
+    package var schema: Int? = AdminAPI.schema
     package var seconds: Int
     package init(seconds: Int) { self.seconds = seconds }
 }
@@ -98,7 +98,7 @@ package struct JoinPortAnswer: Codable, Hashable, Sendable {
 
 /// The body of `POST /v1/cluster/orders`: an order that the operator's key has signed.
 package struct OrderRequest: Codable, Hashable, Sendable {
-    package var schema = AdminAPI.schema
+    package var schema: Int? = AdminAPI.schema
     /// The order as it travels, in base64.
     package var order: String
     /// More orders in the same form. Then all must be about entries, and the node accepts all or none.
@@ -152,47 +152,5 @@ package struct RotationAnswer: Codable, Hashable, Sendable {
     package init(serial: UInt64, waiting: [String]) {
         self.serial = serial
         self.waiting = waiting
-    }
-}
-
-extension FoundRequest {
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(
-            token: try fields.decode(String.self, forKey: .token),
-            name: try fields.decodeIfPresent(String.self, forKey: .name),
-            address: try fields.decodeIfPresent(String.self, forKey: .address))
-        schema = try fields.value(.schema, or: AdminAPI.schema)
-    }
-}
-
-extension JoinRequestBody {
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(
-            host: try fields.decode(String.self, forKey: .host),
-            port: try fields.decode(Int.self, forKey: .port),
-            token: try fields.decode(String.self, forKey: .token),
-            name: try fields.decodeIfPresent(String.self, forKey: .name),
-            address: try fields.decodeIfPresent(String.self, forKey: .address))
-        schema = try fields.value(.schema, or: AdminAPI.schema)
-    }
-}
-
-extension JoinPortRequest {
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(seconds: try fields.decode(Int.self, forKey: .seconds))
-        schema = try fields.value(.schema, or: AdminAPI.schema)
-    }
-}
-
-extension OrderRequest {
-    package init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        self.init(order: try fields.decode(String.self, forKey: .order))
-        more = try fields.decodeIfPresent([String].self, forKey: .more)
-        batchSignature = try fields.decodeIfPresent(String.self, forKey: .batchSignature)
-        schema = try fields.value(.schema, or: AdminAPI.schema)
     }
 }

@@ -117,7 +117,7 @@ package struct VerdictRow: Codable, Hashable, Sendable {
 
 /// `GET /v1/reputation?subject=`: what was counted about a network, domain or account, and by whom.
 package struct ReputationReport: Codable, Hashable, Sendable {
-    package enum Consequence: String, Codable, Sendable, CaseIterable { case none, slow, refuse }
+    package typealias Consequence = BlockRow.Consequence
 
     package struct Row: Codable, Hashable, Sendable {
         package var subject: String

@@ -12,7 +12,7 @@ struct NoFactIsMissing: Promise {
         case .look:
             guard settledAfter != world.lastStep else { return nil }
             let isLate = world.now - world.lastStep > Self.patience
-            let lack = lack(in: world, saidBefore: world.lastStep)
+            let lack = world.firstProblem { world.missing(at: $0, saidBefore: world.lastStep) }
             if lack == nil {
                 settledAfter = world.lastStep
                 if world.figures.healedAt == world.lastStep, world.lastStep > 0 {
@@ -20,16 +20,8 @@ struct NoFactIsMissing: Promise {
                 }
             }
             return isLate ? lack : nil
-        case .end: return lack(in: world, saidBefore: world.now)
+        case .end: return world.firstProblem { world.missing(at: $0, saidBefore: world.now) }
         case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .step: return nil
         }
-    }
-
-    private func lack(in world: World, saidBefore time: Int64) -> String? {
-        for index in 0..<world.nodeCount
-        where world.isThere(index) && world.processes[index].frozenSince == nil {
-            if let lack = world.missing(at: index, saidBefore: time) { return lack }
-        }
-        return nil
     }
 }

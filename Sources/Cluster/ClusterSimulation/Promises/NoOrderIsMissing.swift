@@ -11,7 +11,7 @@ struct NoOrderIsMissing: Promise {
         switch sight {
         case .look, .end:
             guard settledAfter != world.lastStep else { return nil }
-            let lack = lack(in: world)
+            let lack = world.firstProblem(world.missingOrder)
             if lack == nil {
                 settledAfter = world.lastStep
                 if world.figures.healedAt == world.lastStep, world.lastStep > 0 {
@@ -21,13 +21,5 @@ struct NoOrderIsMissing: Promise {
             return world.now - world.lastStep > Self.patience ? lack : nil
         case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .step: return nil
         }
-    }
-
-    private func lack(in world: World) -> String? {
-        for index in 0..<world.nodeCount
-        where world.isThere(index) && world.processes[index].frozenSince == nil {
-            if let lack = world.missingOrder(at: index) { return lack }
-        }
-        return nil
     }
 }

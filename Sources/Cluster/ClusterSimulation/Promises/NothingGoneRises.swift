@@ -7,11 +7,7 @@ struct NothingGoneRises: Promise {
         switch sight {
         case .look, .end:
             guard world.isWhole, world.now - world.lastStep > World.quiet else { return nil }
-            for index in 0..<world.nodeCount
-            where world.isThere(index) && world.processes[index].frozenSince == nil {
-                if let risen = world.risen(at: index) { return risen }
-            }
-            return nil
+            return world.firstProblem(world.risen(at:))
         case .changed, .started, .storeIsOld, .stoppedAsClone, .evicted, .step: return nil
         }
     }

@@ -21,7 +21,7 @@ extension TransportLoop {
         joinPort.bindAgain()
         let failures = joinPort.failures(message)
         if failures.all > 0 {
-            statistics.count {
+            statistics.withLock {
                 $0.handshakesFailed += failures.all
                 $0.joinPortStrangers += failures.strangers
             }
@@ -34,7 +34,7 @@ extension TransportLoop {
 
     func decideAtJoinPort(_ request: Authentication.Request) -> Authentication.Answer {
         guard let joinPort, joinPort.guardian.mayEnter(now: now()) else {
-            statistics.count { $0.joinPortRefusals += 1 }
+            statistics.withLock { $0.joinPortRefusals += 1 }
             return .later
         }
         return .accept(userID: request.key.hex)
@@ -50,11 +50,11 @@ extension TransportLoop {
                 !joinPort.visitors.contains(parts[0]), joinPort.visitors.count < Self.clientLimit,
                 joinPort.guardian.maySpeak(now: now())
             else {
-                statistics.count { $0.joinPortRefusals += 1 }
+                statistics.withLock { $0.joinPortRefusals += 1 }
                 continue
             }
             joinPort.visitors.insert(parts[0])
-            statistics.count { $0.joinPortRequests += 1 }
+            statistics.withLock { $0.joinPortRequests += 1 }
             tell(
                 .joinRequest(
                     JoinRequest(

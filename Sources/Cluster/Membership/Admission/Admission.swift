@@ -19,32 +19,6 @@ package struct Admission: Hashable, Sendable {
     package var number: UInt64 { permit.number }
     package var introduction: Introduction { Introduction(link: link, contact: contact) }
 
-    /// What a new node asks for; the sponsor's signature is still missing.
-    package init(
-        _ token: Token, name: String, link: LinkCertificate, contact: LinkContact? = nil,
-        identity: Ed25519PrivateKey
-    ) {
-        self.init(
-            permit: token.permit, name: name, link: link, contact: contact, tokenSignature: [],
-            nodeSignature: [],
-            sponsorSignature: [])
-        tokenSignature = token.key.sign(signedOctets(.admission))
-        nodeSignature = identity.sign(signedOctets(.admission))
-    }
-
-    init(
-        permit: Permit, name: String, link: LinkCertificate, contact: LinkContact?, tokenSignature: [UInt8],
-        nodeSignature: [UInt8], sponsorSignature: [UInt8]
-    ) {
-        self.permit = permit
-        self.name = name
-        self.link = link
-        self.contact = contact
-        self.tokenSignature = tokenSignature
-        self.nodeSignature = nodeSignature
-        self.sponsorSignature = sponsorSignature
-    }
-
     /// The first node of a cluster lets itself in, with a permit that names it as its own sponsor.
     package static func founding(
         _ token: Token, name: String, link: LinkCertificate, contact: LinkContact? = nil,
@@ -94,5 +68,20 @@ package struct Admission: Hashable, Sendable {
             text.add(nodeSignature)
         }
         return text.octets
+    }
+}
+
+extension Admission {
+    /// What a new node asks for; the sponsor's signature is still missing.
+    package init(
+        _ token: Token, name: String, link: LinkCertificate, contact: LinkContact? = nil,
+        identity: Ed25519PrivateKey
+    ) {
+        self.init(
+            permit: token.permit, name: name, link: link, contact: contact, tokenSignature: [],
+            nodeSignature: [],
+            sponsorSignature: [])
+        tokenSignature = token.key.sign(signedOctets(.admission))
+        nodeSignature = identity.sign(signedOctets(.admission))
     }
 }

@@ -144,11 +144,8 @@ extension Admission {
             message.doorkeeperSignature.isEmpty
                 || message.doorkeeperSignature.count == Ed25519.signatureOctets
         else { return nil }
-        var contact: LinkContact?
-        if message.hasContact {
-            guard let given = LinkContact(message.contact) else { return nil }
-            contact = given
-        }
+        let contact = LinkContact(message.contact)
+        guard contact != nil || !message.hasContact else { return nil }
         self.init(
             permit: permit, name: message.name, link: link, contact: contact,
             tokenSignature: Array(message.tokenSignature),
@@ -197,11 +194,8 @@ extension Introduction {
 
     fileprivate init?(_ message: Chappe_Cluster_Introduction) {
         guard let link = LinkCertificate(message.link) else { return nil }
-        var contact: LinkContact?
-        if message.hasContact {
-            guard let given = LinkContact(message.contact) else { return nil }
-            contact = given
-        }
+        let contact = LinkContact(message.contact)
+        guard contact != nil || !message.hasContact else { return nil }
         self.init(link: link, contact: contact)
     }
 }
@@ -241,26 +235,15 @@ extension JoinAnswer {
             self = .refused(JoinRefusal(rawValue: message.refusal) ?? .wrong)
             return
         }
-        var admissions: [Admission] = []
-        for each in message.admissions {
-            guard let admission = Admission(each) else { return nil }
-            admissions.append(admission)
+        let admissions = message.admissions.compactMap { Admission($0) }
+        let evictions = message.evictions.compactMap { each in
+            NodeID(octets: each.node).map { ($0, each.number) }
         }
-        var evictions: [(node: NodeID, number: UInt64)] = []
-        for each in message.evictions {
-            guard let node = NodeID(octets: each.node) else { return nil }
-            evictions.append((node, each.number))
-        }
-        var introductions: [Introduction] = []
-        for each in message.introductions {
-            guard let introduction = Introduction(each) else { return nil }
-            introductions.append(introduction)
-        }
-        var orders: [Order] = []
-        for each in message.orders {
-            guard let fact = OrderFact(octets: Array(each)) else { return nil }
-            orders.append(fact.order)
-        }
+        let introductions = message.introductions.compactMap { Introduction($0) }
+        let orders = message.orders.compactMap { OrderFact(octets: Array($0))?.order }
+        guard admissions.count == message.admissions.count, evictions.count == message.evictions.count,
+            introductions.count == message.introductions.count, orders.count == message.orders.count
+        else { return nil }
         self = .welcome(
             admissions: admissions, evictions: evictions, introductions: introductions, orders: orders)
     }

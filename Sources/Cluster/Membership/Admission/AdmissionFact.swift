@@ -25,9 +25,4 @@ package struct AdmissionFact: Fact {
         guard let admission = Admission(decoding: octets) else { return nil }
         self.admission = admission
     }
-
-    /// The newest. `AdmissionBook` says whether it is to be believed.
-    package static func merge(_ said: [Said<AdmissionFact>]) -> Admission? {
-        Merge.highest(said.map(\.value), number: { $0.admission.number }, octets: { $0.octets })?.admission
-    }
 }

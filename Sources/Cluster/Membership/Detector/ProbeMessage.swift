@@ -36,14 +36,4 @@ package struct LastSeen: Hashable, Sendable {
     package var state: MemberState
     /// Since the last frame with that nonce.
     package var heardAgo: Duration?
-
-    package init(
-        incarnation: UInt64, nonce: UInt64, refutation: UInt32, state: MemberState, heardAgo: Duration?
-    ) {
-        self.incarnation = incarnation
-        self.nonce = nonce
-        self.refutation = refutation
-        self.state = state
-        self.heardAgo = heardAgo
-    }
 }

@@ -32,12 +32,12 @@ enum FactSigning {
     static func leaf(_ record: FactRecord) -> [UInt8] {
         var octets: [UInt8] = []
         octets.reserveCapacity(40 + record.sizeOctets)
-        octets.append(big: record.counter)
-        octets.append(big: UInt64(record.key.kind.rawValue))
-        octets.append(big: record.lifetime.map { UInt64(bitPattern: $0) } ?? .max)
-        octets.append(big: UInt64(bitPattern: record.stamp.milliseconds))
+        octets += record.counter.bigEndianOctets
+        octets += UInt64(record.key.kind.rawValue).bigEndianOctets
+        octets += (record.lifetime.map { UInt64(bitPattern: $0) } ?? .max).bigEndianOctets
+        octets += UInt64(bitPattern: record.stamp.milliseconds).bigEndianOctets
         octets.append(record.value == nil ? 0 : 1)
-        octets.append(big: UInt64(record.key.subject.count))
+        octets += UInt64(record.key.subject.count).bigEndianOctets
         octets += record.key.subject
         octets += record.value ?? []
         return octets
@@ -60,13 +60,5 @@ enum FactSigning {
             origin: key.node, incarnation: incarnation, last: unsealed.last, count: leaves.count, root: root,
             signature: signature)
         return (batch, paths)
-    }
-}
-
-extension [UInt8] {
-    fileprivate mutating func append(big word: UInt64) {
-        for shift in stride(from: UInt64(56), through: 0, by: -8) {
-            append(UInt8(truncatingIfNeeded: word >> shift))
-        }
     }
 }

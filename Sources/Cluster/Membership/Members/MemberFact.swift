@@ -84,11 +84,4 @@ package struct MemberFact: Fact {
             clones.updateValue(LinkContact(octets: Array(octets.dropFirst(NodeID.sizeOctets))), forKey: node)
         }
     }
-
-    /// As is: what each member says of itself. Who speaks of another is not heard.
-    package static func merge(_ said: [Said<MemberFact>]) -> [NodeID: MemberFact] {
-        var members: [NodeID: MemberFact] = [:]
-        for one in said where one.value.introduction.node == one.origin { members[one.origin] = one.value }
-        return members
-    }
 }

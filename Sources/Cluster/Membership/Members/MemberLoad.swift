@@ -1,4 +1,4 @@
-package import MailValues
+import MailValues
 package import ReplicatedFacts
 
 /// A member's own report of its queue, disk and configuration.
@@ -70,17 +70,13 @@ package struct MemberLoad: Fact {
         writer.number(12, isLeaving ? 1 : 0)
         writer.number(13, isSick ? 1 : 0)
         writer.number(14, isQuarantined ? 1 : 0)
-        writer.bytes(
-            15,
-            sections.prefix(Self.sectionsMost).flatMap { digest in
-                [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: digest >> UInt32($0)) }
-            })
+        writer.bytes(15, sections.prefix(Self.sectionsMost).flatMap(\.bigEndianOctets))
         writer.number(16, isDiskFull ? 1 : 0)
         writer.number(17, quarantinedMessages)
         writer.number(24, isFilterDown ? 1 : 0)
         var room = Self.namedSectionOctetsMost
         for (name, digest) in namedSections.sorted(by: { $0.key < $1.key }) {
-            let element = withUnsafeBytes(of: digest.bigEndian) { Array($0) } + name.utf8
+            let element = digest.bigEndianOctets + name.utf8
             room -= element.count + 3
             if room >= 0 { writer.element(25, element) }
         }
@@ -108,7 +104,7 @@ package struct MemberLoad: Fact {
 
     private static func sections(_ octets: ArraySlice<UInt8>) -> [UInt32] {
         stride(from: octets.startIndex, to: octets.endIndex - 3, by: 4).prefix(sectionsMost).map { start in
-            octets[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
+            UInt32(bigEndian: octets[start..<start + 4])
         }
     }
 
@@ -140,10 +136,5 @@ package struct MemberLoad: Fact {
         return pairs.contains { now, before in
             max(now, before) - min(now, before) > max(now, before) / Self.part
         }
-    }
-
-    /// As is: what each member says of itself.
-    package static func merge(_ said: [Said<MemberLoad>]) -> [NodeID: MemberLoad] {
-        Dictionary(uniqueKeysWithValues: said.map { ($0.origin, $0.value) })
     }
 }

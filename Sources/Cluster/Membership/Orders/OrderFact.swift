@@ -44,9 +44,4 @@ package struct OrderFact: Fact {
         order.signature = fields.octets(7)
         guard order.isWithinBounds, OperatorSeal(order.signature) != nil else { return nil }
     }
-
-    /// The one with the highest number.
-    package static func merge(_ said: [Said<OrderFact>]) -> Order? {
-        Merge.highest(said.map(\.value), number: { $0.order.number }, octets: { $0.octets })?.order
-    }
 }

@@ -44,16 +44,11 @@ package struct StartInquiry: Sendable {
         case stopCloned
     }
 
-    private enum State: Equatable {
-        case asking
-        case decided
-    }
-
     private let stored: UInt64
     private let others: Set<NodeID>
     private let settings: Settings
     private let began: Uptime
-    private var state = State.asking
+    private var isAsking = true
     private var linked: Set<NodeID> = []
     /// The newest answer of each, and when it came.
     private var answers: [NodeID: (seen: LastSeen, at: Uptime)] = [:]
@@ -78,7 +73,7 @@ package struct StartInquiry: Sendable {
     }
 
     package mutating func handle(_ event: Event, now: Uptime) -> [Action] {
-        guard state == .asking else { return [] }
+        guard isAsking else { return [] }
         if now - began >= settings.connectionWait { awaited = [] }
         switch event {
         case .turnedAway(let peer):
@@ -138,7 +133,7 @@ package struct StartInquiry: Sendable {
         guard !isDeaf, !isRefused else { return [] }
         // One member alone, taken over, must not keep others from starting.
         if wanted > 0, living.count >= wanted {
-            state = .decided
+            isAsking = false
             return [.stopCloned]
         }
         guard isLate || !mayBeEvicted else { return [] }
@@ -149,7 +144,7 @@ package struct StartInquiry: Sendable {
         let later = answers.values.count { $0.seen.incarnation > stored }
         let isTied = later > 0 && 2 * later == answers.count
         guard isLate || !isTied || answers.count >= others.count else { return [] }
-        state = .decided
+        isAsking = false
         let seen = answers.values.map(\.seen.incarnation).max() ?? 0
         let isOld = isRestored || later > 0 && 2 * later >= answers.count
         return [.start(incarnation: max(stored, seen) + 1, storeIsOld: isOld)]
@@ -163,10 +158,10 @@ package struct StartInquiry: Sendable {
     }
 
     /// Members refuse its key, and no other member has answered.
-    package var isRefused: Bool { state == .asking && answers.isEmpty && !refusing.isEmpty }
+    package var isRefused: Bool { isAsking && answers.isEmpty && !refusing.isEmpty }
 
     /// It reaches members, and not one has answered.
-    package var isDeaf: Bool { state == .asking && answers.isEmpty && !linked.isEmpty }
+    package var isDeaf: Bool { isAsking && answers.isEmpty && !linked.isEmpty }
 
     private func mayBeAlive(_ seen: LastSeen, answered: Uptime, _ now: Uptime) -> Bool {
         guard let heardAgo = seen.heardAgo, seen.state.isPresent else { return false }

@@ -56,13 +56,8 @@ package enum Statement: Hashable, Sendable {
 
 /// What members compare first: of each kind the sum of the ids of all statements that hold.
 package struct StatementSums: Hashable, Sendable {
-    package var orders: UInt64
-    package var admissions: UInt64
-
-    package init(orders: UInt64 = 0, admissions: UInt64 = 0) {
-        self.orders = orders
-        self.admissions = admissions
-    }
+    package var orders: UInt64 = 0
+    package var admissions: UInt64 = 0
 
     subscript(kind: Statement.Kind) -> UInt64 {
         switch kind {

@@ -21,13 +21,7 @@ package struct StatementBook: Sendable {
         for order in orders.known { count(order) }
     }
 
-    package enum Taking: Sendable {
-        /// It was not known, and changes what holds.
-        case taken
-        case known
-        /// Its signature is invalid, or the book is full.
-        case refused
-    }
+    package typealias Taking = AdmissionBook.Taking
 
     package mutating func take(_ statement: Statement, isVerified: Bool = false, now: Timestamp) -> Taking {
         switch statement {
@@ -61,13 +55,9 @@ package struct StatementBook: Sendable {
     }
 
     private mutating func take(_ admission: Admission) -> Taking {
-        switch admissions.take(admission) {
-        case .taken:
-            stale.insert(.admission)
-            return .taken
-        case .known: return .known
-        case .refused: return .refused
-        }
+        let taking = admissions.take(admission)
+        if taking == .taken { stale.insert(.admission) }
+        return taking
     }
 
     // MARK: Finding

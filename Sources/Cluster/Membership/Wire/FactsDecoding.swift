@@ -16,9 +16,7 @@ extension GossipMessage {
     /// From a part of an envelope. Every list and number is bounded before it is used.
     init(_ message: Chappe_Cluster_Gossip) throws(FrameError) {
         guard message.batches.count <= FactsBounds.batches else { throw .malformed("number of batches") }
-        var batches: [SignedBatch] = []
-        batches.reserveCapacity(message.batches.count)
-        for batch in message.batches { batches.append(try Self.batch(batch)) }
+        let batches = try message.batches.map(Self.batch)
         var budget = FactsBounds.facts
         switch message.body {
         case .push(let push): self = .push(try Self.facts(push.facts, batches, &budget))
@@ -74,10 +72,7 @@ extension GossipMessage {
     ) throws(FrameError) -> [TravellingFact] {
         budget -= messages.count
         guard budget >= 0 else { throw .malformed("number of facts") }
-        var facts: [TravellingFact] = []
-        facts.reserveCapacity(messages.count)
-        for message in messages { facts.append(try fact(message, batches)) }
-        return facts
+        return try messages.map { message throws(FrameError) in try fact(message, batches) }
     }
 
     /// Refuses only what cannot have been signed. How long a subject, a value and a lifetime may be is for the replica to judge,

@@ -74,10 +74,7 @@ extension Frame {
 
     private static func claims(_ said: [Chappe_Cluster_Claim], _ limit: Int) throws(FrameError) -> [Claim] {
         guard said.count <= limit else { throw .malformed("number of claims") }
-        var claims: [Claim] = []
-        claims.reserveCapacity(said.count)
-        for each in said { claims.append(try claim(each)) }
-        return claims
+        return try said.map(claim)
     }
 
     private static func claim(_ said: Chappe_Cluster_Claim) throws(FrameError) -> Claim {

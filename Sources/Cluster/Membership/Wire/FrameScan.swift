@@ -60,16 +60,10 @@ struct FrameScan {
 
     /// Throws if the octets are no fields, or hold more parts of a kind than any frame may.
     static func check(_ octets: [UInt8]) throws(FrameError) {
-        let result: Result<Void, FrameError> = octets.withUnsafeBytes { octets in
+        try octets.withUnsafeBytes { octets in
             var scan = FrameScan(octets)
-            do throws(FrameError) {
-                try scan.walk(.envelope, 0..<octets.count)
-                return .success(())
-            } catch {
-                return .failure(error)
-            }
-        }
-        try result.get()
+            return Result { () throws(FrameError) in try scan.walk(.envelope, 0..<octets.count) }
+        }.get()
     }
 
     /// The fields of one part. No deeper than the parts nest: four.

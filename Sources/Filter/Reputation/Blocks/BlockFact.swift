@@ -101,6 +101,7 @@ package struct BlockFact: Fact {
         package var evidence: [String] = []
     }
 
+    /// The result does not depend on the order of `said`.
     package static func merge(_ said: [Said<BlockFact>]) -> View {
         View(
             origins: Set(said.map(\.origin)),

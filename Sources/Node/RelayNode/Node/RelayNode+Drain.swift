@@ -74,10 +74,7 @@ extension RelayNode {
     func drain(
         _ isOn: Bool, reason: String, by who: String, number: UInt64? = nil, mustBeStored: Bool = false
     ) async throws(AdminProblem) -> DrainAnswer {
-        let wasOn = inForce.withLock { inForce in
-            defer { inForce.isDraining = isOn }
-            return inForce.isDraining
-        }
+        let wasOn = inForce.withLock { exchange(&$0.isDraining, with: isOn) }
         if wasOn != isOn {
             await cluster.declare(draining: isOn)
             record(isOn ? "drain" : "undrain", reason: reason, by: who)

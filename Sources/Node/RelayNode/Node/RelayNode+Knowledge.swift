@@ -159,16 +159,6 @@ extension BlockRow.Consequence {
     }
 }
 
-extension ReputationReport.Consequence {
-    fileprivate init(_ consequence: Rating.Consequence) {
-        switch consequence {
-        case .none: self = .none
-        case .slowDown: self = .slow
-        case .refuse: self = .refuse
-        }
-    }
-}
-
 extension VerdictRow.Consequence {
     fileprivate init(_ decision: CampaignDecision) {
         switch decision {

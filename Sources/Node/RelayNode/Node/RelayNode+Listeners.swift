@@ -46,10 +46,7 @@ extension RelayNode {
 
     /// Takes a drain's closing back.
     func reopenListeners() async throws(NodeError) {
-        let resting = inForce.withLock { inForce in
-            defer { inForce.restingSockets = [] }
-            return inForce.restingSockets
-        }
+        let resting = inForce.withLock { exchange(&$0.restingSockets, with: []) }
         server.resume()
         for (configuration, resting) in resting {
             let socket: BoundSocket

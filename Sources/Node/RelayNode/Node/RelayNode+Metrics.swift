@@ -39,10 +39,7 @@ extension RelayNode {
     private func carryDelivery() {
         let status = dispatcher.status
         let now = status.counters
-        let before = reported.withLock { reported in
-            defer { reported.delivery = now }
-            return reported.delivery
-        }
+        let before = reported.withLock { exchange(&$0.delivery, with: now) }
         metrics.attempts[.delivered].increment(by: now.delivered - before.delivered)
         metrics.attempts[.deferred].increment(by: now.deferred - before.deferred)
         metrics.attempts[.bounced].increment(by: now.bounced - before.bounced)
@@ -66,10 +63,7 @@ extension RelayNode {
 
     private func carryStore() {
         let now = store.statistics
-        let before = reported.withLock { reported in
-            defer { reported.store = now }
-            return reported.store
-        }
+        let before = reported.withLock { exchange(&$0.store, with: now) }
         metrics.storeBatches.increment(by: now.batches - before.batches)
         metrics.storeFailures.increment(by: now.failedBatches - before.failedBatches)
         metrics.storeFree.set(now.freeOctets)
@@ -96,7 +90,8 @@ extension RelayNode {
         metrics.clusterQuarantined.set(now.mayDeliver ? 0 : 1)
         metrics.clusterCloneSeen.set(now.isCloneSeen ? 1 : 0)
         for channel in NodeMetrics.LinkChannel.allCases {
-            let (before, after) = (links[Channel(channel)], now.links[Channel(channel)])
+            let (before, after) =
+                channel == .control ? (links.control, now.links.control) : (links.bulk, now.links.bulk)
             metrics.clusterOctetsSent[channel].grow(from: before.octetsSent, to: after.octetsSent)
             metrics.clusterOctetsReceived[channel].grow(
                 from: before.octetsReceived, to: after.octetsReceived)
@@ -158,16 +153,6 @@ extension MemberState {
             case .suspect: .suspect
             case .dead: .dead
             case .left: .left
-            }
-    }
-}
-
-extension Channel {
-    fileprivate init(_ channel: NodeMetrics.LinkChannel) {
-        self =
-            switch channel {
-            case .control: .control
-            case .bulk: .bulk
             }
     }
 }

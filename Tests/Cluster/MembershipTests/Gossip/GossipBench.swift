@@ -109,6 +109,6 @@ struct GossipBench {
     }
 
     func known(_ name: String, at index: Int) -> UInt64 {
-        machines[index].replica.view(TestFact.self, of: name, now: clock.uptime)
+        TestFact.merge(machines[index].replica.said(TestFact.self, about: name, now: clock.uptime))
     }
 }

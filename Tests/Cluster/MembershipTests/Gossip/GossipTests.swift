@@ -326,7 +326,7 @@ struct FactRefusalTests {
         var credulous = bench.machines[2].replica
         var changes: [FactChange] = []
         _ = credulous.apply(pushed: forged, now: bench.clock, into: &changes)
-        #expect(credulous.view(TestFact.self, of: "a", now: bench.clock.uptime) == 66)
+        #expect(TestFact.merge(credulous.said(TestFact.self, about: "a", now: bench.clock.uptime)) == 66)
         var careful = bench
         careful.deliver(.push(forged), to: 2, from: 1)
         #expect(careful.known("a", at: 2) == 0)

@@ -94,19 +94,6 @@ struct OrderTests {
         forged.key.subject[7] = 9
         #expect(book.apply([.said(node(3), forged, age: 0)], now: now).refused == [node(3)])
     }
-
-    @Test("the law of its merge: any order of words gives the same one")
-    func law() throws {
-        let said = try (1...4).map { number in
-            Said(
-                origin: node(number), version: Version(incarnation: 1, counter: 1),
-                value: OrderFact(try order(UInt64(number % 3))), stamp: now)
-        }
-        var dice = Dice(state: 1)
-        let truth = OrderFact.merge(said)
-        #expect(truth?.number == 2)
-        for _ in 0..<20 { #expect(OrderFact.merge((said + said).shuffled(using: &dice)) == truth) }
-    }
 }
 
 @Suite("Load of members")
