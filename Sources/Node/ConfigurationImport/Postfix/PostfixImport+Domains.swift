@@ -141,7 +141,7 @@ extension PostfixImport {
         let subdomains = Set(recipients.keys).union(rewritten).filter {
             !own.contains($0) && $0.parentPatterns.contains(where: own.contains)
         }
-        for pattern in acceptsAll ? patterns : patterns.filter({ !$0.hasPrefix(".") }) + subdomains.sorted() {
+        for pattern in acceptsAll ? patterns : patterns + subdomains.sorted() {
             let names =
                 (recipients[pattern] ?? []) + (kind.domains == "mydestination" ? recipients[""] ?? [] : [])
             let isOpen = acceptsAll || names.contains("")

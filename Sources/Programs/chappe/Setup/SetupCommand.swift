@@ -123,8 +123,5 @@ struct SetupCommand: ScreenCommand {
         screen.say(
             "\nNext: `systemctl enable --now chappe`; restart a node that runs. `chappe doctor` checks the records."
         )
-        if configuration.tls.certificates.isEmpty {
-            screen.warn("warning: without `tls.certificates`, clients cannot encrypt their mail or log in")
-        }
     }
 }
