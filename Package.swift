@@ -399,20 +399,29 @@ let services: [Target] = [
             "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
             "Timers", "Services",
         ]),
-    // The running cluster member
+    // Blocks, reputation and campaigns that all members know
     library(
-        7, "ClusterNode",
+        7, "FilterKnowledge",
         on: [
-            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
-            "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
-            "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
-            "ClusterSharing", "Threads",
-            "Timers", "Services",
+            "AdminProtocol", "Campaigns", "ClusterSharing", "Delivery", "FilterValues", "HostSystem",
+            "Intake", "MailValues", "Membership", "NodeConfiguration", "QueueEngine", "ReplicatedFacts",
+            "Reputation", "RoutingPolicy", "Services", "Telemetry", "Timers",
         ]),
 ]
 
 /// Services that use the running filter.
 let filterUsers: [Target] = [
+    // The running cluster member
+    library(
+        8, "ClusterNode",
+        on: [
+            "FilterKnowledge", "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "Telemetry",
+            "AdminProtocol",
+            "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
+            "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
+            "ClusterSharing", "Threads",
+            "Timers", "Services",
+        ]),
     // Stops infected machines and stolen accounts
     library(
         8, "HostWatch",
@@ -445,7 +454,8 @@ let node: [Target] = [
     library(
         9, "RelayNode",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts", "Cryptography",
+            "FilterKnowledge", "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts",
+            "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Campaigns", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
             "HandoverProtocol", "SharedLimits", "EtcdService", "OAuth", "ExternalLogins",
@@ -601,6 +611,7 @@ let suites: [Target] = [
     tests("ClusterViewsTests", on: ["ClusterViews", "TestSupport"]),
     tests("WebConsoleTests", on: ["WebConsole", "TestSupport"]),
     tests("SharedLimitsTests", on: ["SharedLimits"]),
+    tests("FilterKnowledgeTests", on: ["FilterKnowledge", "TestSupport"]),
     tests("ClusterNodeTests", on: ["ClusterNode", "TestSupport"]),
     tests("HostWatchTests", on: ["HostWatch", "TestSupport", "ConfigurationSupport"]),
     tests("MilterAndRspamdTests", on: ["MilterAndRspamd", "TestSupport", "ConfigurationSupport"]),

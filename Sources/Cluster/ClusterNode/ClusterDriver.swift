@@ -1,4 +1,5 @@
 package import Cryptography
+import FilterKnowledge
 package import GossipTransport
 import HostSystem
 package import MailValues

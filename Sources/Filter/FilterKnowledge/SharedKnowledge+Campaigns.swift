@@ -12,7 +12,7 @@ extension SharedKnowledge {
         return state.withLock { $0.opinion(of: fingerprint, among: [], $0.revoked(now: now), now: now) }
     }
 
-    var campaignsInForce: Int { campaigns().count { $0.decision != .none } }
+    package var campaignsInForce: Int { campaigns().count { $0.decision != .none } }
 
     /// Whether a message with these fingerprints belongs to a campaign. Unlike an opinion, it builds no text.
     package func isAnyInForce(_ fingerprints: [Fingerprint]) -> Bool {

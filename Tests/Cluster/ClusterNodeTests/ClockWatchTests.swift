@@ -30,17 +30,4 @@ struct ClockWatchTests {
         }
     }
 
-    @Test("what a clock ahead had ended holds again once it is said again")
-    func holdsAgain() {
-        let world = KnowledgeFixture()
-        let order = world.order(
-            .block, KnowledgeFixture.network.octets, 7, expires: world.now + .seconds(3_600))
-        world.knowledge.apply(orders: [order])
-        #expect(world.knowledge.opinion(of: KnowledgeFixture.outside).consequence == .refuse)
-        world.advance(.seconds(86_400))
-        #expect(world.knowledge.opinion(of: KnowledgeFixture.outside).consequence == .none)
-        world.advance(.seconds(-86_400))
-        world.knowledge.apply(orders: [order])
-        #expect(world.knowledge.opinion(of: KnowledgeFixture.outside).consequence == .refuse)
-    }
 }

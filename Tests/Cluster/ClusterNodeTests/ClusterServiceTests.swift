@@ -6,12 +6,14 @@ import HandoverProtocol
 import MailValues
 import Membership
 import QueueEngine
+import ReplicatedFacts
 import Synchronization
 import Telemetry
 import TestSupport
 import Testing
 
 @testable import ClusterNode
+@testable import FilterKnowledge
 
 @Suite("The cluster service and its host")
 struct ClusterServiceTests {
@@ -21,7 +23,9 @@ struct ClusterServiceTests {
 
     private final class RecordingHost: ClusterHost {
         let mailPolicy = (
-            knowledge: KnowledgeFixture().knowledge,
+            knowledge: SharedKnowledge(node: SharedKnowledge.nobody, settings: .init()) {
+                ClockReading(uptime: .start, wall: Timestamp(seconds: 1_800_000_000))
+            },
             localOrders: LocalOrders(MemoryQueue(), lane: InlineLane())
         )
         let load = MemberLoad()

@@ -11,9 +11,9 @@ import Testing
 /// This node is n1.
 @Suite("The cluster service's decisions")
 struct DecisionTests {
-    private let n1 = KnowledgeFixture.node(1)
-    private let n2 = KnowledgeFixture.node(2)
-    private let n3 = KnowledgeFixture.node(3)
+    private let n1 = NodeID(octets: [UInt8](repeating: 1, count: 32))!
+    private let n2 = NodeID(octets: [UInt8](repeating: 2, count: 32))!
+    private let n3 = NodeID(octets: [UInt8](repeating: 3, count: 32))!
 
     private func name(_ node: NodeID) -> String { "n\(node.octets[0])" }
 

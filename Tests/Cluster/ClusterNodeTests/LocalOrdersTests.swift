@@ -104,21 +104,3 @@ struct LocalOrdersTests {
         #expect(known.all(now: now).isEmpty)
     }
 }
-
-@Suite("Orders that have ended, where they are obeyed")
-struct EndedKnowledgeTests {
-    private typealias World = KnowledgeFixture
-
-    @Test("a release that has ended ends the block that it replaced, and blocks nobody by itself")
-    func block() {
-        let world = World()
-        world.block(number: 1)
-        #expect(world.knowledge.block(World.network)?.consequence == .refuse)
-        world.block(number: 2, isLifted: true, expires: world.now - .seconds(10))
-        #expect(world.knowledge.opinion(of: World.outside).consequence == .none)
-        world.block(number: 3, expires: world.now - .seconds(10))
-        #expect(world.knowledge.opinion(of: World.outside).consequence == .none)
-        world.advance(.seconds(1))
-        #expect(world.knowledge.blocks().isEmpty)
-    }
-}

@@ -12,7 +12,7 @@ import Telemetry
 import TestSupport
 import Testing
 
-@testable import ClusterNode
+@testable import FilterKnowledge
 
 @Suite("Verdicts on what waits in the queue", .timeLimit(.minutes(10)))
 struct CampaignWatchTests {

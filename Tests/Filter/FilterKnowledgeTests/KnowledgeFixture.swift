@@ -6,7 +6,7 @@ import ReplicatedFacts
 import Reputation
 import Synchronization
 
-@testable import ClusterNode
+@testable import FilterKnowledge
 
 /// Node 1's knowledge of the world, what it says and whom it tells, on a clock that stands.
 final class KnowledgeFixture: Sendable {

@@ -5,7 +5,7 @@ import ReplicatedFacts
 import Reputation
 import Testing
 
-@testable import ClusterNode
+@testable import FilterKnowledge
 
 @Suite("What a node knows after it has left and joined again")
 struct RejoinTests {

@@ -1,4 +1,4 @@
-import ClusterNode
+import FilterKnowledge
 import Intake
 import MailValues
 import Reputation

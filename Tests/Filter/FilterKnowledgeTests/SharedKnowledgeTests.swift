@@ -6,7 +6,7 @@ import ReplicatedFacts
 import Reputation
 import Testing
 
-@testable import ClusterNode
+@testable import FilterKnowledge
 
 @Suite("What a node knows of hosts and accounts")
 struct KnownBlocksTests {

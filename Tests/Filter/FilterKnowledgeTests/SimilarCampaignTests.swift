@@ -4,7 +4,7 @@ import MailValues
 import Membership
 import Testing
 
-@testable import ClusterNode
+@testable import FilterKnowledge
 
 @Suite("Campaigns with approximate fingerprints")
 struct SimilarCampaignTests {

@@ -1,3 +1,4 @@
+package import FilterKnowledge
 package import GossipTransport
 package import HandoverProtocol
 package import MailValues

@@ -1,6 +1,7 @@
 package import AdminProtocol
 import ClusterSharing
 import Cryptography
+import FilterKnowledge
 import GossipTransport
 import HostSystem
 import MailValues

@@ -1,4 +1,5 @@
 import ClusterSharing
+import FilterKnowledge
 import GossipTransport
 import HandoverProtocol
 import HostSystem

@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterSharing
+import FilterKnowledge
 import GossipTransport
 import HandoverProtocol
 import HostSystem

@@ -1,5 +1,6 @@
 package import ClusterSharing
 import Cryptography
+import FilterKnowledge
 import GossipTransport
 import HandoverProtocol
 package import HostSystem

@@ -5,6 +5,7 @@ import Cryptography
 import DNSResolution
 import Delivery
 import EtcdService
+import FilterKnowledge
 import HandoverProtocol
 import HostSystem
 import MailValues

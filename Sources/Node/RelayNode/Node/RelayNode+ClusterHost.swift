@@ -3,6 +3,7 @@ package import ClusterNode
 import ClusterSharing
 import ClusterViews
 import Delivery
+package import FilterKnowledge
 import FilterService
 package import GossipTransport
 package import HandoverProtocol

@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterNode
+import FilterKnowledge
 import FilterService
 import MilterAndRspamd
 import Quarantine

@@ -2,6 +2,7 @@ package import AdminProtocol
 import Campaigns
 import ClusterNode
 import Delivery
+import FilterKnowledge
 import MailValues
 import QueueEngine
 import Reputation

@@ -5,6 +5,7 @@ import ClusterSharing
 import ClusterViews
 import Cryptography
 import Delivery
+import FilterKnowledge
 import FilterValues
 import HostSystem
 import MailValues

@@ -3,6 +3,7 @@ import Campaigns
 import ClusterNode
 import ClusterViews
 import Delivery
+import FilterKnowledge
 import HostSystem
 package import MailValues
 import MessageFormat

@@ -2,6 +2,7 @@ package import AdminProtocol
 import ClusterNode
 import ClusterViews
 import Delivery
+import FilterKnowledge
 import FilterService
 import Glibc
 import HostSystem

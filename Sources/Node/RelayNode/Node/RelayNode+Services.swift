@@ -3,6 +3,7 @@ import BounceService
 import ClusterNode
 import ClusterSharing
 import Delivery
+import FilterKnowledge
 import FilterService
 import FilterValues
 import HostSystem

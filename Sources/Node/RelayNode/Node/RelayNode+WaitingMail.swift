@@ -2,6 +2,7 @@ import AdminProtocol
 import ClusterNode
 import ClusterViews
 import Delivery
+import FilterKnowledge
 import HostSystem
 import Intake
 import LocalMail

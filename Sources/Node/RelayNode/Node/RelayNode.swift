@@ -7,6 +7,7 @@ import DNSResolution
 import Delivery
 import Dispatch
 import EventRecording
+import FilterKnowledge
 import FilterService
 import FilterValues
 import Glibc
