@@ -58,6 +58,8 @@ let formats: [Target] = [
     library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
     // Findings and other values of the filter
     library(1, "FilterValues", on: ["MailValues"]),
+    // How services reach the other members
+    library(1, "ClusterInterface", on: ["MailValues"]),
     // Many patterns in one pass
     library(1, "PatternMatching", on: ["CHyperscan"]),
     // Text in any character set to UTF-8
@@ -85,7 +87,10 @@ let engines: [Target] = [
     // DNS lists and local lists
     library(
         2, "BlockLists",
-        on: ["MailValues", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol"]),
+        on: [
+            "ClusterInterface", "MailValues", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues",
+            "AdminProtocol",
+        ]),
     // The clamd and ICAP protocols
     library(2, "VirusProtocols", on: ["MailValues", "FilterValues", "AdminProtocol"]),
     // Spam campaigns
@@ -137,11 +142,13 @@ let checks: [Target] = [
     library(
         3, "OpenRelays",
         on: [
-            "MailValues", "DNSRecords", "ReplicatedFacts", "FilterValues", "AdminProtocol", "MessageAnalysis",
+            "ClusterInterface", "MailValues", "DNSRecords", "ReplicatedFacts", "FilterValues",
+            "AdminProtocol", "MessageAnalysis",
             "BlockLists", "Reputation",
         ]),
     // Allow and block entries, greylisting
-    library(3, "SenderPolicy", on: ["MailValues", "Cryptography", "FilterValues", "Bounces"]),
+    library(
+        3, "SenderPolicy", on: ["ClusterInterface", "MailValues", "Cryptography", "FilterValues", "Bounces"]),
     // Scores, thresholds, actions
     library(3, "FilterPolicy", on: ["MailValues", "MessageFormat", "FilterValues"]),
 ]
@@ -189,7 +196,8 @@ let system: [Target] = [
     // Versions for the records that are stored as JSON
     library(4, "StoredRecords", on: ["QueueEngine"]),
     // The protocol, the context and the list of a node's services
-    library(4, "Services", on: ["MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine"]),
+    library(
+        4, "Services", on: ["ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "QueueEngine"]),
     // RocksDB's file formats, read without the library
     library(4, "StoreFiles", on: ["CRocksDB", "CZstd", "MailValues"]),
 ]
@@ -227,7 +235,8 @@ let inputOutput: [Target] = [
     library(
         5, "VirusScanning",
         on: [
-            "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol", "VirusProtocols",
+            "ClusterInterface", "MailValues", "Cryptography", "FilterValues", "Telemetry", "AdminProtocol",
+            "VirusProtocols",
             "SmallFiles", "ChildProcesses", "MessageAnalysis", "PeerSockets",
             "Timers",
         ]),
@@ -237,7 +246,7 @@ let inputOutput: [Target] = [
     library(
         5, "SourceWatch",
         on: [
-            "MailValues", "SMTPProtocol", "DNSRecords", "ReplicatedFacts", "Cryptography", "FilterValues",
+            "ClusterInterface", "MailValues", "SMTPProtocol", "DNSRecords", "ReplicatedFacts", "Cryptography",
             "Telemetry",
             "AdminProtocol", "BlockLists", "SourceAddresses",
             "Timers", "Services",
@@ -313,7 +322,8 @@ let services: [Target] = [
     library(
         6, "ClusterSharing",
         on: [
-            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "Membership",
+            "ClusterInterface", "MailValues", "ReplicatedFacts", "Cryptography", "AdminProtocol",
+            "Membership",
             "QueueEngine",
             "Timers",
         ]),
@@ -331,7 +341,8 @@ let services: [Target] = [
     library(
         6, "EtcdService",
         on: [
-            "COpenSSL", "MailValues", "FilterValues", "AdminProtocol", "TransportSecurity", "Pacing",
+            "ClusterInterface", "COpenSSL", "MailValues", "FilterValues", "AdminProtocol",
+            "TransportSecurity", "Pacing",
             "Threads",
             "SmallFiles", "ChildProcesses", "HTTPClient",
             "Timers",
@@ -340,7 +351,7 @@ let services: [Target] = [
     library(
         7, "BounceService",
         on: [
-            "MailValues", "MessageFormat", "FilterValues", "Telemetry", "AdminProtocol", "Bounces",
+            "ClusterInterface", "MailValues", "MessageFormat", "Telemetry", "AdminProtocol", "Bounces",
             "QueueEngine", "Intake", "Delivery", "HostSystem", "ClusterSharing",
             "Timers", "Services",
         ]),
@@ -348,14 +359,15 @@ let services: [Target] = [
     library(
         7, "SharingSimulation",
         on: [
-            "MailValues", "ReplicatedFacts", "FilterValues", "BlockLists", "Membership", "QueueEngine",
+            "ClusterInterface", "MailValues", "ReplicatedFacts", "BlockLists", "Membership", "QueueEngine",
             "ClusterSharing", "ClusterSimulation",
         ]),
     // The running filter
     library(
         7, "FilterService",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "FilterValues", "Telemetry",
+            "ClusterInterface", "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "FilterValues",
+            "Telemetry",
             "AdminProtocol", "MailAuthentication", "MessageAnalysis", "BlockLists", "SenderPolicy",
             "VirusProtocols", "Reputation", "RoutingPolicy", "QueueEngine", "ContentRules", "SpamModel",
             "OpenRelays", "FilterPolicy", "Intake", "SmallFiles", "FileInspection", "VirusScanning",
@@ -368,7 +380,8 @@ let services: [Target] = [
     library(
         7, "Quarantine",
         on: [
-            "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues", "Telemetry",
+            "ClusterInterface", "MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "FilterValues",
+            "Telemetry",
             "AdminProtocol", "MessageAnalysis", "QueueEngine", "Intake", "Delivery", "HostSystem",
             "NodeConfiguration", "ClusterSharing",
             "Timers", "Services",
@@ -377,7 +390,7 @@ let services: [Target] = [
     library(
         7, "ClusterViews",
         on: [
-            "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "QueueEngine", "HostSystem",
+            "ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "QueueEngine", "HostSystem",
             "ClusterSharing", "StoredRecords",
             "Timers", "Services",
         ]),
@@ -394,7 +407,7 @@ let services: [Target] = [
     library(
         7, "SharedLimits",
         on: [
-            "MailValues", "FilterValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
+            "ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
             "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
             "Timers", "Services",
@@ -403,7 +416,8 @@ let services: [Target] = [
     library(
         7, "FilterKnowledge",
         on: [
-            "AdminProtocol", "Campaigns", "ClusterSharing", "Delivery", "FilterValues", "HostSystem",
+            "ClusterInterface", "AdminProtocol", "Campaigns", "ClusterSharing", "Delivery", "FilterValues",
+            "HostSystem",
             "Intake", "MailValues", "Membership", "NodeConfiguration", "QueueEngine", "ReplicatedFacts",
             "Reputation", "RoutingPolicy", "Services", "Telemetry", "Timers",
         ]),
@@ -415,7 +429,8 @@ let filterUsers: [Target] = [
     library(
         8, "ClusterNode",
         on: [
-            "FilterKnowledge", "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "Telemetry",
+            "ClusterInterface", "FilterKnowledge", "MailValues", "ReplicatedFacts", "Cryptography",
+            "FilterValues", "Telemetry",
             "AdminProtocol",
             "Campaigns", "Reputation", "RoutingPolicy", "Membership", "QueueEngine", "Intake", "Delivery",
             "HandoverProtocol", "GossipTransport", "HostSystem", "NodeConfiguration", "QueueHandover",
@@ -426,7 +441,8 @@ let filterUsers: [Target] = [
     library(
         8, "HostWatch",
         on: [
-            "CMaxMind", "MailValues", "MessageFormat", "Cryptography", "FilterValues", "Telemetry",
+            "ClusterInterface", "CMaxMind", "MailValues", "MessageFormat", "Cryptography", "FilterValues",
+            "Telemetry",
             "AdminProtocol",
             "HostProfiles", "MessageAnalysis", "QueueEngine", "FilterPolicy", "Intake", "Delivery",
             "RoutingPolicy", "SpamModel",
@@ -454,7 +470,8 @@ let node: [Target] = [
     library(
         9, "RelayNode",
         on: [
-            "FilterKnowledge", "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "ReplicatedFacts",
+            "ClusterInterface", "FilterKnowledge", "MailValues", "SMTPProtocol", "MessageFormat",
+            "DNSRecords", "ReplicatedFacts",
             "Cryptography",
             "FilterValues", "Telemetry", "AdminProtocol", "Campaigns", "Reputation", "RoutingPolicy",
             "LocalSubmission", "Membership", "Pacing", "QueueEngine", "Intake", "Delivery", "SourceWatch",
@@ -475,7 +492,8 @@ let programs: [Target] = [
     program(
         "chappe",
         on: [
-            "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues", "AdminProtocol", "BlockLists",
+            "ClusterInterface", "MailValues", "ReplicatedFacts", "Cryptography", "FilterValues",
+            "AdminProtocol", "BlockLists",
             "SenderPolicy", "VirusProtocols", "Campaigns", "Reputation", "RoutingPolicy", "Membership",
             "MailAuthentication", "TransportSecurity", "SourceAddresses", "Pacing", "QueueEngine",
             "SpamModel", "ConfigurationImport",
@@ -500,7 +518,7 @@ let programs: [Target] = [
 /// Fakes and programs that tests and trials share.
 let support: [Target] = [
     .target(
-        name: "TestSupport", dependencies: ["FilterValues", "DNSRecords", "Telemetry", "QueueEngine"],
+        name: "TestSupport", dependencies: ["ClusterInterface", "DNSRecords", "Telemetry", "QueueEngine"],
         path: "Tests/Support/TestSupport",
         swiftSettings: strict),
     .target(
@@ -534,6 +552,7 @@ let suites: [Target] = [
     tests("DNSRecordsTests", on: ["DNSRecords"]),
     tests("ReplicatedFactsTests", on: ["ReplicatedFacts"]),
     tests("CryptographyTests", on: ["Cryptography"]),
+    tests("ClusterInterfaceTests", on: ["ClusterInterface", "TestSupport"]),
     tests("FilterValuesTests", on: ["FilterValues"]),
     tests("PatternMatchingTests", on: ["PatternMatching"]),
     tests("CharsetsTests", on: ["Charsets"]),

@@ -1,6 +1,6 @@
 package import AdminProtocol
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import HostSystem
 package import MailValues
 package import QueueEngine

@@ -1,6 +1,6 @@
 import AdminProtocol
+package import ClusterInterface
 import Cryptography
-package import FilterValues
 package import MailValues
 import Membership
 package import QueueEngine

@@ -1,6 +1,7 @@
 import AdminProtocol
+package import ClusterInterface
 import Dispatch
-package import FilterValues
+import FilterValues
 package import MailValues
 package import Pacing
 import Synchronization

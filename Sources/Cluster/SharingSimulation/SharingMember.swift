@@ -1,6 +1,6 @@
 import BlockLists
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import MailValues
 import ReplicatedFacts
 import Synchronization

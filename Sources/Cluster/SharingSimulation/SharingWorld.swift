@@ -1,7 +1,7 @@
 import BlockLists
+import ClusterInterface
 import ClusterSharing
 import ClusterSimulation
-import FilterValues
 import MailValues
 import Membership
 import Synchronization

@@ -1,4 +1,5 @@
 import Campaigns
+import ClusterInterface
 import ClusterSharing
 import Delivery
 import FilterValues

@@ -1,3 +1,4 @@
+import ClusterInterface
 import Delivery
 import FilterValues
 import Intake

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import Campaigns
+import ClusterInterface
 import ClusterSharing
 import Delivery
 import FilterValues

@@ -1,6 +1,7 @@
 import Campaigns
+package import ClusterInterface
 package import Delivery
-package import FilterValues
+import FilterValues
 import HostSystem
 package import Intake
 import MailValues

@@ -1,4 +1,5 @@
 package import Campaigns
+package import ClusterInterface
 package import ClusterSharing
 package import DNSRecords
 package import FilterValues

@@ -1,3 +1,4 @@
+import ClusterInterface
 import FilterPolicy
 import FilterValues
 package import Intake

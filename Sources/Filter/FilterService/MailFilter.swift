@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterInterface
 package import FilterPolicy
 package import FilterValues
 import MailValues

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import BlockLists
+import ClusterInterface
 import FileInspection
 import FilterPolicy
 import FilterValues

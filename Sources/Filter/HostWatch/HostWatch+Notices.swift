@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import Delivery
 import FilterValues
 import HostProfiles

@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import ClusterSharing
 package import Delivery
 import FilterService

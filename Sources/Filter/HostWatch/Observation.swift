@@ -1,3 +1,4 @@
+import ClusterInterface
 import FilterService
 import FilterValues
 import HostProfiles

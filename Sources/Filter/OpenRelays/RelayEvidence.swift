@@ -1,4 +1,5 @@
 package import BlockLists
+import ClusterInterface
 package import FilterValues
 package import MailValues
 

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import BlockLists
+import ClusterInterface
 import FilterValues
 package import MailValues
 import ReplicatedFacts

@@ -1,3 +1,4 @@
+package import ClusterInterface
 import Cryptography
 package import FilterValues
 import MailValues

@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterInterface
 package import FilterValues
 import MailValues
 package import MessageAnalysis

@@ -1,4 +1,5 @@
-package import FilterValues
+package import ClusterInterface
+import FilterValues
 import FoundationEssentials
 package import MailValues
 package import Telemetry

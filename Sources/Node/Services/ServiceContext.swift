@@ -1,4 +1,4 @@
-package import FilterValues
+package import ClusterInterface
 package import MailValues
 package import QueueEngine
 package import Telemetry

@@ -1,6 +1,6 @@
 import Bounces
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import HostSystem
 import MailValues
 import QueueEngine

@@ -1,7 +1,7 @@
 package import AdminProtocol
 package import Bounces
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import HostSystem
 package import MailValues
 import QueueEngine

@@ -1,8 +1,8 @@
 package import AdminProtocol
+import ClusterInterface
 package import ClusterSharing
 package import Delivery
 package import EtcdService
-import FilterValues
 package import MailValues
 package import Pacing
 import QueueEngine

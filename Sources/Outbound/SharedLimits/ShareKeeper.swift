@@ -1,7 +1,7 @@
 import AdminProtocol
+import ClusterInterface
 import ClusterSharing
 import Delivery
-import FilterValues
 import MailValues
 import Pacing
 import QueueEngine

@@ -1,5 +1,5 @@
 import BlockLists
-import FilterValues
+import ClusterInterface
 import MailValues
 import SourceAddresses
 

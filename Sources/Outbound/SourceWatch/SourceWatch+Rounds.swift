@@ -1,6 +1,6 @@
 import BlockLists
+import ClusterInterface
 import DNSRecords
-import FilterValues
 import MailValues
 import Services
 import Synchronization

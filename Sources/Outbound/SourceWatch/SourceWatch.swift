@@ -1,6 +1,6 @@
 import BlockLists
+import ClusterInterface
 package import DNSRecords
-import FilterValues
 package import MailValues
 package import Services
 package import SourceAddresses

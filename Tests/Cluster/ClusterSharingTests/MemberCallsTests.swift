@@ -1,4 +1,4 @@
-import FilterValues
+import ClusterInterface
 import MailValues
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 import AdminProtocol
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import MailValues
 import Membership
 import TestSupport

@@ -1,5 +1,5 @@
+import ClusterInterface
 import Cryptography
-import FilterValues
 import MailValues
 import Membership
 import ReplicatedFacts

@@ -1,5 +1,5 @@
+import ClusterInterface
 import ClusterSharing
-import FilterValues
 import MailValues
 import TestSupport
 

@@ -1,5 +1,5 @@
 import AdminProtocol
-import FilterValues
+import ClusterInterface
 import FoundationEssentials
 import Glibc
 import MailValues

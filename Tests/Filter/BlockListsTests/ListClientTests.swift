@@ -1,3 +1,4 @@
+import ClusterInterface
 import DNSRecords
 import FilterValues
 import MailValues

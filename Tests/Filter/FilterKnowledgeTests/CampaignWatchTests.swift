@@ -1,5 +1,6 @@
 import AdminProtocol
 import Campaigns
+import ClusterInterface
 import Delivery
 import FilterValues
 import Intake

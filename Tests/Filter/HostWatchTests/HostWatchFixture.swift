@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import ConfigurationSupport
 import Delivery
 import FilterService

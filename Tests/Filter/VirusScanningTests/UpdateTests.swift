@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import FilterValues
 import FoundationEssentials
 import MailValues

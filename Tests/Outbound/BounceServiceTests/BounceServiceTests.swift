@@ -1,8 +1,8 @@
 import AdminProtocol
 import Bounces
+import ClusterInterface
 import ClusterSharing
 import ConfigurationSupport
-import FilterValues
 import MailValues
 import MessageFormat
 import QueueEngine

@@ -1,7 +1,7 @@
 import AdminProtocol
 import BlockLists
+import ClusterInterface
 import DNSRecords
-import FilterValues
 import MailValues
 import SourceAddresses
 import Synchronization

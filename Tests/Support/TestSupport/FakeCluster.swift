@@ -1,4 +1,4 @@
-package import FilterValues
+package import ClusterInterface
 import MailValues
 import Synchronization
 

@@ -1,5 +1,5 @@
 package import AdminProtocol
-package import FilterValues
+package import ClusterInterface
 import FoundationEssentials
 import MailValues
 

@@ -1,4 +1,4 @@
-package import FilterValues
+package import ClusterInterface
 package import ReplicatedFacts
 
 /// Each table is its own kind of fact, so a full table drops only its own values.

@@ -1,4 +1,4 @@
-import FilterValues
+import ClusterInterface
 package import MailValues
 package import QueueEngine
 package import ReplicatedFacts

@@ -1,5 +1,5 @@
+package import ClusterInterface
 import Cryptography
-package import FilterValues
 package import Membership
 
 extension OrderedTable {

@@ -1,5 +1,5 @@
+package import ClusterInterface
 import Dispatch
-package import FilterValues
 package import MailValues
 import Synchronization
 import Timers

@@ -1,6 +1,7 @@
+package import ClusterInterface
 import Cryptography
 package import DNSRecords
-package import FilterValues
+import FilterValues
 package import MailValues
 import Synchronization
 

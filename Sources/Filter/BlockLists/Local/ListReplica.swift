@@ -1,6 +1,7 @@
 import AdminProtocol
+package import ClusterInterface
 import Cryptography
-package import FilterValues
+import FilterValues
 package import MailValues
 import ReplicatedFacts
 import Synchronization

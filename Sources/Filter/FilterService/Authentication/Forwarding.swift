@@ -1,3 +1,4 @@
+import ClusterInterface
 import FilterValues
 import MailValues
 import MessageAnalysis

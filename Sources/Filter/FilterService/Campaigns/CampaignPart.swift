@@ -1,5 +1,6 @@
 import CampaignDetection
 import Campaigns
+import ClusterInterface
 import ClusterSharing
 import FilterPolicy
 import FilterValues

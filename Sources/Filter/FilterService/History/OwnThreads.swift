@@ -1,3 +1,4 @@
+import ClusterInterface
 import ClusterSharing
 import FilterValues
 import MailValues

@@ -1,3 +1,4 @@
+import ClusterInterface
 import ClusterSharing
 import FilterPolicy
 import FilterValues

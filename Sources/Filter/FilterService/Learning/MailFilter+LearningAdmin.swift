@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterInterface
 import ClusterSharing
 import FilterPolicy
 import FilterValues

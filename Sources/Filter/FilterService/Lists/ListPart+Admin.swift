@@ -1,5 +1,6 @@
 package import AdminProtocol
 package import BlockLists
+import ClusterInterface
 import FilterValues
 import MessageAnalysis
 import NodeConfiguration

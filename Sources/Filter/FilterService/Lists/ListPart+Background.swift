@@ -1,4 +1,5 @@
 import BlockLists
+import ClusterInterface
 import FilterValues
 import Glibc
 import HostSystem

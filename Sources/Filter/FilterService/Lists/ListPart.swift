@@ -1,4 +1,5 @@
 import BlockLists
+import ClusterInterface
 import DNSRecords
 import FilterPolicy
 package import FilterValues

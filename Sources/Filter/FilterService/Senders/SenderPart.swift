@@ -1,3 +1,4 @@
+import ClusterInterface
 package import FilterValues
 import MailValues
 import MessageAnalysis

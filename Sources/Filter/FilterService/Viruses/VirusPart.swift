@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterInterface
 import FilterValues
 package import NodeConfiguration
 import VirusProtocols

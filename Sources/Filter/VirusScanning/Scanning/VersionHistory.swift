@@ -1,3 +1,4 @@
+import ClusterInterface
 import Cryptography
 import FilterValues
 import MailValues

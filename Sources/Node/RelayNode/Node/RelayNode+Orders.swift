@@ -1,5 +1,6 @@
 package import AdminProtocol
 import Campaigns
+import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import ClusterViews

@@ -1,5 +1,6 @@
 import AdminProtocol
 import BounceService
+import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import Delivery

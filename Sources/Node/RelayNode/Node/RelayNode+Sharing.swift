@@ -1,4 +1,5 @@
 package import AdminProtocol
+import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import FilterValues

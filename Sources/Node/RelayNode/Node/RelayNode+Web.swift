@@ -1,5 +1,6 @@
 import AdminProtocol
 import AdminServer
+import ClusterInterface
 import ClusterNode
 import ClusterSharing
 import ClusterViews

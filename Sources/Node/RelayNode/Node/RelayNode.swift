@@ -1,4 +1,5 @@
 import BounceService
+import ClusterInterface
 import ClusterNode
 import ClusterViews
 import Cryptography

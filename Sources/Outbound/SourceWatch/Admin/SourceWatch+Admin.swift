@@ -1,7 +1,7 @@
 package import AdminProtocol
 import BlockLists
+import ClusterInterface
 import DNSRecords
-import FilterValues
 import MailValues
 import SMTPProtocol
 import Services

@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import Campaigns
+import ClusterInterface
 import ClusterSharing
 import FilterValues
 import MailValues

@@ -1,5 +1,6 @@
 import AdminClient
 import ArgumentParser
+import ClusterInterface
 import DNSResolution
 import FilterPolicy
 import FilterService

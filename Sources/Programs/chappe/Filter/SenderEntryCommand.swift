@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import Bounces
+import ClusterInterface
 import FilterValues
 import MailValues
 import SenderPolicy

@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import ClusterInterface
 import FilterValues
 import MailValues
 import Pacing

@@ -1,4 +1,5 @@
 import Campaigns
+import ClusterInterface
 import ConfigurationSupport
 import FilterValues
 import Intake

@@ -1,3 +1,4 @@
+import ClusterInterface
 import ConfigurationSupport
 import Cryptography
 import DNSRecords

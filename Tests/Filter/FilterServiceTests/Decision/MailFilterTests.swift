@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import FilterPolicy
 import FilterValues
 import MailAuthentication

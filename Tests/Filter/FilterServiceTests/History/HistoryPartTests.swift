@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterInterface
 import ClusterSharing
 import FilterPolicy
 import FilterValues

@@ -1,3 +1,4 @@
+import ClusterInterface
 import ConfigurationSupport
 import FilterPolicy
 import FilterValues

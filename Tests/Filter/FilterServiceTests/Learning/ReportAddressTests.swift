@@ -1,3 +1,4 @@
+import ClusterInterface
 import ConfigurationSupport
 import FilterValues
 import MailValues

@@ -1,5 +1,6 @@
 import AdminProtocol
 import BlockLists
+import ClusterInterface
 import FilterValues
 import Foundation
 import MailValues

@@ -1,5 +1,6 @@
 import AdminProtocol
 import BlockLists
+import ClusterInterface
 import ConfigurationSupport
 import DNSRecords
 import FilterValues
