@@ -93,6 +93,12 @@ struct NoticeTests {
                 == "<div>b</div>")
     }
 
+    @Test("a notice that is only an image is not mistaken for the sender's image")
+    func images() throws {
+        let sample = try Sample(part("text/html", "<p><img a></p>"), banner("<img b>"), disclaimer("<img d>"))
+        #expect(sample.leaves == ["<div><img b></div><p><img a></p><div><img d></div>"])
+    }
+
     @Test("notices have the order of their rules")
     func order() throws {
         let sample = try Sample(plain, banner("1"), disclaimer("3"), banner("2"), disclaimer("4"))

@@ -14,6 +14,9 @@ struct Letters: Sendable, Equatable {
 
     init(html: [UInt8]) { for (kind, range) in HTMLTokens(html) { add(kind, html[range]) } }
 
+    /// False if there are only images and signs, which would match any others.
+    var isRecognisable: Bool { octets.contains { $0.isLetterOrDigit || $0 >= 0x80 } }
+
     func contains(_ other: Letters) -> Bool { octets.position(of: other.octets) != nil }
 
     mutating func add(text: ArraySlice<UInt8>) {

@@ -27,7 +27,7 @@ package struct Notice: Sendable, Equatable {
         self.kind = kind
         self.text = lines.flatMap { Array($0.utf8) + lineEnd }
         self.html = markup.unicodeScalars.flatMap { Array(($0.isASCII ? String($0) : "&#\($0.value);").utf8) }
-        letters = [Letters(text: self.text), Letters(html: self.html)].filter { !$0.octets.isEmpty }
+        letters = [Letters(text: self.text), Letters(html: self.html)].filter(\.isRecognisable)
     }
 
     /// RFC 3676 §4.1, §4.3: a space at its end would join a line to the next, except in the signature separator.
