@@ -15,11 +15,12 @@ extension WebConsole {
         var state: String
     }
 
+    /// All are at the top level, because a cookie applies only below the folder of the path that set it.
     static func addLoginRoutes(to router: Router<Context>) {
         router.post("login") { await $1.client.console.logIn($0, $1.client) }
-        router.get("login/methods") { Response.json(["oidc": $1.client.console.openID.login != nil]) }
-        router.post("login/begin") { await $1.client.console.beginAtProvider($1.client) }
-        router.post("login/finish") { await $1.client.console.finishAtProvider($0, $1.client) }
+        router.get("login-methods") { Response.json(["oidc": $1.client.console.openID.login != nil]) }
+        router.post("login-begin") { await $1.client.console.beginAtProvider($1.client) }
+        router.post("login-finish") { await $1.client.console.finishAtProvider($0, $1.client) }
         router.post("logout") { _, context in
             let visitor = context.client
             if let token = visitor.token { visitor.console.logins.logOut(token) }

@@ -22,20 +22,20 @@ form.addEventListener('submit', async event => {
 
 async function goToProvider() {
   sessionStorage.setItem('page', location.hash);
-  location.assign((await request('login/begin', {})).url);
+  location.assign((await request('login-begin', {})).url);
 }
 
 /** Anybody can write a link with these parameters, so the page shows no free text from them. */
 async function returnFromProvider({code, state, error}) {
   history.replaceState(null, '', location.pathname + '?login');
   if (!code) throw new Error(`The provider refused the login${/^[a-z_]{1,40}$/.test(error ?? '') ? ` (${error})` : ''}.`);
-  await request('login/finish', {code, state});
+  await request('login-finish', {code, state});
   // Not a reload: browsers can treat that like the provider's redirect, and withhold the cookie.
   location.replace(location.pathname + (sessionStorage.getItem('page') ?? ''));
 }
 
 const parameters = Object.fromEntries(new URLSearchParams(location.search));
 if (parameters.state) returnFromProvider(parameters).catch(complain);
-request('login/methods').then(({oidc}) => {
+request('login-methods').then(({oidc}) => {
   if (oidc) form.append(h('button', {type: 'button', onclick: () => goToProvider().catch(complain)}, 'Log in with single sign-on'));
 }, complain);
