@@ -19,7 +19,7 @@ package final class HTTPSession: @unchecked Sendable {
     private var transfer: (call: HTTPCall, nextPiece: Int, unsent: ArraySlice<UInt8>, body: [UInt8])!
     private var code = CURLE_OK
 
-    /// The files are in PEM, and libcurl keeps what it has read.
+    /// The files are in PEM, and libcurl reads them for each new connection.
     ///
     /// - Parameter authoritiesFile: The only CA certificates to trust. Nil means those of the system.
     package init(authoritiesFile: String? = nil, certificateFile: String? = nil, keyFile: String? = nil) {
@@ -100,7 +100,10 @@ package final class HTTPSession: @unchecked Sendable {
             (CURLOPT_SSLKEY, files.key),
         ]
         for case (let option, let text?) in texts { text.withCString { set(option, pointer: $0) } }
-        if files.authorities != nil { set(CURLOPT_CAPATH, pointer: nil) }
+        if files.authorities != nil {
+            set(CURLOPT_CAPATH, pointer: nil)
+            set(CURLOPT_CA_CACHE_TIMEOUT, 0)
+        }
         // Without QUICK_EXIT, a request that has timed out waits for the system's resolver.
         for option in [CURLOPT_NOSIGNAL, CURLOPT_PATH_AS_IS, CURLOPT_QUICK_EXIT] { set(option, 1) }
         set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))

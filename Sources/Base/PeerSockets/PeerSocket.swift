@@ -39,7 +39,8 @@ package final class PeerSocket: Sendable {
         let connecting =
             switch address {
             case .unix(let path): bootstrap.connect(unixDomainSocketPath: path)
-            case .tcp(let host, let port): bootstrap.connect(host: host, port: Int(port))
+            case .tcp(let host, let port):
+                bootstrap.resolver(HostLookup(host, port: port)).connect(host: host, port: Int(port))
             }
         // Unlike a future, a stream ends when the task is cancelled.
         let (results, feed) = AsyncStream.makeStream(of: Result<PeerSocket, any Error>.self)

@@ -17,6 +17,7 @@ final class LDAPConnection: @unchecked Sendable {
         var isCut = false
     }
 
+    private static let closed = LDAPFailure("it closed the connection")
     private static let systemAuthorities = "/etc/ssl/certs/ca-certificates.crt"
     private static let messageOctetsLargest: ber_len_t = 16 << 20
     /// libldap sets up its global options and its TLS library at their first use, without a lock.
@@ -74,9 +75,15 @@ final class LDAPConnection: @unchecked Sendable {
 
     /// A simple bind. Returns false if the server refuses this name with this password.
     func bind(_ name: String, password: String) throws -> Bool {
-        let code = Self.withValue(Array(password.utf8)) {
-            ldap_sasl_bind_s(handle, name, nil, $0, nil, nil, nil)
+        var (request, reply) = (Int32(0), OpaquePointer?.none)
+        defer { ldap_msgfree(reply) }
+        var code = Self.withValue(Array(password.utf8)) {
+            ldap_sasl_bind(handle, name, nil, $0, nil, nil, &request)
         }
+        try check(code, "bind")
+        // ldap_sasl_bind_s would return the code of a Notice of Disconnection (RFC 4511 §4.4.1), even "success".
+        guard ldap_result(handle, request, LDAP_MSG_ALL, nil, &reply) > 0 else { throw Self.closed }
+        try check(ldap_parse_result(handle, reply, &code, nil, nil, nil, nil, 0), "bind")
         // Some servers report a locked account, or one without a password, with the last three.
         let refusals = [
             LDAP_INVALID_CREDENTIALS, LDAP_INAPPROPRIATE_AUTH, LDAP_CONSTRAINT_VIOLATION,
@@ -117,6 +124,7 @@ final class LDAPConnection: @unchecked Sendable {
         page.isCut = code == LDAP_SIZELIMIT_EXCEEDED && (cookie != nil || !page.entries.isEmpty)
         guard !page.isCut else { return page }
         try check(code, "search in \(settings.base)")
+        guard result != nil else { throw Self.closed }
         if cookie != nil { page.cookie = nextCookie(in: result) }
         return page
     }
@@ -216,6 +224,13 @@ final class LDAPConnection: @unchecked Sendable {
             throw LDAPFailure(
                 "TLS failed; the certificate must be valid, name this host, and come from a CA in "
                     + (settings.authoritiesFile ?? "the system's list or in `authorities`"))
+        }
+        // With GnuTLS, libldap ignores its option for the lowest version. GnuTLS writes TLS1.2, and OpenSSL TLSv1.2.
+        var name: UnsafeMutablePointer<CChar>?
+        defer { ldap_memfree(name) }
+        ldap_get_option(handle, LDAP_OPT_X_TLS_VERSION, &name)
+        guard let name, String(cString: name).filter({ $0 != "v" }) >= "TLS1.2" else {
+            throw LDAPFailure("its TLS version is too old; turn on TLS 1.2 or later at the server")
         }
     }
 

@@ -74,6 +74,13 @@ struct CurlClientTests {
             if case .certificateRefused = error { continue }
             Issue.record("\(host) was not refused for its certificate")
         }
+        // The name is checked only after the chain, so the error shows which CA certificates were read.
+        let call = HTTPCall("https://127.0.0.1:\(port)/200/1", timeout: nil, answerOctetsLongest: 1)
+        for authority in [TLSFixtures.stranger.certificate, TLSFixtures.authority] {
+            try authority.write(to: file, atomically: false, encoding: .utf8)
+            let error = try await #require(throws: WebError.self) { try await client.send(call) }
+            #expect("\(error)".contains("127.0.0.1") == (authority == TLSFixtures.authority))
+        }
         client.close()
         await #expect(throws: WebError.notTried) { try await client.answer(to: post) }
     }
