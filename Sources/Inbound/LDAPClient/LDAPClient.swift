@@ -62,7 +62,8 @@ package final class LDAPClient: Sendable {
         let filter: LDAPFilter =
             switch settings.kind {
             // This matching rule follows nested groups.
-            case .activeDirectory: .equal("member:1.2.840.113556.1.4.1941:", entry.name)
+            case .activeDirectory:
+                .all([.equal("objectClass", "group"), .equal("member:1.2.840.113556.1.4.1941:", entry.name)])
             case .openLDAP:
                 .any(
                     [.equal("member", entry.name), .equal("uniqueMember", entry.name)]
