@@ -173,6 +173,20 @@ import Testing
         #expect(actions.contains(.evicted))
     }
 
+    @Test(
+        "a node that has just joined waits a minute for members that have never accepted its key",
+        arguments: [(0, [2], 60_000), (0, [], 3_000), (0, [2, 3], 3_000), (3, [2], 3_000)]
+            as [(UInt64, [Int], Int64)])
+    func turnedAwayAfterJoin(stored: UInt64, accepting: [Int], evictedAt: Int64) {
+        var seat = Seat(of: 4, stored: stored)
+        for number in accepting { _ = seat.handle(.linkUp(node(number)), at: 0) }
+        for number in [3, 4] { _ = seat.handle(.turnedAway(node(number)), at: 0) }
+        let time = stride(from: Int64(0), to: 90_000, by: 500).first {
+            seat.handle(.tick, at: $0).contains(.evicted)
+        }
+        #expect(time == evictedAt)
+    }
+
     @Test("who is evicted while others have left hears it from the one that is there")
     func turnedAwayByOne() {
         var start = StartInquiry.Settings()

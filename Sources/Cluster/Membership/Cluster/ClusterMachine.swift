@@ -60,6 +60,9 @@ package struct ClusterMachine: Sendable {
     private var turnedAwaySince: Uptime?
     /// How long refusals must last. A single one can occur during a key rotation.
     package static let turnedAwayLeast: Duration = .seconds(3)
+    /// After a join: the members that have not accepted this node's key yet, and until when they may lack its admission.
+    private var unaware: (members: Set<NodeID>, until: Uptime)
+    static let admissionDelayLongest: Duration = .seconds(60)
 
     /// `key` is the node's identity; `stored` is the incarnation that the store has, 0 if none; `nonce` is drawn
     /// anew for each start. Without a table no facts are carried: for simulations of detection alone. `statements` are what the
@@ -85,6 +88,7 @@ package struct ClusterMachine: Sendable {
         absent = startSettings.absent
         self.admitted = admitted
         let others = Set(admitted.keys).subtracting([key.node])
+        unaware = (stored == 0 ? others : [], now + Self.admissionDelayLongest)
         inquiry = StartInquiry(stored: stored, others: others, settings: startSettings, now: now)
     }
 
@@ -131,6 +135,7 @@ package struct ClusterMachine: Sendable {
             }
         case .linkUp(let peer):
             linked.insert(peer)
+            unaware.members.remove(peer)
             turnedAwayBy.remove(peer)
             arePeersNew = true
             gossip?.stir(now: now)
@@ -195,7 +200,9 @@ package struct ClusterMachine: Sendable {
         guard now >= since + Self.turnedAwayLeast else { return }
         // A compromised member and a new one that it misled can both refuse this node. So two working links
         // outweigh the refusals. After a real eviction, those links close too.
-        guard linked.subtracting(turnedAwayBy).count < 2 else {
+        // A new node has only one until its admission has spread.
+        let isNew = now < unaware.until && turnedAwayBy.isSubset(of: unaware.members)
+        guard linked.subtracting(turnedAwayBy).count < (isNew ? 1 : 2) else {
             turnedAwaySince = now
             return
         }
