@@ -1,3 +1,5 @@
+package import MailValues
+
 /// What delivery has done since it started.
 package struct DeliveryCounters: Sendable, Equatable {
     /// Attempts that reached a transaction; recipients are counted in the others.
@@ -45,5 +47,6 @@ package struct DeliveryStatus: Sendable, Equatable {
     package var sitesResting = 0
     /// Hosts that refuse the login of a route, as of the last try at each.
     package var refusedLogins: [RefusedLogin] = []
+    package var archiveFailures: [Mailbox: ArchiveFailure] = [:]
     package init() {}
 }

@@ -57,6 +57,7 @@ extension Dispatcher {
         let isOnly = change { state, effects in
             state.recordingBegan(worker)
             state.answered(worker, now: moment, &effects)
+            state.noteArchiveCopy(result, of: envelope)
             return state.scheduler.isOnly(work.slot)
         }
         let attempts = envelope.recipients[result.index].progress.attempts + 1
@@ -105,6 +106,8 @@ extension Dispatcher {
                 failures: more.reduce(work.failures) { max($0, $1.work.failures) },
                 notAfter: first.retriesAtOnce ? now : routeRestEnd.map { $0 + ahead },
                 mayReport: mayReport, isFinalDelivery: isFinalDelivery, random: &state.random)
+            // Without a report, this is the second record of the same results.
+            if mayReport { state.noteArchiveCopies(results, of: envelope, after: settlement) }
             let isOnly =
                 more.isEmpty
                 ? state.scheduler.isOnly(work.slot)

@@ -39,9 +39,10 @@ extension Dispatcher {
             return Record.Part(work: work, results: results, place: place)
         }
         let (kind, failure) = result(of: outcome)
-        let results = envelope.waitingIndices(for: work.domain).map {
+        var results = envelope.waitingIndices(for: work.domain).map {
             RecipientResult(index: $0, kind: kind, failure)
         }
+        if case .never = outcome.cause { envelope.deferArchiveCopies(in: &results) }
         return Record.Part(work: work, results: results, place: AttemptPlace(host: failure.host))
     }
 

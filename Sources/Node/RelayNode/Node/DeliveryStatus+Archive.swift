@@ -1,0 +1,29 @@
+import AdminProtocol
+import Delivery
+import MailValues
+
+extension DeliveryStatus {
+    private static let replyOctetsLongest = 200
+
+    var archiveProblems: [NodeStatus.Problem] {
+        var problems: [NodeStatus.Problem] = []
+        for (address, failure) in archiveFailures.sorted(by: { $0.key.description < $1.key.description }) {
+            if let reply = failure.reply?.description.printable(limit: Self.replyOctetsLongest) {
+                problems.append(
+                    .init(
+                        .degraded, "the last copy for the archive \(address) was not delivered (\(reply))",
+                        advice:
+                            "repair the mailbox or its route before the copies expire; see `chappe queue ls --to \(address)`"
+                    ))
+            }
+            if failure.expiredCount > 0 {
+                problems.append(
+                    .init(
+                        .degraded,
+                        "copies for the archive \(address) have expired and are lost: \(failure.expiredCount)",
+                        advice: "see `chappe find --to \(address)`; `chappe reload` clears this warning"))
+            }
+        }
+        return problems
+    }
+}
