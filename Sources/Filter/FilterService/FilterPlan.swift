@@ -23,10 +23,12 @@ final class FilterPlan: Sendable {
     /// A good message with this score is a false positive for `GoodMailCount`.
     let lowestRejecting: Double
     let usesFeatures: Bool
+    let changes: [ChangeRule]
 
     init(_ configuration: Configuration, _ environment: FilterEnvironment) {
         filter = configuration.filter
         shift = 0
+        changes = configuration.changes
         serverName = (filter.authentication.serverName ?? configuration.hostname).name
         var policy = filter.decision.policy
         policy.thresholds = filter.thresholdsInPoints
@@ -48,7 +50,7 @@ final class FilterPlan: Sendable {
         var policy = plan.policy
         policy.thresholds = plan.filter.thresholdsInPoints.shifted(
             by: shift, ratesIn: plan.filter.decision.policy.thresholds)
-        (self.policy, self.shift) = (policy, shift)
+        (self.policy, self.shift, changes) = (policy, shift, plan.changes)
         lowestRejecting = policy.thresholds.lowestRejecting ?? .infinity
         (filter, serverName, contact) = (plan.filter, plan.serverName, plan.contact)
         (relayNetworks, senderCheck, senderRules) = (plan.relayNetworks, plan.senderCheck, plan.senderRules)

@@ -1,5 +1,5 @@
 import Bounces
-import Intake
+package import Intake
 package import LDAPClient
 package import MailValues
 package import MilterAndSpamdProtocols
@@ -42,7 +42,7 @@ package struct Configuration: Sendable {
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
     var bounces = BounceSettings()
-    var changes: [ChangeRule] = []
+    package var changes: [ChangeRule] = []
     var arcDomain: Domain?
     var srs = SRSConfiguration()
     var pace = PaceSettings()

@@ -3,6 +3,7 @@ import ClusterInterface
 import ClusterSharing
 import FilterPolicy
 import FilterValues
+import Intake
 import MailAuthentication
 import MailValues
 import MessageAnalysis
@@ -17,7 +18,8 @@ extension MailFilter {
 
     /// The lesson from a saved message. Its score is that of the rules and the shipped model.
     package func lesson(from saved: [UInt8], isSpam: Bool, by: String) throws(AdminProblem) -> Lesson {
-        let octets = MessageOctets(saved: saved)
+        // The filter sees new mail before it gets our banner and subject tag.
+        let octets = plan.changes.removingTexts(from: MessageOctets(saved: saved))
         let view = MessageView(octets)
         guard view.field("from") != nil || view.subject != nil else {
             throw AdminProblem(

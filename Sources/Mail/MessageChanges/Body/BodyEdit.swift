@@ -52,6 +52,17 @@ struct BodyEdit {
         self.fields.remove { $0 == "content-length" }
     }
 
+    /// Takes the notices out again. Nil if a piece cannot be read.
+    init?(_ fields: FieldList, _ octets: MessageOctets, removing additions: [Addition]) {
+        guard let outline = Outline(header: fields.section, body: octets) else { return nil }
+        (self.fields, self.additions, body) = (fields, additions, outline.body)
+        for part in outline.mainParts() {
+            guard var text = texts(of: [part])?.first else { continue }
+            for addition in additions { text.remove(addition.notice) }
+            if text.isChanged { replace(part, with: text) }
+        }
+    }
+
     private mutating func noteForAll(_ result: String) { steps = additions.map { $0.step(result) } }
 
     /// Leaves out the parts that cannot be edited. Nil if a piece cannot be read.

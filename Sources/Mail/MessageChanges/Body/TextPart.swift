@@ -56,6 +56,11 @@ struct TextPart {
         return true
     }
 
+    mutating func remove(_ notice: Notice) {
+        let copies = isHTML ? notice.copies(inHTML: text) : notice.copies(inText: text)
+        if !copies.isEmpty { (text, isChanged) = (text.replacing(ranges: copies, by: ""), true) }
+    }
+
     /// - Parameter endsLine: no line end follows the content.
     func encoded(endsLine: Bool) -> [UInt8] {
         var octets: [UInt8] = []

@@ -15,9 +15,19 @@ extension FieldList {
         return !untagged.isEmpty
     }
 
+    /// Removes the tag from the start of the subject.
+    mutating func untagSubject(_ tag: String) {
+        guard let text = self["subject"].map(Self.decoded), text.starts(with: tag.utf8) else { return }
+        let rest = text.dropFirst(tag.utf8.count).drop(while: \.isSpace)
+        set("Subject", text: String(decoding: rest, as: UTF8.self))
+    }
+
+    private static func decoded(_ value: ArraySlice<UInt8>) -> [UInt8] {
+        EncodedWords.decoded(unfolded(value)) { Charset.decode($0, label: $1).utf8 }
+    }
+
     private static func has(_ tag: String, in value: ArraySlice<UInt8>) -> Bool {
-        let text = EncodedWords.decoded(unfolded(value)) { Charset.decode($0, label: $1).utf8 }
-        return text.position(of: tag).map { $0 <= tagOffsetFarthest } ?? false
+        decoded(value).position(of: tag).map { $0 <= tagOffsetFarthest } ?? false
     }
 
     private static func subject(_ value: ArraySlice<UInt8>, tag: String) -> [UInt8] {

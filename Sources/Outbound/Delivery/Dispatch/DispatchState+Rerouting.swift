@@ -19,7 +19,7 @@ extension DispatchState {
         self.settings = settings
         remember(settings.retry)
         settingsNumber += 1
-        refusedLogins = []
+        (refusedLogins, archiveFailures) = ([], [:])
         fresh.octetLimit = settings.freshOctetLimit
         expireKnowledge()
         sources.adopt(settings.pools)

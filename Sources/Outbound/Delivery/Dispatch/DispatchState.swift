@@ -26,6 +26,7 @@ struct DispatchState: ~Copyable, Sendable {
     var counters = DeliveryCounters()
     /// At most one for each host and credentials of the configuration.
     var refusedLogins: [RefusedLogin] = []
+    var archiveFailures: [Mailbox: ArchiveFailure] = [:]
 
     /// By `DomainIndex`.
     var domains: [DomainKnowledge] = []
@@ -263,6 +264,7 @@ struct DispatchState: ~Copyable, Sendable {
             if case .dead = sites[number].concurrency.health { status.sitesResting += 1 }
         }
         status.refusedLogins = refusedLogins
+        status.archiveFailures = archiveFailures
         return status
     }
 

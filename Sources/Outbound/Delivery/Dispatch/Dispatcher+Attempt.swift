@@ -58,6 +58,7 @@ extension Dispatcher {
         }
         session.messageCount += 1
         if !session.handshakes.isEmpty { countHandshakes(of: &session, for: work.domain) }
+        envelope.deferArchiveCopies(in: &results)
         let isMoved = session.poolAddress.map { review(&results, of: work, from: $0, worker: session.worker) }
         record(work, envelope, results, session, retriesAtOnce: isMoved == true || isPaced)
     }

@@ -173,6 +173,18 @@ struct FilterLearningTests {
         #expect(await filter.statistics.outcomesOfCluster().rules["a.b"]?.released == 1)
     }
 
+    @Test("a message with our banner and tag gives the lesson of its original")
+    func ownBanner() throws {
+        let filter = try filter()
+        let rule = "changes: {outside: {direction: incoming, subject-tag: EXT, banner: Be careful}}"
+        filter.adopt(try ConfigurationFixture.parse(ConfigurationFixture.text(rule)))
+        let saved = "From: \(Self.carla)\nSubject: EXT Library\n\nBe careful\n\nIt moves.\n"
+        let lessons = try [text(), Array(saved.utf8)].map {
+            try filter.lesson(from: $0, isSpam: true, by: "")
+        }
+        #expect(lessons[0].features.identity == lessons[1].features.identity)
+    }
+
     @Test("the oldest recent message makes room, and each message is answered once")
     func recent() throws {
         let features = try filter().lesson(from: text(), isSpam: false, by: "").features

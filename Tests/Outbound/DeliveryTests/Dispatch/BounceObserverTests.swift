@@ -39,7 +39,7 @@ struct BounceObserverTests {
                 $0.archive = [Mailbox(localPart: "safe", domain: Domain("single.example"))]
                 $0.addArchiveCopies()
             }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.store.until { $0.envelopes[id]?.recipients[1].progress.attempts == 1 }
         }
         #expect(observer.refusals.withLock { $0 } == ["a"])
     }
