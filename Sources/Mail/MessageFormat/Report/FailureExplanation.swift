@@ -11,6 +11,8 @@ enum FailureExplanation {
         case (1, 2): return "The domain \(domain) does not exist, or does not accept mail."
         case (1, 3): return "The address is not written correctly."
         case (1, 7), (1, 8): return "The receiving system refused your sender address."
+        // Exchange uses this status for an unknown recipient.
+        case (1, 10) where !isLocalReply: return "The mailbox does not exist, or its domain accepts no mail."
         case (1, 10): return "The domain \(domain) does not accept mail."  // RFC 7505 §4.2
         case (2, 1): return "The mailbox is closed or disabled."
         case (2, 2): return "The mailbox is full."

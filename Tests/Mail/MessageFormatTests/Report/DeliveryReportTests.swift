@@ -173,6 +173,8 @@ struct DeliveryReportTests {
             (EnhancedStatus(4, 3, 5), true, "This mail system cannot send it at the moment."),
             (EnhancedStatus(4, 3, 5), false, "The receiving system cannot accept mail at the moment."),
             (EnhancedStatus(5, 3, 4), true, "The message is too large for the receiving system."),
+            (EnhancedStatus(5, 1, 10), false, "The mailbox does not exist, or its domain accepts no mail."),
+            (EnhancedStatus(5, 1, 10), true, "The domain there.example does not accept mail."),
             (EnhancedStatus(5, 0, 0), true, "This mail system did not send it."),
             (EnhancedStatus(5, 0, 0), false, "The receiving system refused the message."),
             (
