@@ -40,9 +40,7 @@ extension Transaction {
         if self.steps.count < Resolution.stepsMost {
             self.steps += steps ?? [Resolution.step("alias", command.mailbox, readers)]
         }
-        var known = self.readers ?? Set(recipients.map(\.mailbox.folded))
-        self.readers = nil
-        defer { self.readers = known }
+        if self.readers == nil { self.readers = Set(recipients.map(\.mailbox.folded)) }
         var command = command
         if command.originalRecipient == nil, command.mailbox.isASCII {
             // So that reports and `explain` show the name that the sender wrote.
@@ -50,8 +48,10 @@ extension Transaction {
         }
         // A report of success for each reader is more than was asked for: it goes with one of them.
         let asksForSuccess = command.notify?.contains(.success) == true && readers.count > 1
-        for reader in readers where known.insert(reader.folded).inserted {
+        for reader in readers {
+            let count = recipients.count
             add(command, as: reader)
+            guard recipients.count > count else { continue }
             if !reader.isASCII { needsUTF8 = true }
             if asksForSuccess, let others = command.notify?.subtracting(.success) {
                 command.notify = others.isEmpty ? .never : others

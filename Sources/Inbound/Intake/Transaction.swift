@@ -17,6 +17,8 @@ struct Transaction: Sendable {
     var needsUTF8 = false
     /// See `ReceivedMessage.aliases`.
     var aliases: [Int: Mailbox] = [:]
+    /// Further addresses of the client that led to one of `readers`, folded. A milter may delete only some of them.
+    var otherNames: [Mailbox: Set<Mailbox>] = [:]
     /// The accepted recipients as the client wrote them. Nil if the policy does not need them.
     var given: [Mailbox]?
     /// What aliases and rewriting did to them, for `chappe explain`.
@@ -33,7 +35,10 @@ struct Transaction: Sendable {
 
     mutating func add(_ command: RecipientCommand, as mailbox: Mailbox) {
         if given?.last != command.mailbox { given?.append(command.mailbox) }
-        if readers?.insert(mailbox.folded).inserted == false { return }
+        if readers?.insert(mailbox.folded).inserted == false {
+            otherNames[mailbox.folded, default: []].insert(command.mailbox.folded)
+            return
+        }
         if mailbox != command.mailbox { aliases[recipients.count] = command.mailbox }
         recipients.append(
             Recipient(

@@ -24,6 +24,9 @@ struct PostfixAddressTests {
         Case(
             "masquerade_domains = !x.a.example a.example\nmasquerade_classes = envelope_sender",
             gives: #"masquerade: ["!x.a.example", a.example] headers: false"#),
+        Case(
+            "myorigin = a.example\nmydestination =\nvirtual_alias_maps" + table, ["t": "first.last bob"],
+            gives: "first.last@a.example: [bob@a.example]"),
         Case("always_bcc = all@b.example", gives: "archive: all: to: all@b.example"),
         Case(
             "sender_bcc_maps" + table, ["t": "@a.example x@b.example\nbob@a.example y@b.example"],
@@ -76,6 +79,22 @@ struct PostfixAddressTests {
             ],
             gives: "more than \(ImportLimits.senderRoutes) routes"),
     ]
+
+    @Test(
+        "logins stay off if Postfix refused some of their mail",
+        arguments: [
+            ("check_sasl_access inline:{bob=REJECT} permit_sasl_authenticated", false),
+            ("permit_mynetworks reject_unauth_destination", false),
+            ("permit_sasl_authenticated reject_unauth_destination", true),
+        ])
+    func restrictedLogins(restrictions: String, isTaken: Bool) throws {
+        let result = try postfix(
+            "smtpd_sasl_auth_enable = yes\nsmtpd_sasl_type = dovecot\nsmtpd_tls_security_level = may\n"
+                + "smtpd_tls_cert_file = /etc/postfix/c\nsmtpd_relay_restrictions = " + restrictions,
+            files: ["c": "x", "master.cf": "submission inet n - y - - smtpd"])
+        #expect(result.active.contains("dovecot:") == isTaken)
+        #expect(result.steps.joined().contains("also after a login") != isTaken)
+    }
 
     @Test("a To do names what is left out", arguments: left)
     func names(_ sample: Case) throws {

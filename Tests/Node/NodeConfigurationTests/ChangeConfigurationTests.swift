@@ -34,6 +34,7 @@ struct ChangeConfigurationTests {
             ("banner: {file: large}", "plain text of 1B to 64KiB"),
             ("remove-headers: Content-*", "would remove Content-Type"),
             ("remove-headers: received", "mail loop"),
+            ("add-headers: {Reply-To: Büro <a@b.test>}", "must be ASCII"),
             ("add-headers: {from: x}", "cannot be replaced"), ("first-contact: true", "never applies"),
             ("except-senders: a.test", "only to authenticated"), ("recipients: a@", "expects an address"),
             ("subject-tag: " + String(repeating: "x", count: 65), "at most 64 bytes"),

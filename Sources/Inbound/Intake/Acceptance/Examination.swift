@@ -79,7 +79,8 @@ final class Examination: Sendable {
             outcome.judgement.merge(result.judgement)
             outcome.judgement.holds += result.holds(since: received.receivedAt)
             guard result.refusal == nil else { return outcome }
-            guard result.discardedBy == nil, let changed = result.applied(to: transaction) else {
+            guard result.discardedBy == nil, let changed = result.applied(to: transaction, policy.relay)
+            else {
                 let reason =
                     result.discardedBy.map { "discarded by the milter \($0)" }
                     ?? "a milter deleted all recipients"

@@ -29,7 +29,7 @@ extension IntakeSession {
 
     /// Nil if no address changes.
     func rewritten(
-        _ header: HeaderEdit, of message: IncomingMessage, _ transaction: Transaction
+        _ header: HeaderEdit, of message: IncomingMessage, _ transaction: Transaction, received: HeaderEdit
     ) -> HeaderEdit? {
         guard policy.relay.changesHeaders, direction(of: transaction) != .incoming else { return nil }
         let rewriting = policy.relay.rewriting
@@ -41,7 +41,8 @@ extension IntakeSession {
             if steps.count < Resolution.stepsMost { steps.append(Resolution.step("header", old, [new])) }
             return new
         }
-        guard let content else { return nil }
+        // An internal domain has no DMARC record. Rewriting would turn a forged address there into one that we sign.
+        guard let content, !EarlierDMARC(in: received).doubts(header.fromDomains() ?? []) else { return nil }
         let edited = HeaderEdit(content, rules: policy.headerRules)
         // Forwarded mail needs its author's signature to pass DMARC.
         guard header.values(of: "DKIM-Signature").isEmpty || edited.fromAddresses() != header.fromAddresses()

@@ -32,7 +32,7 @@ extension IntakeSession {
         case .pool(let name): message.pool = name
         case .refused(let reply): return discard(message, .policy(reply))
         }
-        let rewritten = rewritten(edit, of: message, transaction)
+        let rewritten = rewritten(edit, of: message, transaction, received: received)
         guard rewritten?.isTooLong != true else { return discard(message, .policy(Self.headerTooLong)) }
         message.signingKeys = signingKeys(edit, transaction, received: received, rewritten: rewritten)
         if let rewritten { edit = rewritten }

@@ -28,16 +28,11 @@ extension IntakeSession {
             let authors = (rewritten ?? header).fromAddresses(), Set(authors.map(\.domain)).count == 1,
             authorRefusal(header, transaction.clientIdentity, by: .own) == nil
         else { return [] }
-        if rewritten != nil,
-            header.fromDomains()?.contains(where: { Self.failedDMARC(received, for: $0) }) != false
-        {
-            return []
-        }
         if case .forwarder(let domain)? = transaction.provisional?.proof(in: header) {
             return keys(ofForwarder: domain, author: authors[0].domain)
         }
         let keys = policy.signer.keys(for: authors[0].domain)
-        return keys.isEmpty || Self.failedDMARC(received, for: authors[0].domain) ? [] : keys
+        return keys.isEmpty || EarlierDMARC(in: received).failed(for: authors[0].domain) ? [] : keys
     }
 
     /// The forwarder has not written the message. So it signs only if DMARC cannot count that as the author's signature.
@@ -67,16 +62,6 @@ extension IntakeSession {
             // RFC 9477 §3.1: a forwarder's signature does not make these fields valid.
             return policy.signer.keys(for: author).first?.domain == message.signingKeys[0].domain
                 ? author : nil
-        }
-    }
-
-    /// True for forged mail that came in earlier, and that a host inside now forwards.
-    private static func failedDMARC(_ header: HeaderEdit, for domain: Domain) -> Bool {
-        header.values(of: "Authentication-Results").flatMap { $0.split(separator: 0x3B) }.contains { result in
-            let words = String(decoding: result, as: UTF8.self).lowercased().split(
-                whereSeparator: \.isWhitespace)
-            return words.first == "dmarc=fail"
-                && words.contains("header.from=\((domain.aLabel ?? domain).name)")
         }
     }
 }

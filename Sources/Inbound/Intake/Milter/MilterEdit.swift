@@ -2,6 +2,7 @@ import FilterValues
 import MailValues
 import MilterAndSpamdProtocols
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
@@ -22,22 +23,26 @@ extension MilterResult {
     }
 
     /// Nil if no recipient is left. A milter knows a recipient by the address that the client gave.
-    func applied(to transaction: Transaction) -> Transaction? {
+    func applied(to transaction: Transaction, _ relay: RelayPolicy) -> Transaction? {
         var changed = transaction
         changed.mail.reversePath = message.newSender ?? transaction.mail.reversePath
         (changed.recipients, changed.aliases) = ([], [:])
-        let deleted = Set(message.deletedRecipients.map { $0.description.lowercased() })
+        let deleted = Set(message.deletedRecipients.map(\.folded))
         for (index, recipient) in transaction.recipients.enumerated() {
             let given = transaction.aliases[index] ?? recipient.mailbox
-            guard deleted.isEmpty || !deleted.contains(given.description.lowercased()) else { continue }
+            if !deleted.isEmpty, deleted.contains(given.folded),
+                deleted.isSuperset(of: transaction.otherNames[recipient.mailbox.folded] ?? [])
+            {
+                continue
+            }
             changed.aliases[changed.recipients.count] = transaction.aliases[index]
             changed.recipients.append(recipient)
         }
-        for mailbox in message.addedRecipients
-        where !changed.recipients.contains(where: { $0.mailbox == mailbox }) {
+        let added = message.addedRecipients.flatMap(relay.finalRecipients)
+        for mailbox in added where !changed.recipients.contains(where: { $0.mailbox == mailbox }) {
             changed.recipients.append(Recipient(mailbox: mailbox))
         }
-        let new = message.addedRecipients + [message.newSender?.mailbox].compactMap { $0 }
+        let new = added + [message.newSender?.mailbox].compactMap { $0 }
         if new.contains(where: { !$0.isASCII }) { changed.needsUTF8 = true }
         return changed.recipients.isEmpty ? nil : changed
     }

@@ -37,10 +37,11 @@ struct AddressTables {
         let (table, obstacle) = source.entries(of: parameter)
         if let obstacle { source.leaveOut(parameter, obstacle.description) }
         let written = Set(table.map(\.key))
+        let domains = Set(written.compactMap { $0.cut(at: "@")?.tail })
         var seen: Set<String> = []
         return table.flatMap { entry -> [Entry] in
-            // A line such as `example.org anything` declares a virtual alias domain.
-            if parameter == "virtual_alias_maps", entry.key.contains("."),
+            // A line such as `example.org anything` declares a virtual alias domain, but `first.last user` is an alias.
+            if parameter == "virtual_alias_maps", domains.contains(entry.key),
                 !(entry.key + entry.value).contains("@")
             {
                 return []

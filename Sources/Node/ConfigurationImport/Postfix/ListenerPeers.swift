@@ -6,6 +6,7 @@ struct ListenerPeers {
     private var policies: [(settings: [YAMLEntry], listeners: [String])] = []
     private var dovecot: String?
     private var checksSenders = false
+    private var restrictsLogins = false
 
     init(_ source: PostfixImport) { self.source = source }
 
@@ -18,11 +19,12 @@ struct ListenerPeers {
             [YAMLEntry("dovecot", [YAMLEntry("socket", $0)])]
                 + (checksSenders ? [] : [YAMLEntry("senders", list: ["*"])])
         }
-        return [YAMLEntry("authentication", logins ?? []), YAMLEntry("policy-services", services)]
+        let section = YAMLEntry("authentication", logins ?? [])
+        return [restrictsLogins ? section.inactive : section, YAMLEntry("policy-services", services)]
     }
 
     /// The parameters must be read as this listener's service sees them.
-    mutating func add(listener: String) {
+    mutating func add(listener: String, isForSubmission: Bool) {
         let lists = Restrictions(source).lists
         for (parameter, restrictions) in lists {
             var directions = ["incoming", "submission", "outgoing"]
@@ -40,6 +42,19 @@ struct ListenerPeers {
             checksSenders = true
         }
         addLogins()
+        // Port 25 often refuses the users that another port lets relay.
+        let limits = ["check_sasl_access"] + (isForSubmission ? Restrictions.refusingRelay : [])
+        guard dovecot != nil, !restrictsLogins,
+            let name = lists.flatMap({ Self.appliedToLogins($1) }).first(where: limits.contains)
+        else { return }
+        restrictsLogins = true
+        source.steps.append(
+            "`authentication` is in a comment, because `\(name)` refused mail also after a login. "
+                + "If you turn it on, every user of Dovecot may relay; `chappe block` stops single accounts.")
+    }
+
+    private static func appliedToLogins(_ list: [Restrictions.Restriction]) -> ArraySlice<String> {
+        list.map(\.name).prefix { !["permit", "permit_sasl_authenticated"].contains($0) }
     }
 
     /// Nil for a socket in Postfix's private folder, because Postfix itself starts that service.

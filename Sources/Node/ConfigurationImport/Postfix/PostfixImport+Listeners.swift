@@ -56,7 +56,9 @@ extension PostfixImport {
             used += receiver.addresses.map { ($0, receiver.port) }
             let section = section(for: receiver, hasCertificate: hasCertificate, names: &names)
             sections.append(section)
-            reading(as: receiver.service) { peers.add(listener: section[0].summary) }
+            reading(as: receiver.service) {
+                peers.add(listener: section[0].summary, isForSubmission: receiver.isForSubmission)
+            }
         }
         if isFree(.v4(0x7F00_0001), 2525) {
             sections.append([

@@ -18,7 +18,7 @@ struct Restrictions {
         "smtpd_\($0)_restrictions"
     }
     static let refusingAll = ["reject", "defer", "defer_if_permit"]
-    private static let refusingRelay =
+    static let refusingRelay =
         refusingAll + ["reject_unauth_destination", "defer_unauth_destination", "check_relay_domains"]
     /// The beginnings of restrictions that check the form of a message or public lists, and do not select clients.
     private static let harmless = [

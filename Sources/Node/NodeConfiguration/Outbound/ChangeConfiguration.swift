@@ -148,6 +148,12 @@ struct ChangeConfiguration {
                 table.error(name, "cannot be replaced; use a name of your own, such as X-\(name)")
             } else if name.utf8.count + value.utf8.count > fieldOctetsLongest {
                 table.error(name, "is longer than \(fieldOctetsLongest) bytes; shorten it")
+            } else if !name.lowercased().hasPrefix("x-"), !value.allSatisfy(\.isASCII),
+                value.contains(where: "<@".contains)
+            {
+                // RFC 2047 §5: an address must not be inside an encoded word.
+                table.error(
+                    name, "has an address, so it must be ASCII; write a name as =?UTF-8?Q?B=C3=BCro?=")
             }
             return Change.Field(name: name, value: value)
         }

@@ -62,6 +62,25 @@ struct AddressTests {
         #expect(guest.recipient("all+more@example.test")?.refusalCode == 452)
     }
 
+    @Test(
+        "a stranger's address in forwarded mail is neither rewritten nor signed",
+        arguments: [
+            ("mx; dmarc=none header.from=corp.lan", false), ("mx; dmarc=permerror", false),
+            ("spf=none; dmarc=fail header.from=corp.lan", false),
+            ("mx; dmarc=pass header.from=corp.lan", true), ("mx; dmarc=none header.from=far.example", true),
+            ("dkim=none header.d=none;dmarc=none action=none header.from=corp.lan;", true),
+        ])
+    func forwarded(results: String, isOurs: Bool) async throws {
+        let fixture = fixture { $0.signer = Self.signer }
+        let guest = fixture.guest()
+        guest.hello()
+        guest.send("Authentication-Results: \(results)\r\nFrom: a@corp.lan\r\n\r\nHi\r\n")
+        await guest.workUntilAnswered()
+        let stored = try #require(fixture.onlyContent)
+        #expect(stored.hasPrefix("DKIM-Signature:") == isOurs)
+        #expect(stored.contains("From: a@example.test") == isOurs)
+    }
+
     @Test("our client's header is rewritten before the key is chosen")
     func header() async throws {
         let fixture = fixture { $0.signer = Self.signer }

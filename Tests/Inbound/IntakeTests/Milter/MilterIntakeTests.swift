@@ -3,6 +3,7 @@ import MailValues
 import MessageChanges
 import MilterAndSpamdProtocols
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import TestSupport
 import Testing
@@ -111,6 +112,30 @@ struct MilterIntakeTests {
         _ = await send(fixture, lines: oldLines)
         #expect(fixture.onlyContent?.hasSuffix("\r\n\r\n" + body + "\r\nLtd\r\n") == true)
         #expect(fixture.feed.arrived.map(\.hasEightBit) == [true] && fixture.isClean)
+    }
+
+    @Test(
+        "a target stays while one of its names is left, and an added alias is expanded",
+        arguments: [
+            (["info"], ["anna", "carl"]), (["anna"], ["anna", "bob", "carl"]), (["info", "anna"], ["carl"]),
+        ], [["info", "anna"], ["anna", "info"]])
+    func aliases(names: (deleted: [String], left: [String]), given: [String]) async {
+        let changes = names.deleted.map { Self.change(.deleteRecipient, "\($0)@example.test") }
+        let fixture = IntakeFixture {
+            $0.milters = FixedMilter(changes: changes + [Self.change(.addRecipient, "new@example.test")])
+            $0.changeRelay = { relay in
+                for (name, targets) in [("info", ["anna", "bob"]), ("new", ["carl"])] {
+                    relay.rewriting.aliases.insert(
+                        targets.compactMap { AddressTarget("\($0)@example.test") },
+                        for: .address(Mailbox(localPart: name, domain: Domain("example.test"))))
+                }
+            }
+        }
+        let guest = fixture.guest()
+        guest.hello()
+        guest.send("Subject: x\r\n\r\n", to: given.map { "\($0)@example.test" })
+        await guest.workUntilAnswered()
+        #expect(fixture.feed.arrived.flatMap(\.recipients).map(\.mailbox.localPart) == names.left)
     }
 
     @Test("a milter can delete the postmaster without a domain")
