@@ -9,13 +9,21 @@ extension RelayNode {
     /// `chappe doctor` waits a minute for the whole answer.
     private static let recordsTimeout = Duration.seconds(20)
 
-    /// What is wrong with the DNS records of `check-records`.
+    /// Checks the DNS records of `check-records`.
     func recordFindings() async -> [Checkup.Finding] {
         let plan = inForce.withLock { $0.plan }
         guard !plan.configuration.checkedDomains.isEmpty else { return [] }
         let records = plan.configuration.publishedRecords(signer: plan.outbound.signer)
         let problems = await Timeout.answer(within: Self.recordsTimeout) { [resolver] in
             await records.problems(resolver: resolver)
+        }
+        return Self.findings(ofRecords: problems)
+    }
+
+    /// - Parameter problems: nil if the lookups timed out.
+    static func findings(ofRecords problems: [PublishedRecords.Problem]?) -> [Checkup.Finding] {
+        if problems == [] {
+            return [Checkup.Finding(.ok, "the DNS records of `check-records` are published")]
         }
         return problems?.map { Checkup.Finding(.degraded, $0.what, advice: "publish in DNS: \($0.record)") }
             ?? [
