@@ -1,3 +1,5 @@
+import ArgumentParser
+import ConfigurationImport
 import Foundation
 import MailValues
 import NodeConfiguration
@@ -40,6 +42,7 @@ final class SetupCommandTests {
         let before = text
         #expect(try setup("smarthost --network 10.0.0.0/24").errors.contains("--replace"))
         #expect(try setup("smarthost --replace --network 0.0.0.0/0").outcome == .refused)
+        #expect(try setup("smarthost --replace --network 10.0.0.5/24").outcome == .refused)
         #expect(text == before)
         #expect(try setup("smarthost --replace --network 10.0.0.0/24").output == first.output)
         #expect(text.contains("10.0.0.0/24"))
@@ -53,6 +56,48 @@ final class SetupCommandTests {
         let before = text
         #expect(try setup("another-node --hostname mx2.a.example").output.contains("IN MX 10 mx2.a.example."))
         #expect(text == before.replacingOccurrences(of: "mx.a.example", with: "mx2.a.example"))
+    }
+
+    @Test(
+        "a refused answer is asked for again, but not after the end of input",
+        arguments: [
+            (["mx", "mx.a.example", "left"], "mx.a.example"), (["a", "b", "c", "left"], nil),
+            ([nil, "left"], nil),
+        ] as [([String?], String?)])
+    func asksAgain(typed: [String?], name: String?) throws {
+        var typed = typed
+        let screen = Screen(
+            output: { _ in }, errors: { _ in }, question: { _ in typed.removeFirst() }, now: CommandRun.now)
+        let answer = try? SetupOptions.parse([]).nodeName(Questions(screen: screen))
+        #expect(answer == name)
+        #expect(typed == ["left"])
+    }
+
+    @Test("the remedy for a file names the original, since the copy is removed")
+    func namesOriginal() throws {
+        let run = try setup(
+            "smarthost --directory dc.a.example --directory-base dc=a --directory-ca /dev/null")
+        #expect(run.errors.contains("-in /dev/null "))
+        #expect(!run.errors.contains("directory-ca.pem"))
+        #expect(!run.errors.contains("servers"))
+    }
+
+    @Test("a copy is in UTF-8, and keeps its name unless the content differs")
+    func copies() throws {
+        let target = try ImportFolder(folder)
+        try "PEM".write(toFile: folder + "/saved", atomically: false, encoding: .utf16)
+        for _ in 1...2 { #expect(try target.copy(folder + "/saved", as: "ca") == "tls/ca") }
+        #expect(try target.copy("/dev/null", as: "ca") == "tls/ca.2")
+        #expect(FileManager.default.contents(atPath: folder + "/tls/ca") == Data("PEM".utf8))
+    }
+
+    @Test("only a gateway uses a clamd that does not run yet")
+    func scanner() {
+        for role in FirstConfiguration.Role.allCases {
+            let installed = SetupOptions.usualScanner(for: role) { $0.hasPrefix("/etc/") }
+            #expect((installed != nil) == (role == .gateway))
+            #expect(SetupOptions.usualScanner(for: role, exists: { _ in true }) != nil)
+        }
     }
 
     @Test("an empty answer takes the default, and a missing one names its option")

@@ -1,6 +1,7 @@
 import ConfigurationImport
 import Glibc
 import HostSystem
+import MailValues
 import SmallFiles
 
 /// The directory of `--into`. Files are only created, with mode 0600; if root creates them, they belong to the node's user.
@@ -13,6 +14,8 @@ final class ImportFolder {
     private let path: String
     private var created: [String] = []
     private var certificateCount = 0
+    /// For the full path of each copy, the file that it was made from.
+    private(set) var originals: [String: String] = [:]
 
     let configurationPath: String
 
@@ -50,11 +53,21 @@ final class ImportFolder {
         return file
     }
 
-    /// Like `create`, but numbers the name if it is taken. Returns the path from this directory.
+    /// Like `create`, but numbers the name if a different file has it. Returns the path from this directory.
     func add(_ folder: String, _ name: String, with octets: [UInt8]) throws(Obstacle) -> String {
+        if (try? SourceFile.regular("\(path)/\(folder)/\(name)"))?.octets == octets {
+            return "\(folder)/\(name)"
+        }
         let free = String(Self.freePath("\(path)/\(folder)/\(name)").trimmingPrefix("\(path)/\(folder)/"))
         _ = try create(folder, free, with: octets)
         return "\(folder)/\(free)"
+    }
+
+    /// Adds a PEM file to `tls`, without UTF-16 or a byte order mark.
+    func copy(_ original: String, as name: String) throws -> String {
+        let copy = try add("tls", name, with: FileText.unwrapped(SourceFile.named(original).octets))
+        originals["\(path)/\(copy)"] = original
+        return copy
     }
 
     static func freePath(_ path: String) -> String {

@@ -34,11 +34,7 @@ struct SetupCommand: ScreenCommand {
 
     func perform(on screen: Screen) throws -> Outcome {
         let ask = Questions(screen: screen)
-        let word = try ask.required(role, "the role", "Role: gateway, smarthost, bulk or another-node")
-        let role = FirstConfiguration.Role(rawValue: word)
-        guard role != nil || word == "another-node" else {
-            throw Complaint("the role must be gateway, smarthost, bulk or another-node", .usage)
-        }
+        let role = try ask.retrying(unless: self.role != nil) { try chosenRole(ask) }
         guard access(into, W_OK) == 0 || errno == ENOENT else {
             throw Complaint("cannot write to \(into); use sudo")
         }
@@ -47,7 +43,7 @@ struct SetupCommand: ScreenCommand {
             access(path, F_OK) == 0
             && present != (try? Configuration.text(path: ShippedFiles.folder + "/start.yaml", files: .system))
         guard role == nil || !isEdited || replace else {
-            throw Complaint("\(path) was edited; edit it again, or add --replace")
+            throw Complaint("\(path) is set up already; edit it, or start again with --replace")
         }
         try? SmallFile(path + ".new").remove()
         let folder = try ImportFolder(into, file: "chappe.yaml.new")
@@ -56,7 +52,7 @@ struct SetupCommand: ScreenCommand {
                 try role.map { try first(for: $0, in: folder, on: screen) }
                 ?? renamed(isEdited ? present : nil, ask)
             try folder.finish(with: yaml)
-            try check(folder.configurationPath, on: screen)
+            try check(folder, on: screen)
             if isEdited, role != nil { try keepOld() }
             guard rename(folder.configurationPath, path) == 0 else {
                 throw SmallFileError.system(errno: errno)
@@ -67,6 +63,17 @@ struct SetupCommand: ScreenCommand {
         }
         try finish(createsKeys: role != nil, on: screen)
         return .ok
+    }
+
+    /// Nil stands for `another-node`.
+    private func chosenRole(_ ask: Questions) throws -> FirstConfiguration.Role? {
+        let word = try ask.required(role, "the role", "Role: gateway, smarthost, bulk or another-node")
+            .lowercased()
+        let role = FirstConfiguration.Role(rawValue: word)
+        guard role != nil || word == "another-node" else {
+            throw Complaint("the role must be gateway, smarthost, bulk or another-node", .usage)
+        }
+        return role
     }
 
     private func first(
@@ -87,10 +94,12 @@ struct SetupCommand: ScreenCommand {
         return lines.joined(separator: "\n")
     }
 
-    private func check(_ file: String, on screen: Screen) throws {
-        let report = ConfigurationCheck.report(on: file)
+    private func check(_ folder: ImportFolder, on screen: Screen) throws {
+        let report = ConfigurationCheck.report(on: folder.configurationPath)
         for finding in report.findings {
-            screen.warn(Table.harmless("\(finding.severity.rawValue): \(finding.message)"))
+            // After an error the copies are removed, so a remedy must name the operator's own files.
+            let message = folder.originals.reduce(finding.message) { $0.replacing($1.key, with: $1.value) }
+            screen.warn(Table.harmless("\(finding.severity.rawValue): \(message)"))
         }
         if report.hasErrors {
             throw Complaint("these answers give no valid configuration; nothing was changed")

@@ -25,7 +25,10 @@ struct SetupOptions: ParsableArguments {
         String?
     @Option(help: "Send outgoing mail through this HOST:PORT. Default: directly.") var smarthost: String?
     @Option(help: "The login at that host.") var smarthostUser: String?
-    @Option(help: "clamd's socket or HOST:PORT, an ICAP URL, or `none`. Default: clamd, if it is installed.")
+    @Option(
+        help:
+            "clamd's socket or HOST:PORT, an ICAP URL, or `none`. Default: clamd, if it runs; on a gateway, if it is installed."
+    )
     var scanner: String?
 
     /// The files that the configuration refers to go into `folder`.
@@ -35,30 +38,40 @@ struct SetupOptions: ParsableArguments {
         var first = FirstConfiguration(role)
         let ask = Questions(screen: screen)
         first.hostname = try nodeName(ask)
-        first.domains = try ask.list(
-            domain, "--domain",
-            role == .bulk ? "Sending domains, such as news.example.org" : "Your mail domains"
-        )
-        .map { try Self.name($0, "--domain") }
+        first.domains = try ask.retrying(unless: !domain.isEmpty) {
+            try ask.list(
+                domain, "--domain",
+                role == .bulk ? "Sending domains, such as news.example.org" : "Your mail domains"
+            )
+            .map { try Self.name($0, "--domain") }
+        }
         // The node of a bulk sender is the MX host of its domains, and has no mailbox for them.
-        first.postmaster = try ask.required(
-            postmaster, "--postmaster", "An address that somebody reads",
-            default: role == .bulk ? nil : "postmaster@\(first.domains[0])")
+        first.postmaster = try ask.retrying(unless: postmaster != nil) {
+            try ask.required(
+                postmaster, "--postmaster", "An address that somebody reads",
+                default: role == .bulk ? nil : "postmaster@\(first.domains[0])")
+        }
         if role == .gateway {
-            first.mailServers = try ask.list(mailServer, "--mail-server", "Servers that have the mailboxes")
+            first.mailServers = try ask.retrying(unless: !mailServer.isEmpty) {
+                try ask.list(mailServer, "--mail-server", "Servers that have the mailboxes")
+            }
         }
-        first.networks = try ask.list(network, nil, "Addresses or networks that may send without a login")
-        if let path = try ask.optional(certificate, "TLS certificate file") {
-            let key = try ask.required(key, "--key", "Its key file")
-            first.certificate = (try folder.copy(path, as: "node.crt"), try folder.copy(key, as: "node.key"))
+        first.networks = try ask.retrying(unless: !network.isEmpty) {
+            let networks = try ask.list(network, nil, "Addresses or networks that may send without a login")
+            guard !networks.contains(where: { $0.hasSuffix("/0") }) else {
+                throw Complaint(
+                    "--network: a /0 network makes this node an open relay; list only your own networks")
+            }
+            return networks
         }
+        first.certificate = try certificate(ask, folder)
         first.directory = try directory(ask, folder)
         if role == .smarthost || smarthost != nil,
             let host = try ask.optional(smarthost, "Your provider's mail server, as HOST:PORT")
         {
             first.smarthost = (host, try login(smarthostUser, at: "smarthost", ask, folder))
         }
-        let clamd = access("/etc/clamav/clamd.conf", F_OK) == 0 ? "/run/clamav/clamd.ctl" : nil
+        let clamd = Self.usualScanner(for: role) { access($0, F_OK) == 0 }
         first.scanner = try ask.optional(scanner, "Virus scanner", default: clamd)
         if role == .bulk {
             var random = SecureRandom()
@@ -69,7 +82,26 @@ struct SetupOptions: ParsableArguments {
     }
 
     func nodeName(_ ask: Questions) throws -> String {
-        try Self.name(ask.required(hostname, "--hostname", "This node's name in public DNS"), "--hostname")
+        try ask.retrying(unless: hostname != nil) {
+            try Self.name(
+                ask.required(hostname, "--hostname", "This node's name in public DNS"), "--hostname")
+        }
+    }
+
+    /// A scanner that does not run stops all mail. A gateway's clamd may still wait for its first database.
+    static func usualScanner(for role: FirstConfiguration.Role, exists: (String) -> Bool) -> String? {
+        let socket = "/run/clamav/clamd.ctl"
+        return exists(role == .gateway ? "/etc/clamav/clamd.conf" : socket) ? socket : nil
+    }
+
+    private func certificate(_ ask: Questions, _ folder: ImportFolder) throws -> PostfixMachine.Certificate? {
+        let chain = try ask.retrying(unless: certificate != nil) {
+            try ask.optional(certificate, "TLS certificate file").map { try folder.copy($0, as: "node.crt") }
+        }
+        guard let chain else { return nil }
+        return try ask.retrying(unless: key != nil) {
+            (chain, try folder.copy(ask.required(key, "--key", "Its key file"), as: "node.key"))
+        }
     }
 
     private func directory(_ ask: Questions, _ folder: ImportFolder) throws -> FirstConfiguration.Directory? {
@@ -79,10 +111,14 @@ struct SetupOptions: ParsableArguments {
             try ask.required(
                 directoryKind, "--directory-kind", "active-directory or openldap", default: "active-directory"
             ),
-            servers,
-            try ask.required(directoryBase, "--directory-base", "Search base, such as dc=example,dc=org"),
-            try ask.optional(directoryCa, "CA file of the LDAP servers").map {
-                try folder.copy($0, as: "directory-ca.pem")
+            servers.map { $0.contains("://") ? $0 : "ldaps://" + $0 },
+            try ask.retrying(unless: directoryBase != nil) {
+                try ask.required(directoryBase, "--directory-base", "Search base, such as dc=example,dc=org")
+            },
+            try ask.retrying(unless: directoryCa != nil) {
+                try ask.optional(directoryCa, "CA file of the LDAP servers").map {
+                    try folder.copy($0, as: "directory-ca.pem")
+                }
             },
             try login(directoryUser, at: "directory", ask, folder)
         )
@@ -103,11 +139,5 @@ struct SetupOptions: ParsableArguments {
             )
         }
         return name
-    }
-}
-
-extension ImportFolder {
-    fileprivate func copy(_ path: String, as name: String) throws -> String {
-        try add("tls", name, with: SourceFile.named(path).octets)
     }
 }
