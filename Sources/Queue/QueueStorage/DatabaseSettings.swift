@@ -126,7 +126,8 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_block_based_options_set_index_block_restart_interval(table, 1)
         rocksdb_block_based_options_set_use_delta_encoding(table, 1)
         if family == ledger, options.format >= 2 {
-            rocksdb_block_based_options_set_block_size(table, 256 << 10)
+            // A larger block would not fit into a shard of the block cache, which has 512 KiB.
+            rocksdb_block_based_options_set_block_size(table, 448 << 10)
             // Without a filter, a lookup would decompress one such block of every newer table.
             rocksdb_block_based_options_set_filter_policy(table, rocksdb_filterpolicy_create_bloom_full(16))
             rocksdb_block_based_options_set_whole_key_filtering(table, 0)
@@ -155,8 +156,8 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_options_set_compression(ledger, Int32(rocksdb_lz4_compression))
         if options.format >= 2 {
             rocksdb_options_set_compression(ledger, Int32(rocksdb_zstd_compression))
-            // Level 1; the other numbers are the defaults. Level 3 is slower and no smaller.
-            rocksdb_options_set_compression_options(ledger, -14, 1, 0, 0)
+            // Level 7; the other numbers are the defaults. See decision 3.
+            rocksdb_options_set_compression_options(ledger, -14, 7, 0, 0)
         }
         rocksdb_options_set_compaction_style(ledger, Int32(rocksdb_fifo_compaction))
         let fifo = rocksdb_fifo_compaction_options_create()
