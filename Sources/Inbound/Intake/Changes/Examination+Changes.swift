@@ -31,7 +31,7 @@ extension Examination {
             for (variant, recipients) in choice.variants(for: group.recipients) {
                 group.recipients = recipients
                 let message = try changed(
-                    stored, variant.rules.map { changes.rules[$0].change },
+                    stored, variant.rules.map { choice.changes[$0] },
                     keeping: variant.keepsSignatures ? choice.signedFields : [])
                 var split = try await split(for: group, message, stored, isCopy: !outcome.splits.isEmpty)
                 if variant.isMerged {

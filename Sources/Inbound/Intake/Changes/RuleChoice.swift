@@ -1,6 +1,7 @@
 import FilterValues
 import MailAuthentication
 import MailValues
+import MessageChanges
 import MessageFormat
 import PublicSuffixes
 import QueueEngine
@@ -24,7 +25,11 @@ struct RuleChoice {
 
     /// The fields that the author's signatures cover.
     let signedFields: Set<String>
+    /// What each rule does to this message.
+    let changes: [Change]
     private let byRecipient: [Variant]
+    /// The first recipient in another domain who gets a disclaimer.
+    private let archivedRecipient: Int?
 
     init(
         _ rules: [ChangeRule], _ examination: Examination, _ transaction: Transaction,
@@ -33,7 +38,15 @@ struct RuleChoice {
     ) {
         let isFromOutside = examination.received.direction == .incoming
         let header = HeaderRules(authenticationServiceIDs: [], limits: OriginalOctets.headerLimits)
-        let author = HeaderEdit(stored.inMemory, rules: header).fromAddresses()?.first?.mailbox
+        let fields = HeaderEdit(stored.inMemory, rules: header)
+        let author = fields.fromAddresses()?.first?.mailbox
+        let isForward = !isFromOutside && Self.isForward(fields, from: author, transaction, examination)
+        let changes = rules.map { rule in
+            var change = rule.change
+            if isForward, rule.senders.included == .unlimited { change.disclaimer = nil }
+            return change
+        }
+        self.changes = changes
         let candidates = rules.indices.filter {
             rules[$0].matches(
                 sender: author ?? transaction.mail.reversePath.mailbox,
@@ -43,17 +56,30 @@ struct RuleChoice {
         let signed =
             candidates.isEmpty ? [] : Self.signedFields(of: stored, author, ownKeys: examination.signingKeys)
         signedFields = signed
+        var archived: Int?
         byRecipient = transaction.recipients.enumerated().map { index, recipient in
             let leaves = !examination.policy.relay.isRelayDomain(recipient.mailbox.domain)
             let direction = ChangeRule.Direction(isFromOutside: isFromOutside, leaves: leaves)
             let names = [recipient.mailbox, transaction.aliases[index]].compactMap { $0 }
             let matching = candidates.filter { rules[$0].matches(recipient: names, direction) }
+            if archived == nil, direction == .outgoing,
+                matching.contains(where: { changes[$0].disclaimer != nil })
+            {
+                archived = index
+            }
             return Variant(rules: matching, keepsSignatures: leaves && !matching.isEmpty && !signed.isEmpty)
         }
+        archivedRecipient = archived
     }
 
+    /// The archive gets the first variant.
     func variants(for recipients: [Int]) -> [(variant: Variant, recipients: [Int])] {
         var found = Dictionary(grouping: recipients) { byRecipient[$0] }.sorted { $0.value[0] < $1.value[0] }
+        if let archivedRecipient,
+            let index = found.firstIndex(where: { $0.value.contains(archivedRecipient) })
+        {
+            found.insert(found.remove(at: index), at: 0)
+        }
         while found.count > Self.variantsMost, let (extra, recipients) = found.popLast() {
             let last = found.count - 1
             found[last].key.rules.removeAll { !extra.rules.contains($0) }
@@ -62,6 +88,19 @@ struct RuleChoice {
             found[last].value += recipients
         }
         return found.map { ($0.key, $0.value) }
+    }
+
+    /// Whether a mailbox passes on a stranger's message. From alone cannot tell, because a smarthost need not
+    /// know the domains of its clients.
+    private static func isForward(
+        _ header: HeaderEdit, from author: Mailbox?, _ transaction: Transaction, _ examination: Examination
+    ) -> Bool {
+        let relay = examination.policy.relay
+        guard let author, !relay.isRelayDomain(author.domain) else { return false }
+        let named = ["To", "Cc", "Resent-From", "Delivered-To"].flatMap(header.values)
+            .flatMap { authorAddresses(inFieldValue: $0[...]) ?? [] }.compactMap(\.mailbox)
+        return named.contains { relay.isRelayDomain($0.domain) }
+            && Set(named).isDisjoint(with: transaction.recipients.map(\.mailbox))
     }
 
     /// Empty if the node signs for the author itself.

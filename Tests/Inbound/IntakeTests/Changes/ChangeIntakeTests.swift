@@ -76,13 +76,15 @@ struct ChangeIntakeTests {
     func versions(lines: Int, isReversed: Bool) async throws {
         let long = String(repeating: "Ltd", count: 30)
         var expected = [
-            ("b@example.test", ""), ("c@a.test", "\r\n\(long)\r\n"), ("d@b.test", "\r\n\(long)\r\n\r\nB\r\n"),
+            ("b@c.test", ""), ("c@a.test", "\r\n\(long)\r\n"), ("d@b.test", "\r\n\(long)\r\n\r\nB\r\n"),
         ]
         if isReversed { expected.reverse() }
         for call in 1... {
             try #require(call < 50)
             let fixture = fixture([
-                rule(.outgoing, long), rule(.outgoing, "B", to: "b.test"), rule(.incoming, "In"),
+                rule(.outgoing, "old", to: "c.test"),  // The text has it already, so this version is unchanged.
+                rule(.outgoing, long, to: "a.test"), rule(.outgoing, long, to: "b.test"),
+                rule(.outgoing, "B", to: "b.test"), rule(.incoming, "In"),
             ]) {
                 $0.store = { FaultyStore($0, failingCall: call) }
             }
@@ -144,6 +146,27 @@ struct ChangeIntakeTests {
             fixture([rule(.outgoing, "Ltd"), rule(.internal, "Ltd")]), to: ["b@\(recipient)"],
             header: "DKIM-Signature: d=\(signer); h=from\r\nFrom: a@\(author)")
         #expect(texts.map { $0.hasSuffix("Ltd\r\n") } == [isChanged])
+    }
+
+    @Test("the first version, which the archive gets, has the disclaimer")
+    func archivedVersion() async {
+        let texts = await send(fixture([rule(.outgoing, "Ltd")]), to: ["b@example.test", "c@a.test"])
+        #expect(texts.map { $0.hasSuffix("Ltd\r\n") } == [true, false])
+    }
+
+    @Test(
+        "a mailbox's forward gets every change but the disclaimer",
+        arguments: [
+            ("a.test", "b@example.test", false), ("example.test", "b@example.test", true),
+            ("a.test", "b@example.test, c@b.test", true), ("a.test", "list@a.test", true),
+        ])
+    func forward(author: String, named: String, hasDisclaimer: Bool) async {
+        var legal = rule(.outgoing, "Ltd")
+        legal.change.removedFields = ["X-Internal"]
+        let texts = await send(
+            fixture([legal]), to: ["c@b.test"], header: "From: a@\(author)\r\nTo: \(named)\r\nX-Internal: 1")
+        #expect(texts.map { $0.hasSuffix("Ltd\r\n") } == [hasDisclaimer])
+        #expect(texts.first?.contains("X-Internal") == false)
     }
 
     @Test("beyond the limit of versions, recipients get the rules that they share")
