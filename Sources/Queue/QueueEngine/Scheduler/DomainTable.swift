@@ -28,7 +28,6 @@ struct DomainRecord: Sendable {
     let tls: TLSRequirement
     let tenant: UInt16
     var isUsed = true
-    var route: String?
 
     init(domain: Domain, pool: PoolID, tls: TLSRequirement = .standard, tenant: UInt16 = 0) {
         self.tenant = tenant
@@ -68,6 +67,8 @@ struct DomainTable: Sendable {
     private var numbers: [[Domain: UInt32]] = []
     /// Instead of `numbers`, for mail that has a tenant or a sender route.
     private var tenantNumbers: [TenantKey: UInt32] = [:]
+    /// The sender routes by record. Few records have one, and a record fills a cache line.
+    private(set) var routes: [UInt32: String] = [:]
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
     private(set) var idleCount = 0
@@ -101,7 +102,7 @@ struct DomainTable: Sendable {
             number = UInt32(records.count)
             records.append(DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant))
         }
-        records[Int(number)].route = route
+        routes[number] = route
         set(number, for: key)
         idleCount += 1
         return number
@@ -133,7 +134,7 @@ struct DomainTable: Sendable {
                 nil,
                 for: TenantKey(
                     domain: record.domain, place: Self.place(record.pool, record.tls), tenant: record.tenant,
-                    route: record.route))
+                    route: routes.removeValue(forKey: UInt32(index))))
             records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)

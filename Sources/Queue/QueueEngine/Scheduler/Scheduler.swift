@@ -193,7 +193,7 @@ package struct Scheduler: Sendable {
     package func domain(_ index: DomainIndex) -> Domain { domains[index.rawValue].domain }
     package func pool(_ index: DomainIndex) -> PoolID { domains[index.rawValue].pool }
     package func tls(_ index: DomainIndex) -> TLSRequirement { domains[index.rawValue].tls }
-    package func route(_ index: DomainIndex) -> String? { domains[index.rawValue].route }
+    package func route(_ index: DomainIndex) -> String? { domains.routes[index.rawValue] }
     package func tenant(_ index: DomainIndex) -> UInt16 { domains[index.rawValue].tenant }
     package func index(of domain: Domain, pool: PoolID = .standard) -> DomainIndex? {
         domains.number(of: domain, pool: pool).map(DomainIndex.init)
