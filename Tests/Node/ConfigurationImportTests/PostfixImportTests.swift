@@ -53,7 +53,9 @@ struct PostfixImportTests {
         Case("relay_domains = a.example\ndefault_transport = error", gives: ".a.example: mx a.example: mx"),
         Case(
             relay, ["r": "Anna@a.example x\n@b.a.example x\nbob@c.example x"],
-            gives: "domains: a.example: recipients: [anna] b.a.example: recipients: any routes"),
+            gives:
+                "domains: a.example: recipients: [anna] .a.example: recipients: [] b.a.example: recipients: any routes"
+        ),
         Case(relay, gives: #""::1"] routes"#),
         Case("relay_domains = default", gives: #""::1"] routes"#),
         Case("mydestination = a.example\nrelay_domains = $mydestination", gives: #""::1"] routes"#),
