@@ -32,7 +32,10 @@ struct ChangeConfiguration {
             custom: "changes",
             "Subject tags, banners, disclaimers and header edits. All rules that match apply; see runbooks/changes.md.",
             .example(), .shownBefore("dns"),
-            showing: [ExampleEntry("external", children: settings.entries(defaults: Self(name: "")))]
+            showing: [
+                ExampleEntry(
+                    "external", "any name for the rule", children: settings.entries(defaults: Self(name: "")))
+            ]
         ) { top, name, configuration in
             let table = top.section(name)
             for (name, _) in table.keys(.shortName) {
