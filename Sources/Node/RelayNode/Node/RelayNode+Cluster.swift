@@ -105,7 +105,13 @@ extension RelayNode: ClusterBackend {
         let findings = status.problems.map {
             Checkup.Finding($0.severity, $0.what, advice: $0.advice)
         }
-        return Checkup(findings + dns + (await cluster.examine()))
+        let routes = dispatcher.failingRoutes().sorted { $0.key < $1.key }.map { host, reason in
+            Checkup.Finding(
+                .degraded, "the last attempt to reach the next hop \(host) failed (\(reason))",
+                advice: "check that host, then run `chappe queue retry --all`; see \(Runbook.queueGrows.path)"
+            )
+        }
+        return Checkup(findings + routes + dns + (await cluster.examine()))
     }
 
     package func canStop() async throws(AdminProblem) -> Checkup {
