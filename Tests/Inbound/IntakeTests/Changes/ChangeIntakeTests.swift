@@ -43,12 +43,13 @@ struct ChangeIntakeTests {
         let guest = fixture.guest(from: client)
         guest.hello()
         let text = header + "\r\n\r\n" + String(repeating: "old\r\n", count: lines)
-        guest.send(Array(text.utf8).pieces(of: 500), to: recipients)
-        await guest.workUntilAnswered()
+        // If a chunk has failed, the answer comes at once.
+        let early = guest.send(Array(text.utf8).pieces(of: 500), to: recipients)
+        if early == nil { await guest.workUntilAnswered() }
         guest.work()
         #expect(fixture.isClean)
         guard let first = fixture.feed.arrived.first else {
-            #expect(guest.lastAnswer?.refusalCode == 451)
+            #expect((early ?? guest.lastAnswer)?.refusalCode == 451)
             return []
         }
         #expect(guest.lastAnswer?.text?.hasSuffix(first.id.description) == true)
