@@ -9,7 +9,7 @@ import socket
 import subprocess
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
 
@@ -31,6 +31,8 @@ class Contender:
     job: Job
     port: int
     processes: list[int]
+    # After Chappe has stopped: what the filter found or skipped, with the client and Message-ID of the message.
+    findings: collections.Counter[tuple[str, str, str]] = field(default_factory=collections.Counter)
 
 
 def cpu_seconds(processes: list[int]) -> float:
@@ -96,12 +98,16 @@ class Site:
         node.start(patience=300)
         if job == "gateway":
             wait_for(lambda: all(row["state"] != "untested" for row in lists(node)), 60, "the health test of the lists")
-        yield Contender(name, job, node.port, [node.program_pid])
+        contender = Contender(name, job, node.port, [node.program_pid])
+        yield contender
         builds.use(build)
         failing = [f"{row['name']}: {row['problem']}" for row in lists(node) if row["state"] != "healthy"] if job == "gateway" else []
         self.verdict.check(not failing, f"{name} has stopped using lists ({'; '.join(failing)})")
         node.stop()
-        unanswered = sum(b'"reception"' in line and b"no answer from DNS" in line for line in Path(node.events).read_bytes().splitlines())
+        received = [json.loads(line) for line in Path(node.events).read_bytes().splitlines() if b'"reception"' in line]
+        contender.findings.update((event["client"], event.get("message_id", ""), line) for event in received
+                                  for key in ("findings", "authentication", "not_checked") for line in event.get(key, []))
+        unanswered = sum("no answer from DNS" in str(event.get("not_checked")) for event in received)
         self.verdict.check(not unanswered, f"{name} filtered {unanswered} messages without the answers of all lists")
         shutil.rmtree(node.data)
 
