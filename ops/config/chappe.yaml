@@ -947,7 +947,7 @@ arc:
 
 # Subject tags, banners, disclaimers and header edits. All rules that match apply; see runbooks/changes.md.
 #changes:
-#  external:
+#  external:                       # any name for the rule
 #    direction: incoming           # incoming, outgoing, internal or forwarded; one or several [required]
 #    senders: []                   # addresses and domains in From; empty means all
 #    except-senders: []            # mail from outside is excepted only if it is authenticated
