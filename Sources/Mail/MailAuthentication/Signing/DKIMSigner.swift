@@ -91,7 +91,7 @@ package struct DKIMSigner: Sendable {
             } + oversigned
         let first = arcInstance.map { "i=\($0)" } ?? "v=1"
         let value = """
-            \(first); a=\(key.key.algorithm.rawValue)-sha256; c=relaxed/\(body.form); t=\(max(0, now.milliseconds / 1000));
+            \(first); a=\(key.key.algorithm.rawValue)-sha256; c=relaxed/\(body.form.rawValue); t=\(max(0, now.milliseconds / 1000));
             d=\(key.domain); s=\(key.selector);
             h=\(folded(names));
             bh=\(Base64.encode(body.digest)[...].text);
