@@ -4,6 +4,7 @@ import collections
 import contextlib
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -105,8 +106,10 @@ class Site:
         self.verdict.check(not failing, f"{name} has stopped using lists ({'; '.join(failing)})")
         node.stop()
         received = [json.loads(line) for line in Path(node.events).read_bytes().splitlines() if b'"reception"' in line]
-        contender.findings.update((event["client"], event.get("message_id", ""), line) for event in received
-                                  for key in ("findings", "authentication", "not_checked") for line in event.get(key, []))
+        # The age of a Date field depends on the time of the turn.
+        contender.findings.update((event["client"], event.get("message_id", ""), re.sub(r"\d+ hours", "N hours", line))
+                                  for event in received for key in ("findings", "authentication", "not_checked")
+                                  for line in event.get(key, []))
         unanswered = sum("no answer from DNS" in str(event.get("not_checked")) for event in received)
         self.verdict.check(not unanswered, f"{name} filtered {unanswered} messages without the answers of all lists")
         shutil.rmtree(node.data)
