@@ -584,7 +584,7 @@ let suites: [Target] = [
     tests("SpamModelTests", on: ["SpamModel", "SmallFiles"]),
     tests("CampaignDetectionTests", on: ["CampaignDetection"]),
     tests("OpenRelaysTests", on: ["OpenRelays"]),
-    tests("FilterPolicyTests", on: ["FilterPolicy"]),
+    tests("FilterPolicyTests", on: ["FilterPolicy", "ClusterInterface"]),
     tests("IntakeTests", on: ["Intake", "Timers", "TestSupport"]),
     tests("DeliveryTests", on: ["Delivery", "TestSupport", "ConfigurationSupport"]),
     tests("SourceWatchTests", on: ["SourceWatch", "TestSupport"]),
