@@ -17,7 +17,7 @@ extension ClusterService {
     func startProblem() async -> NodeStatus.Problem {
         guard let member else { return .init(.degraded, "is starting") }
         let start = await member.driver.start
-        if start?.isDeaf == true {
+        if start?.isDeaf == true, !participation.isStartingNormally {
             return .init(
                 .critical,
                 "can connect to other members but gets no replies: it neither delivers nor accepts mail"
