@@ -83,7 +83,8 @@ struct ChangeIntakeTests {
         for call in 1... {
             try #require(call < 50)
             let fixture = fixture([
-                rule(.outgoing, "old", to: "c.test"),  // The text has it already, so this version is unchanged.
+                // The text has it already, so this version is unchanged.
+                rule(.outgoing, "old", to: "c.test"),
                 rule(.outgoing, long, to: "a.test"), rule(.outgoing, long, to: "b.test"),
                 rule(.outgoing, "B", to: "b.test"), rule(.incoming, "In"),
             ]) {
