@@ -35,9 +35,11 @@ struct SetupCommand: ScreenCommand {
     func perform(on screen: Screen) throws -> Outcome {
         let ask = Questions(screen: screen)
         let role = try ask.retrying(unless: self.role != nil) { try chosenRole(ask) }
-        guard access(into, W_OK) == 0 || errno == ENOENT else {
-            throw Complaint("cannot write to \(into); use sudo")
+        guard access(into, W_OK) == 0 || mkdir(into, 0o755) == 0 else {
+            throw Complaint("cannot write to \(into); use sudo, or check --into")
         }
+        let lock = try FolderLock(Folder(into))
+        defer { withExtendedLifetime(lock) {} }
         let present = try? Configuration.text(path: path, files: .system)
         let isEdited =
             access(path, F_OK) == 0
