@@ -26,10 +26,12 @@ struct RSANumbers: ~Copyable {
     /// Whether n is the product of the primes, and e·d is 1 modulo each prime minus one.
     ///
     /// The other numbers only save time: OpenSSL verifies each result, and computes a wrong one again from d.
+    /// But it cannot sign if the coefficient is much larger than its prime.
     var areConsistent: Bool {
         guard let modulus = number("n"), let exponent = number("e"), let secret = number("d"),
             let exponents = BN_CTX_get(context), let product = BN_CTX_get(context),
-            let rest = BN_CTX_get(context),
+            let rest = BN_CTX_get(context), let coefficient = number("rsa-coefficient1"),
+            let firstPrime = number("rsa-factor1"), BN_cmp(coefficient, firstPrime) < 0,
             BN_mul(exponents, exponent, secret, context) == 1, BN_set_word(product, 1) == 1
         else { return false }
         for index in 1... {

@@ -25,6 +25,22 @@ struct SigningKeyTests {
         }
     }
 
+    @Test("a key whose coefficient is longer than its prime is usable only if it can sign")
+    func longCoefficient() throws {
+        // In about a third of all keys, the last number has 129 octets, of which the first is 0.
+        let keys = (0..<100).lazy.map { _ in
+            Base64.decode(
+                Array(
+                    SigningKey.generate(.rsa).fileText.split(separator: 0x0A).dropFirst().dropLast().joined())
+            )!
+        }
+        let found = keys.first { $0.suffix(132).starts(with: [2, 0x81, 0x81, 0]) }
+        var der = try #require(found)
+        der[der.count - 129] = 0x10
+        let key = try SigningKey.read(pem("PRIVATE KEY", der))
+        #expect(key.isUsable == (key.sign([1]) != nil))
+    }
+
     @Test("a key with a changed octet is usable only if its signatures are valid")
     func damage() {
         var outcomes: Set<Bool> = []
