@@ -672,16 +672,16 @@ let package = Package(
 
 // SwiftPM 6.3 compiles a target again only if a direct dependency has changed. If a type further down changes its
 // layout, the old object code crashes. So each target also depends directly on all our targets below it.
-var below: [String: Set<String>] = [:]
+var lowerTargets: [String: Set<String>] = [:]
 for target in package.targets { addIndirectDependencies(to: target) }
 
 @MainActor func addIndirectDependencies(to target: Target) {
-    guard below[target.name] == nil else { return }
+    guard lowerTargets[target.name] == nil else { return }
     let direct = Set(
         target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } })
     for lower in package.targets where direct.contains(lower.name) { addIndirectDependencies(to: lower) }
-    let all = direct.union(direct.flatMap { below[$0] ?? [] })
-    below[target.name] = all
+    let all = direct.union(direct.flatMap { lowerTargets[$0] ?? [] })
+    lowerTargets[target.name] = all
     target.dependencies += all.subtracting(direct).sorted().map { .byName(name: $0) }
 }
 
