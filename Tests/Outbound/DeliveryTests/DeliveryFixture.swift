@@ -16,6 +16,7 @@ struct DeliveryFixture {
     let resolver: ZoneResolver
     let dialer: ScriptedDialer
     let dispatcher: Dispatcher
+    private let executor = CountingExecutor()
 
     init(
         resolver: ZoneResolver = .exampleWorld, dialer: ScriptedDialer = ScriptedDialer(),
@@ -32,30 +33,35 @@ struct DeliveryFixture {
             store: store, resolver: resolver, dialer: dialer, events: events, clock: clock)
         seams.policies = policies
         seams.bounces = bounces
-        dispatcher = Dispatcher(settings: settings, seams: seams, executors: executors, seed: 7)
+        dispatcher = Dispatcher(
+            settings: settings, seams: seams, executors: executors.isEmpty ? [executor] : executors, seed: 7)
     }
 
-    /// Runs the dispatcher while `body` runs, then stops it.
+    /// Runs the dispatcher while `body` runs, then stops it. Stopping moves the clock by any amount.
     func run(_ body: () async -> Void) async {
         let isOver = Flag()
-        async let running: Void = {
+        async let running: Void = withTaskExecutorPreference(executor) {
             await dispatcher.run()
             isOver.raise()
-        }()
+        }
+        // Otherwise the first tick could come anywhere in the body.
+        await clock.untilSomebodySleeps()
         await body()
         dispatcher.stop(grace: .seconds(1))
         while !isOver.isRaised {
+            await executor.untilIdle()
             clock.advance(by: .milliseconds(250))
             await Task.yield()
         }
         await running
     }
 
-    /// Moves the clock, and returns when the dispatcher has looked at it; it must be running.
+    /// Moves the clock, and returns when the running dispatcher has done all that was due.
     func pass(_ duration: Duration) async {
         await clock.untilSomebodySleeps()
+        await executor.untilIdle()
         clock.advance(by: duration)
-        await clock.untilSomebodySleeps()
+        await executor.untilIdle()
         await Task.yield()
     }
 
@@ -64,10 +70,14 @@ struct DeliveryFixture {
         let begun = clock.now
         while !condition(), clock.now - begun < longest {
             await pass(.seconds(60))
-            // What the tick has begun ends before the next minute.
-            for _ in 0..<50 { await Task.yield() }
-            while dispatcher.status.inFlight > 0 { await Task.yield() }
+            await idle()
         }
+    }
+
+    /// Waits for the store, and then for the dispatcher, which learns of a commit a moment later.
+    func until(_ condition: @escaping @Sendable (MemoryQueue.Contents) -> Bool) async {
+        await store.until(condition)
+        await executor.untilIdle()
     }
 
     /// Waits until nothing is in flight: outcomes are on the disk a moment before the schedule knows.

@@ -25,7 +25,7 @@ struct ArchiveFailureTests {
                 $0.archive = [archive]
                 $0.addArchiveCopies()
             }
-            await fixture.store.until { $0.envelopes[id]?.recipients[1].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[1].progress.attempts == 1 }
             await fixture.idle()
             #expect(fixture.dispatcher.status.archiveFailures == [archive: ArchiveFailure(reply: Self.full)])
             if isRepaired { accepts.raise() }

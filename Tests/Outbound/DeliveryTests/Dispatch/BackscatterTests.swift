@@ -35,7 +35,7 @@ struct BackscatterTests {
         }
         await fixture.run {
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until { $0.removed.contains(envelope.id) }
+            await fixture.until { $0.removed.contains(envelope.id) }
         }
         let contents = fixture.store.contents
         let copy = try #require(contents.envelopes.values.first)
@@ -72,7 +72,7 @@ struct BackscatterTests {
         fixture.store.fail(1, with: .full)
         await fixture.run {
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until { $0.envelopes[envelope.id]?.recipients[0].progress.attempts != 0 }
+            await fixture.until { $0.envelopes[envelope.id]?.recipients[0].progress.attempts != 0 }
         }
         #expect(fixture.store.contents.envelopes.values.map(\.recipients[0].progress.state) == [.waiting])
         #expect(fixture.dispatcher.quarantined.isEmpty)

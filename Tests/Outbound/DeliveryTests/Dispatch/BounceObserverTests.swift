@@ -39,7 +39,7 @@ struct BounceObserverTests {
                 $0.archive = [Mailbox(localPart: "safe", domain: Domain("single.example"))]
                 $0.addArchiveCopies()
             }
-            await fixture.store.until { $0.envelopes[id]?.recipients[1].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[1].progress.attempts == 1 }
         }
         #expect(observer.refusals.withLock { $0 } == ["a"])
     }
@@ -61,7 +61,7 @@ struct BounceObserverTests {
         let fixture = DeliveryFixture(dialer: dialer, bounces: observer)
         await fixture.run {
             let id = fixture.accept(to: (1...count).map { "\($0)@single.example" })
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(observer.refusals.withLock { $0 } == expected)
         #expect(observer.classes.withLock { $0 } == Array(repeating: .invalidRecipient, count: count))
@@ -76,7 +76,7 @@ struct BounceObserverTests {
             let id = fixture.accept(to: ["a@single.example", "b@single.example"], content: "\r\n") {
                 $0.verp = .standard
             }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         let sent = fixture.dialer.deliveries
         #expect(sent.map(\.content) == ["a", "b"].map { Array("X-Bounce-ID: \($0)\r\n\r\n".utf8) })

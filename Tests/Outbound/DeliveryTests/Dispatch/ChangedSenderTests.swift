@@ -21,7 +21,7 @@ struct ChangedSenderTests {
             fixture.accept(from: "list@from.example", to: ["a@to.example", "b@to.example"]) {
                 $0.verp = .standard
             }
-            await fixture.store.until { $0.removed.count == 3 }
+            await fixture.until { $0.removed.count == 3 }
         }
         let seen = dialer.deliveries.map {
             "\($0.transaction.reversePath)>\($0.transaction.recipients.map(\.mailbox))"
@@ -39,7 +39,7 @@ struct ChangedSenderTests {
         let fixture = DeliveryFixture { $0.limits.messagesPerConnection = 2 }
         await fixture.run {
             let id = fixture.accept(to: (1...5).map { "\($0)@single.example" }) { $0.verp = .standard }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.count == 5 && fixture.dialer.dials.count == 3)
     }
@@ -57,7 +57,7 @@ struct ChangedSenderTests {
         }
         await fixture.run {
             let id = fixture.accept(to: [recipient]) { $0.origin.account = account }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(
             fixture.dialer.deliveries.map { $0.transaction.reversePath.description.hasPrefix("SRS0=") } == [

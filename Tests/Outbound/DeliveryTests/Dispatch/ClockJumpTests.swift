@@ -25,7 +25,7 @@ struct ClockJumpTests {
         let begun = fixture.clock.now
         await fixture.run {
             let first = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             fixture.clock.setWall(ahead: .zero)
             isBack.raise()
@@ -35,8 +35,8 @@ struct ClockJumpTests {
                     && fixture.store.contents.removed.contains(second)
             }
             #expect(fixture.store.contents.removed.count == 2)
+            #expect(fixture.clock.now - begun <= .seconds(600))
         }
-        #expect(fixture.clock.now - begun <= .seconds(600))
     }
 
     @Test("mail that came while the clock was years behind has its whole lifetime")
@@ -45,7 +45,7 @@ struct ClockJumpTests {
         fixture.clock.setWall(ahead: .seconds(-6 * 365 * 86_400))
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             fixture.clock.setWall(ahead: .zero)
             await fixture.wait(upTo: .seconds(3 * 3600)) {
@@ -111,7 +111,7 @@ struct ClockJumpTests {
             await fixture.pass(.seconds(1))
             let waiting = fixture.dispatcher.status.waiting
             #expect(waiting == DispatchState.scanBatch)
-            if waiting == DispatchState.scanBatch { await fixture.store.until { $0.removed.count == 1 } }
+            if waiting == DispatchState.scanBatch { await fixture.until { $0.removed.count == 1 } }
         }
         #expect(fixture.dialer.deliveries.count == 1)
     }
@@ -128,7 +128,7 @@ struct ClockJumpTests {
         await fixture.run {
             _ = await Task.detached { try? fixture.dispatcher.rebuild() }.value
             await fixture.wait(upTo: .seconds(2 * 86_400)) { fixture.store.contents.removed.contains(id) }
+            #expect(fixture.clock.now - begun <= .seconds(3600 + 300))
         }
-        #expect(fixture.clock.now - begun <= .seconds(3600 + 300))
     }
 }

@@ -18,7 +18,7 @@ struct DamagedContentTests {
         fixture.store.damage(envelope.id)
         await fixture.run {
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until { $0.envelopes[envelope.id]?.hold != nil }
+            await fixture.until { $0.envelopes[envelope.id]?.hold != nil }
             await fixture.idle()
             let held = fixture.store.contents.envelopes[envelope.id]
             #expect(held?.hold?.by == "store" && held?.hold?.reason.contains("000012.blob") == true)
@@ -34,7 +34,7 @@ struct DamagedContentTests {
             fixture.store.damage(envelope.id, false)
             let order = OperationOrder(.release, by: "operator:0", reason: "restored")
             _ = try? await fixture.dispatcher.carryOut(order, on: .ids([envelope.id]))
-            await fixture.store.until { $0.removed.contains(envelope.id) }
+            await fixture.until { $0.removed.contains(envelope.id) }
         }
     }
 
@@ -48,7 +48,7 @@ struct DamagedContentTests {
         fixture.store.damage(envelope.id)
         await fixture.run {
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until { $0.envelopes[envelope.id]?.hold != nil }
+            await fixture.until { $0.envelopes[envelope.id]?.hold != nil }
             await fixture.idle()
         }
         #expect(fixture.dispatcher.status.counters.bounced == 0)

@@ -44,7 +44,6 @@ struct DeadDestinationTests {
             for number in 0..<400 { fixture.accept(to: ["u\(number)@living\(number % 20).example"]) }
             while fixture.store.contents.removed.count < 400, passed < 240 {
                 await fixture.pass(.milliseconds(250))
-                for _ in 0..<200 { await Task.yield() }
                 passed += 1
             }
         }
@@ -58,17 +57,13 @@ struct DeadDestinationTests {
     @Test("a destination that is new does not wait for thousands of dead ones that came before")
     func newcomers() async {
         let fixture = Self.world(dead: 6_000, living: 5)
-        func pass() async {
-            await fixture.pass(.milliseconds(250))
-            for _ in 0..<200 { await Task.yield() }
-        }
         var passed = 0
         await fixture.run {
             for number in 0..<6_000 { fixture.accept(to: ["u@dead\(number).example"]) }
-            for _ in 0..<40 { await pass() }
+            for _ in 0..<40 { await fixture.pass(.milliseconds(250)) }
             for number in 0..<5 { fixture.accept(to: ["u@living\(number).example"]) }
             while fixture.store.contents.removed.count < 5, passed < 120 {
-                await pass()
+                await fixture.pass(.milliseconds(250))
                 passed += 1
             }
         }
@@ -82,11 +77,11 @@ struct DeadDestinationTests {
         let fixture = Self.world(dead: 1_000, living: 1)
         await fixture.run {
             let first = fixture.accept(to: ["first@living0.example"])
-            await fixture.store.until { $0.removed.contains(first) }
+            await fixture.until { $0.removed.contains(first) }
             for number in 0..<1_000 { fixture.accept(to: ["u@dead\(number).example"]) }
             let ids = (0..<100).map { fixture.accept(to: ["u\($0)@living0.example"]) }
             // No time passes: nothing of the dead has to end first.
-            await fixture.store.until { contents in ids.allSatisfy { contents.removed.contains($0) } }
+            await fixture.until { contents in ids.allSatisfy { contents.removed.contains($0) } }
         }
         #expect(fixture.dispatcher.status.counters.delivered == 101)
     }

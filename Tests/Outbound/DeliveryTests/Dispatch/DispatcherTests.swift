@@ -14,7 +14,7 @@ struct DispatcherTests {
         let fixture = DeliveryFixture()
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         let deliveries = fixture.dialer.deliveries
         #expect(deliveries.count == 1)
@@ -29,7 +29,7 @@ struct DispatcherTests {
         let fixture = DeliveryFixture()
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example", "b@single.example", "c@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         let recipients = fixture.dialer.deliveries.map {
             $0.transaction.recipients.map(\.mailbox.description)
@@ -43,7 +43,7 @@ struct DispatcherTests {
         await fixture.run {
             for number in 1...5 {
                 let id = fixture.accept(to: ["user\(number)@single.example"])
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
                 await fixture.untilIdleConnection()
             }
         }
@@ -63,14 +63,14 @@ struct DispatcherTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             #expect(fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply?.code == 450)
             let due = fixture.store.contents.envelopes[id]?.recipients[0].progress.nextAttempt
             #expect(due == fixture.clock.now + .seconds(300))
             await fixture.idle()
             fixture.clock.advance(by: .seconds(150))
             fixture.clock.advance(by: .seconds(151))
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.count == 2)
     }
@@ -89,7 +89,7 @@ struct DispatcherTests {
         }
         await fixture.run {
             let tried = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[tried]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[tried]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             fixture.accept(to: ["b@to.example"])
             isBack.raise()
@@ -119,7 +119,7 @@ struct DispatcherTests {
         }
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             let due = fixture.store.contents.envelopes[id]?.recipients[0].progress.nextAttempt
             #expect(due == fixture.clock.now + .seconds(300))
         }
@@ -137,7 +137,7 @@ struct DispatcherTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["gone@to.example", "here@to.example"])
-            await fixture.store.until { $0.removed.count == 2 && $0.removed.contains(id) }
+            await fixture.until { $0.removed.count == 2 && $0.removed.contains(id) }
         }
         let report = fixture.dialer.deliveries.first { $0.transaction.reversePath == ReversePath.null }
         #expect(report?.transaction.recipients.map(\.mailbox) == [mailbox("sender@from.example")])
@@ -155,7 +155,7 @@ struct DispatcherTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             fixture.accept(to: ["gone@to.example"])
-            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.until { $0.removed.count == 2 }
         }
         #expect(fixture.dialer.deliveries.count == 2)
         #expect(fixture.dispatcher.status.counters.doubleBounces == 1)
@@ -175,7 +175,7 @@ struct DispatcherTests {
             _ = await Task.detached { try? fixture.dispatcher.rebuild() }.value
             #expect(fixture.dispatcher.status.messages == 1)
             fixture.clock.advance(by: .seconds(1))
-            await fixture.store.until { $0.removed.count == 1 }
+            await fixture.until { $0.removed.count == 1 }
         }
         #expect(fixture.dialer.deliveries.map { $0.transaction.recipients[0].mailbox.localPart } == ["b"])
         #expect(fixture.store.contents.envelopes[offered.id] == offered)

@@ -22,7 +22,7 @@ struct FailingRouteTests {
         await fixture.run {
             for route in [nil, "shop"] {
                 let id = fixture.accept(to: ["a@to.example"]) { $0.route = route }
-                await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+                await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             }
             await fixture.idle()
             let failing = fixture.dispatcher.failingRoutes()

@@ -19,7 +19,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(Set(fixture.dialer.dials.prefix(2).map(\.hostName)) == ["mx1.to.example", "mx2.to.example"])
         #expect(fixture.dialer.deliveries.map(\.target.hostName) == ["mx3.to.example"])
@@ -36,7 +36,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example", "b@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.count == 3)
         #expect(fixture.dialer.deliveries.last?.transaction.recipients.count == 2)
@@ -52,7 +52,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             let progress = fixture.store.contents.envelopes[id]?.recipients[0].progress
             #expect(progress?.lastReply?.enhanced == EnhancedStatus(4, 7, 0))
             #expect(progress?.state == .waiting)
@@ -72,7 +72,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example", "b@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.last?.target.hostName == "mx3.to.example")
         #expect(fixture.dialer.deliveries.count == 3 && fixture.dialer.openMost == 1)
@@ -91,12 +91,12 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer) { $0.hostsPerAttempt = 2 }
         await fixture.run {
             let big = fixture.accept(to: ["a@to.example"]) { $0.sizeOctets = 1000 }
-            await fixture.store.until { $0.envelopes[big]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[big]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             let progress = fixture.store.contents.envelopes[big]?.recipients[0].progress
             #expect(progress?.lastReply == full && progress?.lastHost?.hasSuffix(".to.example") == true)
             let small = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.removed.contains(small) }
+            await fixture.until { $0.removed.contains(small) }
         }
         #expect(fixture.dialer.deliveries.count == 3)
         #expect(fixture.dialer.dials.count == 2)
@@ -112,7 +112,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.dials.map(\.tls) == [.may, .none])
         #expect(fixture.dispatcher.status.counters.clearFallbacks == 1)
@@ -129,7 +129,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.dials.map(\.tls) == [.may, .none])
         #expect(fixture.dispatcher.status.counters.clearFallbacks == 1)
@@ -154,7 +154,7 @@ struct HostChoiceTests {
         }
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
         }
         #expect(!fixture.dialer.dials.isEmpty && fixture.dialer.dials.allSatisfy { $0.tls != .none })
@@ -170,7 +170,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.dials.map(\.tls) == [.may, .may, .may])
         #expect(fixture.dispatcher.status.counters.clearFallbacks == 0)
@@ -185,7 +185,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer) { $0.routes.setTLS(mode, for: "to.example") }
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
         }
         #expect(fixture.dialer.deliveries.isEmpty)
@@ -201,7 +201,7 @@ struct HostChoiceTests {
         await fixture.run {
             for _ in 0..<3 {
                 let id = fixture.accept(to: ["a@single.example"])
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
                 await fixture.untilIdleConnection()
             }
         }
@@ -215,7 +215,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             // Whoever looks into a possible duplicate needs to know where it may lie.
             #expect(
@@ -242,7 +242,7 @@ struct HostChoiceTests {
         }
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             #expect(
                 fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply?.enhanced
                     == EnhancedStatus(4, 7, 5))
@@ -265,7 +265,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             let progress = fixture.store.contents.envelopes[id]?.recipients[0].progress
             #expect(progress?.state == .waiting && progress?.lastReply?.code == 451)
             #expect(progress?.lastReply?.text.contains("530 Must issue STARTTLS") == true)
@@ -288,12 +288,12 @@ struct HostChoiceTests {
         let begun = fixture.clock.now
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             let reply = fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply
             #expect(reply == Reply(code, EnhancedStatus(5, 7, 1), "blocked"))
             await fixture.wait(upTo: .seconds(86_400)) { fixture.store.contents.removed.contains(id) }
+            #expect(fixture.clock.now - begun >= .seconds(6 * 3600))
         }
-        #expect(fixture.clock.now - begun >= .seconds(6 * 3600))
         #expect(fixture.dispatcher.status.counters.bounced == 1)
     }
 
@@ -341,7 +341,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             #expect(fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply?.code == code)
             await fixture.idle()
         }
@@ -362,7 +362,7 @@ struct HostChoiceTests {
         let fixture = DeliveryFixture(resolver: resolver)
         await fixture.run {
             for domain in ["loop", "lo", "ten"] { fixture.accept(from: nil, to: ["a@\(domain).example"]) }
-            await fixture.store.until { $0.removed.count == 3 }
+            await fixture.until { $0.removed.count == 3 }
         }
         #expect(fixture.dialer.dials.isEmpty)
     }

@@ -40,7 +40,7 @@ struct JointReportTests {
         let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: Self.recipients)
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
             await fixture.dialer.until { $1 == 7 }
             // Each destination has its own line, with the host that said so.
             let lines =
@@ -67,7 +67,7 @@ struct JointReportTests {
         await fixture.run {
             let id = fixture.accept(to: Self.recipients)
             await gate.untilSomebodyWaits()
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.state == .delivered }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.state == .delivered }
             while fixture.dispatcher.state.withLock({ $0.failureGroups[id]?.count ?? 0 }) < 4 {
                 await Task.yield()
             }
@@ -77,11 +77,11 @@ struct JointReportTests {
                     $0.progress.state == .waiting
                 } == true)
             await fixture.pass(.seconds(6))
-            await fixture.store.until {
+            await fixture.until {
                 $0.envelopes[id]?.recipients[1...4].allSatisfy { $0.progress.state == .bounced } == true
             }
             gate.open()
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
             await fixture.dialer.until { $1 == 8 }
         }
         #expect(Set(reports(fixture).map(named)) == [[1, 2, 3, 4], [5]])
@@ -97,7 +97,7 @@ struct JointReportTests {
         let fixture = DeliveryFixture(resolver: Self.resolver, dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: Array(Self.recipients.prefix(2)))
-            await fixture.store.until { contents in
+            await fixture.until { contents in
                 contents.envelopes[id]?.recipients.map(\.progress.state) == [.waiting, .bounced]
                     && contents.envelopes[id]?.recipients[0].progress.attempts == 1
             }
@@ -120,7 +120,7 @@ struct JointReportTests {
                 await fixture.pass(.seconds(1))
                 await fixture.idle()
             }
-            await fixture.store.until { $0.envelopes.isEmpty }
+            await fixture.until { $0.envelopes.isEmpty }
         }
         #expect(reports(fixture).map(named) == [[0, 1, 2, 3, 4, 5]])
         #expect(fixture.dispatcher.status.counters.expired == 6)
@@ -148,13 +148,13 @@ struct JointReportTests {
             // After the stop, no transaction begins.
             while !isAtGate.isRaised { await Task.yield() }
             fixture.dispatcher.stop(grace: .seconds(1))
-            await fixture.store.until {
+            await fixture.until {
                 $0.envelopes[accepted]?.recipients.dropFirst().allSatisfy {
                     $0.progress.state == .bounced
                 } == true
             }
             gate.open()
-            await fixture.store.until { $0.removed.contains(accepted) }
+            await fixture.until { $0.removed.contains(accepted) }
         }
         // One for those two, one for the third, which ended alone.
         #expect(fixture.store.contents.envelopes.values.filter { $0.reversePath == .null }.count == 2)
@@ -173,7 +173,7 @@ struct JointReportTests {
             fixture.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))
             fixture.store.intakeRefusal = .full
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until { contents in
+            await fixture.until { contents in
                 contents.envelopes[envelope.id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
             }
             await fixture.idle()
@@ -184,7 +184,7 @@ struct JointReportTests {
             #expect(fixture.dispatcher.status.waiting == 6)
             fixture.store.intakeRefusal = nil
             while !fixture.store.contents.removed.contains(envelope.id) { await fixture.pass(.seconds(60)) }
-            await fixture.store.until { $0.envelopes.isEmpty }
+            await fixture.until { $0.envelopes.isEmpty }
         }
         #expect(reports(fixture).flatMap(named).sorted() == [0, 1, 2, 3, 4, 5])
         #expect(fixture.dispatcher.status.counters.bounced == 6)

@@ -215,7 +215,7 @@ struct PaceTests {
         let fixture = DeliveryFixture(dialer: dialer) { [rule] in $0.pace.rules = [rule] }
         await fixture.run {
             let first = fixture.accept(to: ["first@single.example"])
-            await fixture.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
             let second = fixture.accept(to: ["second@single.example"])
             await fixture.pass(.seconds(5))
             #expect(fixture.dialer.deliveries.count == 1)
@@ -246,13 +246,13 @@ struct PaceTests {
         let fixture = DeliveryFixture(dialer: dialer) { [rule] in $0.pace.shippedRules = [rule] }
         await fixture.run {
             let first = fixture.accept(from: nil, to: ["first@single.example"])
-            await fixture.store.until { $0.removed.contains(first) }
+            await fixture.until { $0.removed.contains(first) }
             let ids = (0..<5).map { fixture.accept(to: ["\($0)@single.example"]) }
-            await fixture.store.until { $0.removed.count >= 3 }
+            await fixture.until { $0.removed.count >= 3 }
             await fixture.pass(.seconds(5))
             #expect(fixture.dialer.deliveries.count == 3)
             while fixture.dispatcher.state.withLock({ $0.pacer.isActive }) { await fixture.pass(.seconds(1)) }
-            await fixture.store.until { contents in ids.allSatisfy(contents.removed.contains) }
+            await fixture.until { contents in ids.allSatisfy(contents.removed.contains) }
         }
     }
 }

@@ -22,7 +22,10 @@ struct PatienceTests {
                 await Cancellation.wait()
                 throw .timedOut(detail: "no greeting, our own time limit")
             }
-            while clock.now < due, !Task.isCancelled { await Task.yield() }
+            // Elsewhere, or the dispatcher would never count as idle.
+            await withTaskExecutorPreference(globalConcurrentExecutor) {
+                while clock.now < due, !Task.isCancelled { await Task.yield() }
+            }
             if Task.isCancelled { throw .timedOut(detail: "no greeting, our own time limit") }
             return .everything
         })

@@ -21,7 +21,7 @@ struct PoolTests {
         await fixture.run {
             for pool in [nil, "bulk", nil, "bulk"] {
                 let id = fixture.accept(to: ["a@single.example"]) { $0.pool = pool }
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
             }
         }
         #expect(fixture.dialer.deliveries.map(\.target.source) == [standard, bulk, standard, bulk])
@@ -63,7 +63,7 @@ struct PoolTests {
         let fixture = pooled(weight: 3)
         await fixture.run {
             for _ in 0..<200 { fixture.accept(to: ["a@single.example"]) }
-            await fixture.store.until { $0.removed.count == 200 }
+            await fixture.until { $0.removed.count == 200 }
         }
         let fromSecond = fixture.dialer.deliveries.filter { $0.target.source == second }
         #expect((47...53).contains(fromSecond.count))
@@ -79,7 +79,7 @@ struct PoolTests {
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
             fixture.accept(to: ["a@from.example"])
-            await fixture.store.until { $0.removed.count == 1 }
+            await fixture.until { $0.removed.count == 1 }
             while fixture.dispatcher.status.waiting == 0 { await Task.yield() }
             let obstacle = (try? fixture.dispatcher.item(id))?.obstacle
             #expect(obstacle?.0.text == "Pool default has no usable source address for mx.single.example")

@@ -35,7 +35,7 @@ struct RecordingTests {
             fixture.store.plant(envelope, content: Array("A: b\r\n\r\n".utf8))
             fixture.store.intakeRefusal = .full
             fixture.dispatcher.arrived(envelope, content: [])
-            await fixture.store.until {
+            await fixture.until {
                 $0.envelopes[envelope.id]?.recipients[1].progress.state == .delivered
             }
             #expect(fixture.store.contents.envelopes[envelope.id]?.recipients[0].progress.state == .waiting)
@@ -77,7 +77,7 @@ struct RecordingTests {
                 await fixture.pass(.seconds(600))
                 await fixture.idle()
             }
-            await fixture.store.until { $0.envelopes.isEmpty }
+            await fixture.until { $0.envelopes.isEmpty }
         }
         let reports = fixture.dialer.deliveries.filter { $0.transaction.reversePath == .null }
             .map { String(decoding: $0.content, as: UTF8.self) }
@@ -123,7 +123,7 @@ struct RecordingTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: (0..<500).map { "u\($0)@single.example" })
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.map(\.transaction.recipients.count) == [100, 100, 100, 100, 100])
         #expect(
@@ -142,7 +142,7 @@ struct RecordingTests {
         await fixture.run {
             for _ in 0..<5 {
                 let id = fixture.accept(to: ["a@single.example"])
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
                 await fixture.idle()
             }
         }
@@ -179,7 +179,7 @@ struct RecordingTests {
         let fixture = DeliveryFixture { $0.freshOctetLimit = 0 }
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"], content: "From: x\r\n\r\nstored\r\n")
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         let content = fixture.dialer.deliveries.first?.content
         #expect(content == Array("From: x\r\n\r\nstored\r\n".utf8))
@@ -191,7 +191,7 @@ struct RecordingTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             fixture.accept(to: ["a@single.example"]) { $0.recipients[0].notify = .success }
-            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.until { $0.removed.count == 2 }
         }
         let report = fixture.dialer.deliveries.last.map { String(decoding: $0.content, as: UTF8.self) }
         #expect(report?.contains("Action: relayed") == true)
@@ -216,7 +216,7 @@ struct RecordingTests {
         fixture.dispatcher.stop(grace: .seconds(30))
         let late = fixture.accept(to: ["late@single.example"])
         gate.open()
-        await fixture.store.until { $0.removed.contains(id) }
+        await fixture.until { $0.removed.contains(id) }
         while fixture.dialer.quitCount == 0 {
             fixture.clock.advance(by: .milliseconds(250))
             await Task.yield()

@@ -36,7 +36,7 @@ struct RefusedLoginTests {
         let fixture = Self.fixture(Self.refusal, until: isMended)
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             #expect(fixture.dispatcher.status.refusedLogins == [Self.expected])
             isMended.raise()
@@ -51,7 +51,7 @@ struct RefusedLoginTests {
         let fixture = Self.fixture(Self.refusal, until: Flag())
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             #expect(fixture.dispatcher.status.refusedLogins == [Self.expected])
             var settings = DeliverySettings.example
@@ -66,7 +66,7 @@ struct RefusedLoginTests {
         let fixture = Self.fixture(Reply(454, EnhancedStatus(4, 7, 0), "later"), until: Flag())
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             #expect(fixture.dispatcher.status.refusedLogins == [])
         }

@@ -24,7 +24,7 @@ struct ReportReaderTests {
         }
         await fixture.run {
             fixture.accept(to: ["gone@to.example"])
-            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.until { $0.removed.count == 2 }
         }
         let report = fixture.dialer.deliveries.first { $0.transaction.reversePath == ReversePath.null }
         #expect(
@@ -41,7 +41,7 @@ struct ReportReaderTests {
         }
         await fixture.run {
             fixture.accept(to: ["gone@to.example"])
-            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.until { $0.removed.count == 2 }
             await fixture.idle()
         }
         #expect(fixture.dialer.deliveries.count == 2)

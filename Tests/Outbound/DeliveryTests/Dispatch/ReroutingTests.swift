@@ -34,7 +34,7 @@ struct ReroutingTests {
         let fixture = DeliveryFixture(dialer: dialer) { $0.routes.setRoute(route(dead), for: "to.example") }
         await fixture.run {
             let tried = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[tried]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[tried]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             let untried = fixture.accept(to: ["b@to.example"])
             #expect(fixture.dispatcher.status.waiting == 2)
@@ -51,7 +51,7 @@ struct ReroutingTests {
                 Self.settings { $0.routes.setRoute(Self.route(Self.living), for: "to.example") })
             let late = fixture.accept(to: ["c@to.example"])
             await fixture.pass(.milliseconds(250))
-            await fixture.store.until { contents in
+            await fixture.until { contents in
                 (ids + [late]).allSatisfy { contents.removed.contains($0) }
             }
             #expect(fixture.dialer.dials.dropFirst(before).allSatisfy { $0.address == address(Self.living) })
@@ -106,11 +106,11 @@ struct ReroutingTests {
         let fixture = DeliveryFixture(dialer: dialer) { adjust(&$0, password: "wrong") }
         await fixture.run {
             let id = fixture.accept(to: ["a@to.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             fixture.dispatcher.apply(Self.settings { adjust(&$0, password: "right") })
             await fixture.pass(.milliseconds(250))
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.count == 1)
     }
@@ -131,7 +131,7 @@ struct ReroutingTests {
             fixture.dispatcher.apply(
                 Self.settings { $0.routes.setRoute(Self.route(Self.living), for: "to.example") })
             gate.open()
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.dials.map(\.address) == [address(Self.living)])
     }

@@ -25,17 +25,17 @@ struct SenderRouteTests {
         let fixture = DeliveryFixture(dialer: dialer) { Self.route(&$0, shop: "198.51.100.2") }
         await fixture.run {
             let waiting = fixture.accept(to: ["a@to.example"]) { $0.route = "shop" }
-            await fixture.store.until { $0.envelopes[waiting]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[waiting]?.recipients[0].progress.attempts == 1 }
             for name in [nil, "removed"] {
                 let id = fixture.accept(to: ["a@to.example"]) { $0.route = name }
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
             }
             await fixture.idle()
             var settings = DeliverySettings.example
             Self.route(&settings, shop: "198.51.100.3")
             fixture.dispatcher.apply(settings)
             await fixture.pass(.milliseconds(250))
-            await fixture.store.until { $0.removed.contains(waiting) }
+            await fixture.until { $0.removed.contains(waiting) }
         }
         #expect(dialer.deliveries.map(\.target.address) == [1, 1, 3].map { address("198.51.100.\($0)") })
     }
@@ -53,7 +53,7 @@ struct SenderRouteTests {
                 $0.archive = [Mailbox(localPart: "safe", domain: Domain("to.example"))]
                 $0.addArchiveCopies()
             }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         let seen = dialer.deliveries.map {
             [$0.transaction.reversePath.description] + $0.transaction.recipients.map(\.mailbox.localPart)

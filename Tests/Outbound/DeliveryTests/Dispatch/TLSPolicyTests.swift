@@ -34,11 +34,11 @@ struct TLSPolicyTests {
         let fixture = fixture(policies, error: Self.expired)
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             let reply = fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply
             #expect(reply?.description == "451 4.7.5 MTA-STS check failed: certificate has expired")
             let waiving = fixture.accept(to: ["b@single.example"]) { $0.tls = .waived }
-            await fixture.store.until { $0.removed == [waiving] }
+            await fixture.until { $0.removed == [waiving] }
         }
         #expect(fixture.dialer.dials.map(\.tls) == [.verify(names: ["mx.single.example"]), .may])
         #expect(policies.counted == ["single.example sts certificate-expired"])
@@ -51,7 +51,7 @@ struct TLSPolicyTests {
         await fixture.run {
             for _ in 0..<2 {
                 let id = fixture.accept(to: ["a@single.example"])
-                await fixture.store.until { $0.removed.contains(id) }
+                await fixture.until { $0.removed.contains(id) }
                 await fixture.untilIdleConnection()
             }
         }
@@ -69,7 +69,7 @@ struct TLSPolicyTests {
             fixture.accept(to: ["a@single.example"], content: "Subject: secret\r\n\r\nsecret\r\n") {
                 ($0.tls, $0.dsnReturn) = (.required, .full)
             }
-            await fixture.store.until { $0.removed.count == 2 }
+            await fixture.until { $0.removed.count == 2 }
         }
         let texts = fixture.dialer.deliveries.map { String(decoding: $0.content, as: UTF8.self) }
         #expect(texts.count == 1 && texts[0].contains("Status: \(status)") && !texts[0].contains("secret"))
@@ -80,7 +80,7 @@ struct TLSPolicyTests {
         let fixture = fixture(FixedPolicies(mode: "enforce"), error: .tlsFailed(detail: "reset"))
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"]) { $0.tls = .required }
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts != 0 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts != 0 }
             #expect(fixture.store.contents.envelopes[id]?.recipients[0].progress.state == .waiting)
         }
         #expect(fixture.dialer.dials.count == 1)
@@ -95,7 +95,7 @@ struct TLSPolicyTests {
         }
         await fixture.run {
             let id = fixture.accept(to: ["a@single.example"]) { $0.tls = .required }
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts != 0 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts != 0 }
             #expect(fixture.store.contents.envelopes[id]?.recipients[0].progress.lastReply?.code == 451)
         }
     }
@@ -108,7 +108,7 @@ struct TLSPolicyTests {
         let fixture = fixture(FixedPolicies(mode: "enforce"), error: nil, offersRequireTLS: true)
         await fixture.run {
             let id = fixture.accept(from: sender, to: [recipient]) { $0.tls = .required }
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.map(\.transaction.requiresTLS) == [isPassed])
     }

@@ -28,7 +28,7 @@ struct OperationTests {
                 $0.dsnEnvelopeID = "x"
             }
         }
-        await fixture.store.until { contents in
+        await fixture.until { contents in
             ids.allSatisfy { contents.envelopes[$0]?.recipients[0].progress.attempts == 1 }
         }
         await fixture.idle()
@@ -72,7 +72,7 @@ struct OperationTests {
             #expect(retried?.changed == 0 && retried?.inapplicable == 1)
             let released = try? await fixture.dispatcher.carryOut(order(.release), on: .ids([ids[0]]))
             #expect(released?.changed == 1)
-            await fixture.store.until { $0.envelopes[ids[0]]?.recipients[0].progress.attempts == 2 }
+            await fixture.until { $0.envelopes[ids[0]]?.recipients[0].progress.attempts == 2 }
             #expect(fixture.store.contents.envelopes[ids[0]]?.hold == nil)
             #expect(
                 fixture.store.contents.ledger[ids[0]]?.contains {
@@ -102,7 +102,7 @@ struct OperationTests {
             let ids = await fill(fixture)
             let report = try? await fixture.dispatcher.carryOut(order(.retry), on: .ids([ids[3]]))
             #expect(report?.changed == 1)
-            await fixture.store.until { $0.envelopes[ids[3]]?.recipients[0].progress.attempts == 2 }
+            await fixture.until { $0.envelopes[ids[3]]?.recipients[0].progress.attempts == 2 }
             await fixture.idle()
         }
     }
@@ -136,7 +136,7 @@ struct OperationTests {
         let fixture = DeliveryFixture(dialer: dialer)
         await fixture.run {
             let first = fixture.accept(to: ["a@single.example"])
-            await fixture.store.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[first]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             let second = fixture.accept(to: ["b@single.example"])
             while (try? fixture.dispatcher.item(second))??.state != .deferred { await Task.yield() }
@@ -185,7 +185,7 @@ struct OperationTests {
         let fixture = DeliveryFixture(resolver: resolver, dialer: dialer)
         await fixture.run {
             let id = fixture.accept(to: (0..<30).map { "u@d\($0).example" })
-            await fixture.store.until { contents in
+            await fixture.until { contents in
                 contents.envelopes[id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
             }
             await fixture.idle()
@@ -219,7 +219,7 @@ struct OperationTests {
             }
             #expect((try? fixture.dispatcher.item(id))??.state == .inFlight)
             gate.open()
-            await fixture.store.until { $0.removed.contains(id) }
+            await fixture.until { $0.removed.contains(id) }
         }
         #expect(fixture.dialer.deliveries.count == 1)
     }

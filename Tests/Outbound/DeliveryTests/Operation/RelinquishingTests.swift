@@ -15,7 +15,7 @@ struct RelinquishingTests {
     /// Deferred once.
     private func deferred(_ fixture: DeliveryFixture, count: Int) async -> [QueueID] {
         let ids = (0..<count).map { fixture.accept(to: ["u\($0)@single.example", "v\($0)@to.example"]) }
-        await fixture.store.until { contents in
+        await fixture.until { contents in
             ids.allSatisfy { id in
                 contents.envelopes[id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
             }
@@ -58,7 +58,7 @@ struct RelinquishingTests {
             await gate.untilSomebodyWaits()
             #expect(fixture.dispatcher.relinquish([id]).busy == [id])
             gate.open()
-            await fixture.store.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.attempts == 1 }
             await fixture.idle()
             fixture.store.stall()
             async let held = fixture.dispatcher.carryOut(
