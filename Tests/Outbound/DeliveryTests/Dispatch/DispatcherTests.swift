@@ -200,11 +200,7 @@ struct DispatcherTests {
             }
             let report = try? await rebuilt
             #expect(report.map { $0.messages <= 2_000 } == true)
-            fixture.clock.advance(by: .seconds(1))
-            while fixture.store.contents.removed.count < 2_000 {
-                fixture.clock.advance(by: .milliseconds(250))
-                await Task.yield()
-            }
+            while fixture.store.contents.removed.count < 2_000 { await fixture.pass(.milliseconds(250)) }
         }
         #expect(fixture.dialer.deliveries.count == 2_000)
         #expect(
