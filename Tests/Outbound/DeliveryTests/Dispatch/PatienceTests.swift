@@ -22,7 +22,7 @@ struct PatienceTests {
                 await Cancellation.wait()
                 throw .timedOut(detail: "no greeting, our own time limit")
             }
-            // Elsewhere, or the dispatcher would never count as idle.
+            // This loop runs on another executor, so that the dispatcher can become idle.
             await withTaskExecutorPreference(globalConcurrentExecutor) {
                 while clock.now < due, !Task.isCancelled { await Task.yield() }
             }
