@@ -26,7 +26,8 @@ package final class PeerSocket: Sendable {
     /// Asking starts a read. So a pool asks when it stores a connection, and again before it uses it.
     package var isQuiet: Bool {
         guard channel.isActive, feeder.unread.withLock({ $0.isEmpty }) else { return false }
-        channel.read()
+        // One read at a time: an event loop does no I/O for any connection while jobs keep arriving.
+        if !feeder.isWatching.exchange(true, ordering: .sequentiallyConsistent) { channel.read() }
         return true
     }
 
@@ -130,6 +131,8 @@ private final class Feeder: ChannelInboundHandler, Sendable {
 
     let unread = Mutex<[UInt8]>([])
     let arrivals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    /// `isQuiet` has started a read, which has brought nothing yet.
+    let isWatching = Atomic(false)
     private let hasRead = Atomic(false)
     private let accepted: (@Sendable (PeerSocket) -> Void)?
 
@@ -145,6 +148,7 @@ private final class Feeder: ChannelInboundHandler, Sendable {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let buffer = Self.unwrapInboundIn(data)
+        isWatching.store(false, ordering: .sequentiallyConsistent)
         unread.withLock { $0 += buffer.readableBytesView }
         hasRead.store(true, ordering: .relaxed)
     }
