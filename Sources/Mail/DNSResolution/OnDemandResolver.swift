@@ -2,15 +2,22 @@ package import DNSRecords
 package import MailValues
 import Synchronization
 
-/// A resolver that starts at its first lookup, so that a node without a use for it spends no thread and no memory.
+/// A resolver for a few lookups whose answers must be current. It uses no thread before the first one.
+///
+/// It empties its cache by starting a new resolver. libunbound's `cache-max-ttl` would apply to the whole process.
 package final class OnDemandResolver: DNSResolver {
-    private let settings: ResolverSettings
-    private let state = Mutex<(resolver: UnboundResolver?, isClosed: Bool)>((nil, false))
+    private typealias Current = (resolver: UnboundResolver, until: ContinuousClock.Instant)
 
-    package init(_ settings: ResolverSettings) { self.settings = settings }
+    private let settings: ResolverSettings
+    private let cacheLongest: Duration
+    private let state = Mutex<(current: Current?, isClosed: Bool)>((nil, false))
+
+    package init(_ settings: ResolverSettings, cacheLongest: Duration = .seconds(1)) {
+        (self.settings, self.cacheLongest) = (settings, cacheLongest)
+    }
 
     package func close() async {
-        await state.withLock { exchange(&$0, with: (nil, true)).resolver }?.close()
+        await state.withLock { exchange(&$0, with: (nil, true)).current?.resolver }?.close()
     }
 
     package func mx(_ name: String) async throws(DNSError) -> DNSAnswer<MXRecord> {
@@ -43,11 +50,12 @@ package final class OnDemandResolver: DNSResolver {
 
     private func started() throws(DNSError) -> UnboundResolver {
         try state.withLock { state throws(DNSError) in
-            if let resolver = state.resolver { return resolver }
+            if let current = state.current, current.until > .now { return current.resolver }
             guard !state.isClosed else { throw .temporary(detail: "the node is stopping") }
             do {
                 let resolver = try UnboundResolver(settings)
-                state.resolver = resolver
+                // The earlier resolver ends after its last lookup.
+                state.current = (resolver, .now + cacheLongest)
                 return resolver
             } catch { throw .temporary(detail: "\(error)") }
         }

@@ -83,7 +83,7 @@ package struct ResolverLimits: Sendable, Equatable {
 
     package init() {}
 
-    /// For a few lookups whose answers must be current: nothing is cached for longer than a second.
+    /// For an `OnDemandResolver`: few lookups at once, and no cache besides that of libunbound.
     package static var uncached: ResolverLimits {
         var limits = ResolverLimits()
         (limits.promptLookups, limits.slowLookups, limits.failingLookups) = (64, 64, 32)

@@ -123,11 +123,6 @@ final class UnboundContext: @unchecked Sendable {
         try set("rrset-cache-size:", "16m")
         try set("key-cache-size:", "4m")
         try set("infra-cache-numhosts:", "50000")
-        if limits.cacheLongest < ResolverLimits().cacheLongest {
-            let seconds = "\(max(1, limits.cacheLongest.components.seconds))"
-            try set("cache-max-ttl:", seconds)
-            try set("cache-max-negative-ttl:", seconds)
-        }
         // It asks a DNS list once for each label of a name, and the list counts each query against its limit.
         try set("qname-minimisation:", "no")
         try set("do-ip6:", settings.usesIPv6 ? "yes" : "no")

@@ -90,6 +90,24 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test("a resolver for current answers sees a change, and the main resolver keeps its cache")
+    func onDemand() async throws {
+        var settings = ResolverSettings()
+        try await withResolver {
+            settings = $0
+        } asking: { resolver, server in
+            settings.limits = .uncached
+            let current = OnDemandResolver(settings, cacheLongest: .zero)
+            for last in [1, 2] as [UInt8] {
+                server.set("listed.example", .a, data: [[127, 0, 0, last]])
+                expectEqual(
+                    try await current.addressesV4("listed.example").values, [.v4(0x7F00_0000 + UInt32(last))])
+            }
+            expectEqual(try await resolver.addressesV4("listed.example").timeToLive > .seconds(200), true)
+            await current.close()
+        }
+    }
+
     @Test("nothing, no such name, not now and never are four answers")
     func failures() async throws {
         try await withResolver { resolver, server in
