@@ -46,6 +46,7 @@ struct OutboundConfigurationTests {
                 group: root
                 listeners: [{kind: mx, address: "127.0.0.1:25", tls: none}]
                 srs: {domain: srs.example, secret-file: secret}
+                sender-routes: {shop: {senders: [shop@example.net], route: {smarthost: 192.0.2.9}}}
                 """
             try SmallFile(folder + "/chappe.yaml").replace(with: Array(settings.utf8))
             let (plan, problems) = NodePlan.examine(path: folder + "/chappe.yaml")
@@ -54,6 +55,9 @@ struct OutboundConfigurationTests {
                 anna, now: Timestamp(seconds: 1_800_000_000))
             let result = rewritten?.localPart ?? "\(problems)"
             #expect(result.contains(expected))
+            let shop = Mailbox(localPart: "shop+1", domain: Domain("example.net"))
+            #expect(
+                plan?.outbound.senderRewriting?.rewritten(shop, now: Timestamp(seconds: 0)) ?? shop == shop)
         }
     }
 

@@ -67,6 +67,7 @@ extension PlanReader {
             srs.exceptions + configuration.relay.relayDomains.map(\.pattern) + [configuration.hostname.name]
             + signer.domains.flatMap { [$0, "." + $0] }
         for pattern in own { rewriting.ownDomains.insert(true, for: pattern) }
+        rewriting.routed = (configuration.relay.routeChoice.senders, configuration.relay.rewriting.separators)
         return rewriting
     }
 
