@@ -20,6 +20,11 @@ package struct NextHops: Sendable {
 struct NextHopRecipients: RecipientServer {
     /// Exchange allows one host 20 connections by default, and delivery needs some.
     static let connectionsMost = 8
+    private static let wordsForUnknown = [
+        "unknown", "no such", "no mailbox", "not found", "exist", "invalid", "unavailable", "unroute",
+        "unroutable",
+        "disabled", "rejected",
+    ]
 
     let hosts: [HostPort]
     let replacesRoute: Bool
@@ -94,7 +99,8 @@ struct NextHopRecipients: RecipientServer {
             isUnknown =
                 [501, 550, 551, 553].contains(reply.code)
                 && ["user", "recipient", "mailbox", "address", "account"].contains { text.contains($0) }
-                && !["relay", "sender", "auth", "block", "client", "quota", "full"].contains {
+                && wordsForUnknown.contains { text.contains($0) }
+                && !["relay", "sender", "auth", "block", "client", "quota", "full", "ip address"].contains {
                     text.contains($0)
                 }
         default: isUnknown = false

@@ -24,6 +24,8 @@ struct RecipientServerTests {
         (Reply(554, EnhancedStatus(5, 7, 1), "Recipient address rejected: Access denied"), nil),
         (Reply(550, EnhancedStatus(5, 1, 0), "Sender address rejected"), nil),
         (Reply(550, nil, "relay not permitted"), nil),
+        (Reply(550, nil, "This address does not send an unsigned reverse path"), nil),
+        (Reply(550, nil, "Your IP address is rejected"), nil),
     ]
 
     @Test("only a refusal of the recipient means no, and a host that is down is skipped", arguments: replies)
