@@ -29,6 +29,7 @@ struct NoticeTests {
                 ["hi\n\nLtd\n", "hi<div>Ltd</div>", "PDF", "PDF"]
             ),
             (part("multipart/mixed; boundary=b", "--b\n\nnot closed\n"), ["not closed\n\nLtd\n"]),
+            (part("text/html; charset=iso-2022-jp", "\u{1B}$B<R\u{1B}(B\n"), ["社\n<div>Ltd</div>"]),
         ] as [(String, [String])])
     func structure(text: String, leaves: [String]) throws {
         let whole = try Sample(text, disclaimer("Ltd"))
@@ -114,6 +115,8 @@ struct NoticeTests {
             (part("text/plain", "-----BEGIN PGP SIGNED MESSAGE-----\n"), "signed"),
             (multipart("alternative", plain, part("text/calendar; method=REQUEST", "x")), "calendar"),
             (multipart("report", file), "programs"),
+            (part("application/octet-stream; name=smime.P7M", "x\n"), "signed"),
+            ("A: b\n\nbegin 644 a\n#86)C\nend\n", "uuencoded"),
             (
                 part(
                     "text/plain; charset=latin1", "ok\n> > M=FCller &\n> > Co.org<http://co.org>, Bonn\n",

@@ -37,6 +37,10 @@ struct BodyEdit {
             noteForAll("not added: the message is signed or encrypted")
         } else if outline.parts.contains(where: { $0.facts.type == "text/calendar" }) {
             noteForAll("not added: the message is a calendar invitation")
+        } else if fields["mime-version"] == nil, additions.contains(where: { !$0.notice.text.isASCII }),
+            texts.contains(where: \.hasUUEncodedFile)
+        {
+            noteForAll("not added: it needs MIME, in which mail programs do not find the uuencoded file")
         } else if isReadable, let edited = withNotices(texts) {
             for (part, text) in zip(parts, edited) where text.isChanged { replace(part, with: text) }
         } else if type == "multipart/report" || type == "message/partial" {

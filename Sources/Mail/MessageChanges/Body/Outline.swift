@@ -12,8 +12,14 @@ struct Outline: LeafTaker {
 
         /// RFC 1847, RFC 8551.
         var isSignedOrEncrypted: Bool {
-            let isOpaque = facts.depth == 0 && facts.type.hasSuffix("pkcs7-mime")
-            return isOpaque || facts.type == "multipart/signed" || facts.type == "multipart/encrypted"
+            facts.depth == 0 && isPKCS7 || facts.type == "multipart/signed"
+                || facts.type == "multipart/encrypted"
+        }
+
+        /// RFC 8551 §3.10.
+        private var isPKCS7: Bool {
+            guard facts.type == "application/octet-stream" else { return facts.type.hasSuffix("pkcs7-mime") }
+            return facts.parameters().fileNames.contains { $0.lowercased().hasSuffix(".p7m") }
         }
     }
 

@@ -42,6 +42,8 @@ struct TextPart {
         ["SIGNED MESSAGE", "MESSAGE"].contains { text.hasLine(startingWith: "-----BEGIN PGP \($0)-----") }
     }
 
+    var hasUUEncodedFile: Bool { text.hasLine(startingWith: "begin 6") && text.hasLine(startingWith: "end") }
+
     func contains(_ notice: Notice) -> Bool {
         let utf8 = Charset.decode(text, label: charset).utf8
         return notice.letters.contains(where: (isHTML ? Letters(html: utf8) : Letters(text: utf8)).contains)
@@ -84,7 +86,9 @@ struct TextPart {
             text = text.replacing(ranges: notice.copies(inHTML: text), by: "<div></div>")
         }
         let place = notice.kind == .banner ? HTMLTokens(text).contentStart : HTMLTokens(text).contentEnd
-        text.insert(contentsOf: notice.html, at: place)
+        // RFC 1468: after ESC $, a `<` is half of a letter.
+        let isInLetter = text[..<place].lastIndex(of: 0x1B).map { text[($0 + 1)...].first == 0x24 } ?? false
+        text.insert(contentsOf: notice.html, at: isInLetter ? text.count : place)
     }
 
     private mutating func addText(_ notice: Notice) {
