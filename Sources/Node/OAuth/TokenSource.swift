@@ -101,7 +101,7 @@ final class TokenSource: Sendable {
             "refresh_token": refreshToken, "scope": grant.scope,
         ]
         let asked = clock()
-        let answer = try await grant.client.tokenRequest(grant.url, form).answer(from: send)
+        let answer = try await request(form)
         guard let token = answer.token("access_token") else {
             throw OAuthFailure("the answer contains no usable access token")
         }
@@ -117,6 +117,20 @@ final class TokenSource: Sendable {
             }
         }
         try saveRefreshToken()
+    }
+
+    /// Microsoft and Google document the secret in the form. Other servers may accept only Basic (RFC 6749 §2.3.1).
+    private func request(_ form: [String: String?]) async throws(OAuthFailure) -> JSONObject {
+        let failure: OAuthFailure
+        do {
+            let answer = try await grant.client.tokenRequest(grant.url, form).answer(from: send)
+            return answer
+        } catch { failure = error }
+        guard failure.code == "invalid_client", grant.client.secret != nil,
+            let answer = try? await grant.client.tokenRequest(grant.url, form, usesBasic: true).answer(
+                from: send)
+        else { throw failure }
+        return answer
     }
 
     private var newestRefreshToken: String? {

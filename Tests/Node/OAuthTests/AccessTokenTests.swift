@@ -111,6 +111,7 @@ struct AccessTokenTests {
     func unusable(body: String, ending: String) async {
         server.answer(Self.url, with: body)
         #expect(await dial(start()).hasSuffix(ending))
+        #expect((server.requests.last?.authorization != nil) == body.contains("invalid_client"))
     }
 
     @Test("a new refresh token outlasts a failed write and a restart, but not a newly configured one")
