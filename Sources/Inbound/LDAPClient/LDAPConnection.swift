@@ -222,7 +222,7 @@ final class LDAPConnection: @unchecked Sendable {
         }
         guard ldap_install_tls(handle) == LDAP_SUCCESS else {
             throw LDAPFailure(
-                "TLS failed; the certificate must be valid, name this host, and come from a CA in "
+                "TLS failed; the certificate must be valid, name this host, and lead to a root CA in "
                     + (settings.authoritiesFile ?? "the system's list or in `authorities`"))
         }
         // With GnuTLS, libldap ignores its option for the lowest version. GnuTLS writes TLS1.2, and OpenSSL TLSv1.2.
