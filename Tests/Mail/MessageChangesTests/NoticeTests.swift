@@ -14,6 +14,7 @@ struct NoticeTests {
         arguments: [
             ("A: b\n\nhi\n", ["hi\n\nLtd\n"]), ("A: b\n", ["\nLtd\n"]),
             (multipart("mixed", file, plain, plain), ["PDF", "hi\n\nLtd\n", "hi"]),
+            (multipart("mixed", plain, part("text/calendar; name=a.ics", "x")), ["hi\n\nLtd\n", "x"]),
             (multipart("mixed", "", file), ["\nLtd", "PDF"]),
             (multipart("mixed", part("text/plain; name=a.txt", "a"), plain), ["a", "hi\n\nLtd\n"]),
             (
@@ -114,6 +115,7 @@ struct NoticeTests {
             (part("application/x-pkcs7-mime", "x\n"), "signed"),
             (part("text/plain", "-----BEGIN PGP SIGNED MESSAGE-----\n"), "signed"),
             (multipart("alternative", plain, part("text/calendar; method=REQUEST", "x")), "calendar"),
+            (multipart("mixed", plain, part("text/calendar; method=REPLY; name=a.ics", "x")), "calendar"),
             (multipart("report", file), "programs"),
             (part("application/octet-stream; name=smime.P7M", "x\n"), "signed"),
             ("A: b\n\nbegin 644 a\n#86)C\nend\n", "uuencoded"),

@@ -35,7 +35,7 @@ struct BodyEdit {
         let isReadable = !texts.isEmpty && texts.count == parts.count && !outline.exceedsLimits
         if parts.contains(where: \.isSignedOrEncrypted) || texts.contains(where: \.hasInlinePGP) {
             noteForAll("not added: the message is signed or encrypted")
-        } else if outline.parts.contains(where: { $0.facts.type == "text/calendar" }) {
+        } else if outline.parts.contains(where: isInvitation) {
             noteForAll("not added: the message is a calendar invitation")
         } else if fields["mime-version"] == nil, additions.contains(where: { !$0.notice.text.isASCII }),
             texts.contains(where: \.hasUUEncodedFile)
@@ -65,6 +65,16 @@ struct BodyEdit {
             for addition in additions { text.remove(addition.notice) }
             if text.isChanged { replace(part, with: text) }
         }
+    }
+
+    /// A ticket or a booking only attaches its date, as a file without a method or with PUBLISH.
+    private func isInvitation(_ part: Outline.Part) -> Bool {
+        guard part.facts.type == "text/calendar" else { return false }
+        guard part.facts.depth > 0, !part.facts.parameters().fileNames.isEmpty,
+            part.header.count <= HeaderLimits().sectionOctets, let header = body.read(part.header)
+        else { return true }
+        let method = FieldList(header)["content-type"].flatMap(ContentType.init)?.parameters["method"]
+        return method != nil && method?.lowercased() != "publish"
     }
 
     private mutating func noteForAll(_ result: String) { steps = additions.map { $0.step(result) } }
