@@ -77,6 +77,7 @@ struct DeliveryReportTests {
                 Your message could not be delivered to this recipient:\r
                 \r
                     user@there.example\r
+                        You wrote to User@alias.example, which may have reached others.\r
                         There is no such mailbox at there.example.\r
                         mx.there.example said: 550 5.1.1 No such user / really\r
                 \r
