@@ -39,5 +39,11 @@ package struct MailContext: Sendable, Equatable {
     /// Another mail server asks for the verdict. The message does not pass through this node.
     package var isForNeighbour = false
 
+    /// An alias counts once, however many targets it has.
+    package var givenRecipientCount: Int {
+        aliases.isEmpty
+            ? recipients.count : Set(recipients.indices.map { aliases[$0] ?? recipients[$0] }).count
+    }
+
     package init(receivedAt: Timestamp) { self.receivedAt = receivedAt }
 }

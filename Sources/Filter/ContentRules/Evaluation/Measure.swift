@@ -25,7 +25,7 @@ enum Measure: String, CaseIterable {
         case .linkHosts: message.linkHosts.count
         case .files: message.fileCount
         case .attachedImages: message.imageFileCount
-        case .recipients: message.context.recipients.count
+        case .recipients: message.context.givenRecipientCount
         case .visibleOctets: message.body?.visible.count ?? 0
         case .hiddenOctets: message.body?.hidden.count ?? 0
         case .tags: message.html?.tagCount ?? 0

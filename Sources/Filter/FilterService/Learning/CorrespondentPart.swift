@@ -77,7 +77,7 @@ final class CorrespondentPart: FilterPart {
         guard has(author.address) else { return }
         result.circumstances.insert(.knownSender)
         let haveAllWritten =
-            (1...Self.recipientsMost).contains(context.recipients.count)
+            (1...Self.recipientsMost).contains(context.givenRecipientCount)
             && context.recipients.indices.allSatisfy { index in
                 [context.recipients[index], context.aliases[index]].contains {
                     $0.map { has(Self.pair(Self.text($0), author.address)) } == true
