@@ -187,6 +187,7 @@ package final class CampaignWatch: Service, MailRestriction {
         let report = try await carryOut(order, ids) { [rule, knowledge] item in
             let envelope = item.envelope
             return envelope.fingerprints.contains(where: fingerprint.matches)
+                && !envelope.waitingWithoutCopies.isEmpty
                 && [.hold, .reject].contains(rule(envelope.origin.listener).action(about: opinion))
                 // A revocation of another of its fingerprints may cover the message.
                 && knowledge.isAnyInForce(envelope.fingerprints)

@@ -96,7 +96,7 @@ extension HostWatch: MailRestriction {
     private func hold(forAdopted envelope: Envelope, of sender: InsideSender) -> Envelope.Hold? {
         let now = context.clock()
         let ruling: Ruling? = state.withLock { state in
-            guard envelope.recipients.contains(where: { $0.mailbox != state.plan.postmaster }) else {
+            guard envelope.waitingWithoutCopies.contains(where: { $0 != state.plan.postmaster }) else {
                 return nil
             }
             if let ruling = state.ruling(about: sender, now: now), ruling.restriction >= .hold {
@@ -162,7 +162,7 @@ extension HostWatch: MailRestriction {
                 let report = try await dispatcher.carryOut(order, on: .ids(ids)) { item in
                     fits(item.envelope)
                         && (operation == .release
-                            || item.envelope.recipients.contains { $0.mailbox != postmaster })
+                            || item.envelope.waitingWithoutCopies.contains { $0 != postmaster })
                 }
                 state.withLock {
                     $0.settled[sender, default: Settled()].changed += report.changed

@@ -1,4 +1,4 @@
-import MailValues
+package import MailValues
 import SMTPProtocol
 
 extension Envelope {
@@ -9,6 +9,12 @@ extension Envelope {
             recipients.append(Recipient(mailbox: address, notify: .never))
             if !address.isASCII { smtpUTF8 = true }
         }
+    }
+
+    /// The recipients that still wait, without the copies for the archive.
+    package var waitingWithoutCopies: [Mailbox] {
+        recipients.indices.filter { recipients[$0].progress.state == .waiting && !isArchiveCopy($0) }
+            .map { recipients[$0].mailbox }
     }
 
     package func isArchiveCopy(_ index: Int) -> Bool {

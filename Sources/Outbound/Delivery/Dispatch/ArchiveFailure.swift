@@ -19,6 +19,17 @@ extension Envelope {
     }
 }
 
+extension QueueItem {
+    /// Nearly all mail has a copy, so selecting the archive's address must not end the mail of real recipients.
+    var hidingArchiveCopies: QueueItem {
+        guard !envelope.archive.isEmpty, !envelope.waitingWithoutCopies.isEmpty else { return self }
+        var item = self
+        item.envelope.recipients = envelope.recipients.indices.filter { !envelope.isArchiveCopy($0) }
+            .map { envelope.recipients[$0] }
+        return item
+    }
+}
+
 extension DispatchState {
     mutating func noteArchiveCopies(
         _ results: [RecipientResult], of envelope: Envelope, after settlement: Settlement

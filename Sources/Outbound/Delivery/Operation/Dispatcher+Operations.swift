@@ -40,9 +40,10 @@ extension Dispatcher {
         where fits: (QueueItem) -> Bool
     ) throws(OperationError) -> [Envelope] {
         var meant: [Envelope] = []
+        let endsMessages = order.operation == .bounce || order.operation == .delete
         do throws(StoreError) {
             try look(at: selection) { item in
-                guard fits(item) else { return true }
+                guard fits(endsMessages ? item.hidingArchiveCopies : item) else { return true }
                 report.matched += 1
                 if item.envelope.offered != nil { report.offered += 1 }
                 if !order.applies(to: item.envelope) {
@@ -215,12 +216,13 @@ extension Dispatcher {
             }
             if case (var envelope, let works)? = load(jointly: works) {
                 envelope.quarantineOnFailure = nil  // the operator wants the bounce
+                let keepsCopies = !envelope.waitingWithoutCopies.isEmpty
                 let parts = works.map { work in
-                    Record.Part(
-                        work: work,
-                        results: envelope.waitingIndices(for: work.domain).map {
-                            RecipientResult(index: $0, kind: .bounced, reply: reply, isLocalReply: true)
-                        }, place: AttemptPlace())
+                    var results = envelope.waitingIndices(for: work.domain).map {
+                        RecipientResult(index: $0, kind: .bounced, reply: reply, isLocalReply: true)
+                    }
+                    if keepsCopies { envelope.deferArchiveCopies(in: &results) }
+                    return Record.Part(work: work, results: results, place: AttemptPlace())
                 }
                 await settle(makeRecord(envelope, parts[0], more: Array(parts.dropFirst()), worker: nil))
             }

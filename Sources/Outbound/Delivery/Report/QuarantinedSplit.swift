@@ -30,6 +30,7 @@ struct QuarantinedSplit {
         var split = envelope
         (split.id, split.acceptedAt, split.holds) = (id, now, [record.hold(since: now)])
         split.recipients = failed.map { envelope.recipients[$0.index] }
+        split.archive = []  // the original has its copy
         for index in split.recipients.indices { split.recipients[index].progress = Recipient.Progress() }
         split.fingerprints.removeAll(where: \.kind.isApproximate)
         (split.deadline, split.notBefore, split.delayNotifiedAt) = (nil, nil, nil)

@@ -34,4 +34,37 @@ struct ArchiveFailureTests {
         #expect(fixture.dispatcher.status.archiveFailures[archive]?.expiredCount == (isRepaired ? nil : 1))
         #expect(fixture.dispatcher.status.counters.delivered == (isRepaired ? 2 : 1))
     }
+
+    @Test(
+        "a bounce by the operator leaves the copy, and selects the archive's address only if nobody else waits"
+    )
+    func bounced() async {
+        let busy = Reply(451, EnhancedStatus(4, 3, 0), "busy")
+        let fixture = DeliveryFixture(
+            dialer: ScriptedDialer(answering: { transaction, _, _ in
+                .allRefused(transaction, busy, command: "RCPT")
+            }))
+        await fixture.run {
+            let id = fixture.accept(from: nil, to: ["a@to.example"]) {
+                $0.archive = [archive]
+                $0.addArchiveCopies()
+            }
+            func bounce(_ recipient: Mailbox) async -> Int? {
+                await fixture.idle()
+                let order = OperationOrder(.bounce, by: "operator:0", reason: "test")
+                return try? await fixture.dispatcher.carryOut(order, on: .ids([id])) {
+                    $0.envelope.recipients.contains { $0.mailbox == recipient }
+                }.changed
+            }
+            await fixture.until {
+                $0.envelopes[id]?.recipients.allSatisfy { $0.progress.attempts == 1 } == true
+            }
+            #expect(await bounce(archive) == 0)
+            #expect(await bounce(mailbox("a@to.example")) == 1)
+            await fixture.until { $0.envelopes[id]?.recipients[0].progress.state != .waiting }
+            #expect(fixture.store.contents.envelopes[id]?.recipients[1].progress.state == .waiting)
+            #expect(await bounce(archive) == 1)
+            await fixture.until { $0.removed.contains(id) }
+        }
+    }
 }

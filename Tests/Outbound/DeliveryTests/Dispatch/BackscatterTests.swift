@@ -26,7 +26,7 @@ struct BackscatterTests {
         let fixture = fixture(Reply(550, EnhancedStatus(5, 1, 1), "unknown"))
         let pieces = ["Subject: x\r\n\r\n", "one\r\n", "two\r\n"].prefix(pieceCount).map { Array($0.utf8) }
         let envelope = fixture.envelope(to: ["a@single.example", "b@to.example"], content: "") {
-            $0.quarantineOnFailure = Self.doubt
+            ($0.quarantineOnFailure, $0.archive) = (Self.doubt, [mailbox("safe@to.example")])
             ($0.sizeOctets, $0.chunkCount) = (pieces.joined().count, pieceCount == 1 ? 0 : UInt32(pieceCount))
         }
         fixture.store.plant(envelope, content: pieces[0])
@@ -40,7 +40,7 @@ struct BackscatterTests {
         let contents = fixture.store.contents
         let copy = try #require(contents.envelopes.values.first)
         #expect(contents.envelopes.count == 1 && contents.pieces[copy.id] == pieces)
-        #expect(copy.recipients.map(\.mailbox.description) == ["a@single.example"])
+        #expect(copy.recipients.map(\.mailbox.description) == ["a@single.example"] && copy.archive.isEmpty)
         #expect(
             copy.quarantine?.reason
                 == "no bounce was sent, because it fails SPF; the delivery failed: 550 5.1.1 unknown")
