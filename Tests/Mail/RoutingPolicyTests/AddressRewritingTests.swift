@@ -90,6 +90,7 @@ struct AddressRewritingTests {
             @gone.example @far.example
             @was.example @asked.example
             list@far.example y@far.example
+            team@example.com a@asked.example
             """)
         change(&settings)
         return RelayPolicy(settings)
@@ -139,6 +140,17 @@ struct AddressRewritingTests {
         #expect(try decide("a@was.example") == "ask a@asked.example")
         #expect(try decide("a@was.example", answers: [asked: true]) == "a@asked.example")
         #expect(try decide("a@was.example", answers: [asked: false]) == "alice@example.com x@far.example")
+    }
+
+    @Test("an alias passes a subaddress on only if the target's server accepts it")
+    func subaddress() throws {
+        let asked = box("a+x@asked.example")
+        #expect(try decide("team@example.com") == "a@asked.example")
+        #expect(try decide("team+x@example.com") == "ask a+x@asked.example")
+        #expect(try decide("team+x@example.com", answers: [asked: true]) == "a+x@asked.example")
+        // The domain has a catch-all.
+        #expect(
+            try decide("team+x@example.com", answers: [asked: false]) == "alice@example.com x@far.example")
     }
 
     @Test(

@@ -3,6 +3,8 @@ import SMTPProtocol
 
 /// Recipients that are not simply on a list: aliases, rewritten addresses, tagged senders and the catch-all.
 extension RelayPolicy {
+    private static let targetsCheckedMost = 3
+
     /// Nil if the tables do not apply. They never give a stranger access to an address outside our domains.
     func rewrittenDecision(_ request: RecipientRequest) -> RecipientDecision? {
         let given = request.command.mailbox
@@ -17,13 +19,22 @@ extension RelayPolicy {
         }
         if let shared { return accept(resolution, nil, provisional: shared, request) }
         let mustExist = right == nil || isRelayDomain(resolution.addresses[0].domain)
-        guard mustExist, !resolution.isNamed, resolution.fault == nil else {
+        // If the server behind us knows no subaddresses, anybody could cause a bounce with `alias+anything`.
+        var checked = resolution
+        checked.addresses = Array(resolution.addresses.prefix(Self.targetsCheckedMost))
+        let isDoubtful =
+            !resolution.isNamed || resolution.passesTag && checked.addresses.allSatisfy(hasSource)
+        guard mustExist, isDoubtful, resolution.fault == nil else {
             return accept(resolution, right ?? .destination, request)
         }
-        return decision(ifAnyExists: resolution, request) {
+        return decision(ifAnyExists: resolution.isNamed ? checked : resolution, request) {
             accept(resolution, right ?? .destination, request)
         }
             ?? unlistedDecision(resolution, request)
+    }
+
+    private func hasSource(_ mailbox: Mailbox) -> Bool {
+        if case .external? = domains.value(for: mailbox.domain) { true } else { false }
     }
 
     /// A recipient in a relay domain that is neither on its list nor an alias.

@@ -16,6 +16,8 @@ package struct Resolution: Sendable, Equatable {
     package private(set) var fault: Fault?
     /// An entry has named a full address. If not, only the domain has changed, and the user may not exist.
     package private(set) var isNamed = false
+    /// A subaddress that the client chose was appended to a target.
+    private(set) var passesTag = false
     /// The addresses that were replaced, while `isNamed` is false.
     private(set) var former: [Mailbox] = []
 
@@ -75,6 +77,7 @@ package struct Resolution: Sendable, Equatable {
         }
         let results = targets.map { $0.applied(to: mailbox, tag: tag) }
         if targets.contains(where: { $0.mailbox != nil }) { isNamed = true }
+        if !tag.isEmpty { passesTag = true }
         record(walk.name, mailbox, results)
         let itself = results.first { $0.folded == key }
         if let itself { addresses.append(itself) }
