@@ -8,6 +8,8 @@ import Synchronization
 /// The rules that hold for every server: caches, a limit for lookups, and what a failure means.
 final class CachedSource: Sendable {
     static let probeInterval = Duration.seconds(600)
+    /// Each probe is a refused recipient, and some servers ban a client after 35 of those in a day.
+    static let probeIntervalAfterRefusal = Duration.seconds(6 * 3600)
     static let probeIntervalAfterFailure = Duration.seconds(5)
     private static let listingIntervalShortest = Duration.seconds(300)
     /// How long `chappe status` shows that the limit was reached.
@@ -23,6 +25,15 @@ final class CachedSource: Sendable {
         var listing: (count: Int, obstacle: String?, at: Timestamp)?
         var maintainedAt: Timestamp?
         var isMaintaining = false
+        /// The server is reachable, but its last reply said nothing about the recipient.
+        var isUnclear = false
+
+        func needsProbe(_ domain: Domain, now: Timestamp) -> Bool {
+            guard let last = probes[domain] else { return probes.count < CachedSource.probedDomainsMost }
+            let interval =
+                last.acceptsEverybody ? CachedSource.probeInterval : CachedSource.probeIntervalAfterRefusal
+            return now >= last.at + interval
+        }
     }
 
     let health: SourceHealth
@@ -98,10 +109,7 @@ final class CachedSource: Sendable {
             guard let exists else { return }
             let (now, last) = (clock(), state.probes[address.domain])
             state.cache.note(address, exists: exists, client: client, now: now)
-            guard server.mayAcceptEverybody,
-                last.map({ now >= $0.at + Self.probeInterval })
-                    ?? (state.probes.count < Self.probedDomainsMost)
-            else { return }
+            guard server.mayAcceptEverybody, state.needsProbe(address.domain, now: now) else { return }
             state.probes[address.domain] = (exists && last?.acceptsEverybody == true, now)
             // The client does not wait, because some servers delay a refusal for seconds.
             if exists { Task { await probe(address.domain) } }
@@ -109,7 +117,9 @@ final class CachedSource: Sendable {
     }
 
     private func ask(_ address: LookupAddress) async -> Bool? {
-        switch await server.ask(address) {
+        let answer = await server.ask(address)
+        state.withLock { $0.isUnclear = if case .unclear = answer { true } else { false } }
+        switch answer {
         case .exists(let exists):
             health.succeeded()
             return exists
@@ -125,7 +135,8 @@ final class CachedSource: Sendable {
     func beginMaintenance() -> Bool {
         state.withLock { state in
             let interval =
-                health.failure == nil ? Self.listingIntervalShortest : Self.probeIntervalAfterFailure
+                health.failure == nil || state.isUnclear
+                ? Self.listingIntervalShortest : Self.probeIntervalAfterFailure
             guard !state.isMaintaining, state.maintainedAt.map({ clock() >= $0 + interval }) ?? true else {
                 return false
             }
@@ -139,7 +150,7 @@ final class CachedSource: Sendable {
     /// - Parameter domain: Nil if the source has only patterns for subdomains.
     func maintain(_ domain: Domain?) async {
         defer { state.withLock { ($0.isMaintaining, $0.maintainedAt) = (false, clock()) } }
-        if let domain {
+        if let domain, health.failure != nil || state.withLock({ $0.needsProbe(domain, now: clock()) }) {
             await probe(domain)
             guard health.failure == nil else { return }
         }

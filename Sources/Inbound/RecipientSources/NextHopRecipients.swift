@@ -94,8 +94,8 @@ struct NextHopRecipients: RecipientServer {
         switch reply.enhanced.map({ ($0.subject, $0.detail) }) {
         case (2, 2)?: return .exists(true)
         case (1, 1)?, (1, 3)?, (1, 6)?, (1, 10)?, (2, 1)?: isUnknown = true
-        // Microsoft 365 uses 5.4.1.
-        case nil, (0, 0)?, (1, 0)?, (4, 1)?:
+        // Microsoft 365 uses 5.4.1, and Stalwart 5.1.2.
+        case nil, (0, 0)?, (1, 0)?, (1, 2)?, (4, 1)?:
             isUnknown =
                 [501, 550, 551, 553].contains(reply.code)
                 && ["user", "recipient", "mailbox", "address", "account"].contains { text.contains($0) }

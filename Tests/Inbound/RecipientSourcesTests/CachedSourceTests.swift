@@ -120,6 +120,18 @@ struct CachedSourceTests {
         #expect(site.server.asked == 1)
     }
 
+    @Test("a server that refuses unknown recipients gets few probes")
+    func fewProbes() async {
+        let site = Site(isProbed: true)
+        for (pause, count) in [
+            (.zero, 1), (CachedSource.probeInterval, 1), (CachedSource.probeIntervalAfterRefusal, 2),
+        ] as [(Duration, Int)] {
+            site.clock.advance(by: pause)
+            await site.source.maintain(Domain("example.org"))
+            #expect(site.server.asked == count)
+        }
+    }
+
     @Test("a server that accepts everybody is reported, and is asked again only later")
     func everybody() async {
         let site = Site(isProbed: true)

@@ -19,6 +19,8 @@ struct RecipientServerTests {
         (Reply(550, EnhancedStatus(5, 1, 1), "User unknown in relay recipient table"), false),
         (Reply(550, EnhancedStatus(5, 4, 1), "Recipient address rejected: Access denied"), false),
         (Reply(550, nil, "<sender@example.org> Unrouteable address"), false),
+        (Reply(550, EnhancedStatus(5, 1, 2), "Mailbox does not exist."), false),
+        (Reply(550, EnhancedStatus(5, 1, 2), "Relay not allowed."), nil),
         (Reply(552, EnhancedStatus(5, 2, 2), "Mailbox full"), true),
         (Reply(450, EnhancedStatus(4, 1, 1), "User unknown"), nil),
         (Reply(554, EnhancedStatus(5, 7, 1), "Recipient address rejected: Access denied"), nil),
