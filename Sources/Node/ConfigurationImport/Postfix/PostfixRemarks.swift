@@ -15,6 +15,7 @@ enum PostfixRemarks {
         propagate_unmatched_extensions|!Chappe always keeps the extension of a rewritten address
         append_* myorigin *_rewrite_*|Chappe completes a name without a domain with `hostname`
         *canonical_classes masquerade_* *_bcc_maps *sender_dependent_*|there are no entries that it applies to
+        address_verify_*_transport address_verify_*_maps address_verify_relayhost|!write `recipients: {verify: HOST:PORT}`
         address_verify_* unverified_*|`recipients: verify` has its own cache and replies; see runbooks/directories.md
         smtpd_policy_service_*|each entry of `policy-services` has its own settings
         smtp_fallback_relay fallback_relay|!Chappe has no fallback; a route can list several smarthosts
