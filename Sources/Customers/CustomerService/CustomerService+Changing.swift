@@ -62,7 +62,7 @@ extension CustomerService {
             let request = ChangeRequest(
                 changes: batch, author: author, token: token, reason: reason, isBulk: isBulk)
             let answer = await forward(request)
-            await log.wait(atMost: .seconds(1)) { [log] in log.head >= answer.position }
+            await log.progress.wait(atMost: .seconds(1)) { [log] in log.head >= answer.position }
             outcomes += answer.outcomes
         }
         return outcomes
@@ -126,7 +126,7 @@ extension CustomerService {
         do { author = try self.author(of: request, from: member) } catch {
             return ChangeAnswer(request, error)
         }
-        await log.wait(atMost: Self.confirmationTimeout / 2) { [log] in log.isLeading }
+        await log.progress.wait(atMost: Self.confirmationTimeout / 2) { [log] in log.isLeading }
         var answer = ChangeAnswer(request)
         var waiting = await withTaskExecutorPreference(DiskExecutor.shared) {
             prepare(request, by: author, &answer)
@@ -136,7 +136,7 @@ extension CustomerService {
                 let (position, outcomes) = try await append(
                     waiting.map(\.change), by: author, reason: request.reason)
                 answer.position = position
-                let isSafe = await log.wait(atMost: Self.confirmationTimeout) { [log] in
+                let isSafe = await log.progress.wait(atMost: Self.confirmationTimeout) { [log] in
                     log.isConfirmed(position)
                 }
                 for var outcome in outcomes {

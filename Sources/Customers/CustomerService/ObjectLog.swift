@@ -25,7 +25,6 @@ package final class ObjectLog: Sendable {
         var copies: [NodeID: (head: LogPosition, records: [ObjectRecord])] = [:]
         /// Why the writer cannot begin.
         var obstacle: String?
-        var waiters: [Latch] = []
         /// The time of the store's last restore, in milliseconds.
         var restore: Int64?
         var isUnconfirmed: @Sendable () -> Bool = { false }
@@ -39,6 +38,7 @@ package final class ObjectLog: Sendable {
     let state = Mutex(State())
     /// Is requested when there may be something to do.
     let wakeup = Wakeup()
+    let progress = Condition()
     private let disk: Mutex<LogStore>
     private let turn = Slots(1)
 
@@ -107,20 +107,7 @@ package final class ObjectLog: Sendable {
     }
 
     func changed() {
-        for waiter in state.withLock({ exchange(&$0.waiters, with: []) }) { waiter.open() }
+        progress.changed()
         wakeup.request()
-    }
-
-    /// Returns whether the condition holds in time. It is checked after each change of the log.
-    @discardableResult
-    func wait(atMost limit: Duration, until isMet: @escaping @Sendable () -> Bool) async -> Bool {
-        await Timeout.run(within: limit) { [self] in
-            while true {  // ends: the timeout cancels it
-                let latch = Latch()
-                state.withLock { $0.waiters.append(latch) }
-                if isMet() || Task.isCancelled { return isMet() }
-                await latch.wait()
-            }
-        }
     }
 }

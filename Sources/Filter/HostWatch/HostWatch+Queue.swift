@@ -72,6 +72,8 @@ extension HostWatch: MailRestriction {
     /// For the other members' rulings, and for applying them to the queue. After that, delivery starts anyway.
     private static let catchUpTimes = (rulings: Duration.seconds(2), queue: Duration.seconds(60))
 
+    package func queueLoaded() { queueLoading.changed() }
+
     /// A member that was down must not deliver the mail of a sender that was isolated meanwhile.
     package func catchUp() async { await catchUp(waiting: Self.catchUpTimes.rulings) }
 
@@ -79,8 +81,7 @@ extension HostWatch: MailRestriction {
         guard context.cluster.members.count > 1 else { return }
         await missedRulings.renew(waiting: limit)
         guard let dispatcher = state.withLock({ $0.hasNewsSinceLoad ? $0.dispatcher : nil }) else { return }
-        let end = ContinuousClock.now + Self.catchUpTimes.queue
-        while !dispatcher.isRebuilt, .now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil {}
+        await queueLoading.wait(atMost: Self.catchUpTimes.queue) { dispatcher.isRebuilt }
         await settle()
     }
 

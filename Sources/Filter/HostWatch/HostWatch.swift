@@ -72,6 +72,7 @@ package final class HostWatch: Sendable {
     let (sending, settling, announcing) = (Wakeup(), Wakeup(), Wakeup())
     /// Sends the counts at once, because a ruling may depend on them.
     let alerting = Wakeup()
+    let queueLoading = Condition()
     let settlingRounds = SerialTasks<Void>()
 
     package init(_ context: ServiceContext) {

@@ -6,6 +6,7 @@ import MailValues
 import QueueEngine
 import Services
 import Telemetry
+import Timers
 
 extension BounceService {
     /// Entries that one request for a page reads.
@@ -44,9 +45,7 @@ extension BounceService {
                 .refused, "the suppression list is off",
                 advice: "set `bounces.suppress: true` on all nodes, and run `chappe reload`")
         }
-        let end = ContinuousClock.now + Self.loadWaitLongest
-        while !self.list.isLoaded, .now < end { try await Task.sleep(for: .milliseconds(50)) }
-        guard self.list.isLoaded else {
+        guard await list.loading.wait(atMost: Self.loadWaitLongest, until: { self.list.isLoaded }) else {
             throw AdminProblem(
                 .unavailable, "the node is still reading the suppression list", advice: "try again")
         }

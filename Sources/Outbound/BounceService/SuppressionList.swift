@@ -3,6 +3,7 @@ import ClusterSharing
 import MailValues
 import QueueEngine
 import Synchronization
+import Timers
 
 /// This node's copy of the suppression list. The entries are notes in the store, and their stamps are in memory.
 final class SuppressionList: Sendable {
@@ -39,6 +40,7 @@ final class SuppressionList: Sendable {
     private static let bucketBits = 12
     private static let prefix = Array("suppress/".utf8)
 
+    let loading = Condition()
     private let store: any QueueStore
     private let state = Mutex(State())
 
@@ -75,6 +77,7 @@ final class SuppressionList: Sendable {
         }
         if let failure { throw failure }
         if !Task.isCancelled { state.withLock { $0 = State(index: index, isLoaded: true) } }
+        loading.changed()
     }
 
     /// Reads the disk only while the list is not loaded, so that a long list does not delay a start.

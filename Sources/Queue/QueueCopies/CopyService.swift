@@ -18,6 +18,8 @@ package final class CopyService: Service {
     package let store: CopyingStore
     /// Request it when the members change.
     package let changes = Wakeup()
+    /// Changes with each step of a link.
+    package let progress = Condition()
     let holder: CopyHolder
     let context: CopyContext
     /// The last list that a member has stored: `OwnerState.bareRevision`, the copies at each holder, and the time.
@@ -86,6 +88,7 @@ package final class CopyService: Service {
     package func load() throws(StoreError) {
         try store.load()
         try holder.load()
+        progress.changed()
     }
 
     /// Whether a queued message names a holder.
@@ -143,7 +146,8 @@ package final class CopyService: Service {
 
     private func work(_ index: Int, _ turn: Slots) async {
         let step: @Sendable () async -> Bool = { [self] in
-            isWithdrawn.load(ordering: .relaxed) ? false : await store.step(index)
+            defer { progress.changed() }
+            return isWithdrawn.load(ordering: .relaxed) ? false : await store.step(index)
         }
         while !Task.isCancelled, (try? await turn.with(step)) == true {}
         changes.request()

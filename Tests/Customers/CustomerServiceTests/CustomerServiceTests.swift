@@ -38,7 +38,7 @@ struct CustomerServiceTests {
 
     private func running(_ nodes: [CustomerService], _ body: () async -> Void) async {
         let tasks = nodes.map { node in Task { await node.run() } }
-        await nodes[0].log.wait(atMost: .seconds(200)) { nodes[0].log.isLeading }
+        await nodes[0].log.progress.wait(atMost: .seconds(200)) { nodes[0].log.isLeading }
         await body()
         for task in tasks { task.cancel() }
         for task in tasks { await task.value }

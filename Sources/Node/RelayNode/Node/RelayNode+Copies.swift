@@ -18,6 +18,7 @@ import SharedLimits
 import Synchronization
 import Telemetry
 import Threads
+import Timers
 
 extension RelayNode: CopyHost {
     func addCopyServices() {
@@ -44,8 +45,7 @@ extension RelayNode: CopyHost {
     /// Without the answers of its holders, a node may not deliver, and would put each message off.
     func postponeDeliveryForCopies() {
         dispatcher.postponeAttempts { [copies] in
-            let end = ContinuousClock.now + .seconds(2)
-            while !copies.hasAskedHolders, .now < end { try? await Task.sleep(for: .milliseconds(5)) }
+            await copies.progress.wait(atMost: .seconds(2)) { copies.hasAskedHolders }
         }
     }
 

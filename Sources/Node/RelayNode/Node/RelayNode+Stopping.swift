@@ -9,6 +9,7 @@ import QueueCopies
 import SMTPTransport
 import SharedConfiguration
 import Synchronization
+import Timers
 
 /// A planned stop or restart, which clients and members should not notice.
 extension RelayNode {
@@ -76,7 +77,7 @@ extension RelayNode {
     func openListeners(of sockets: NodeSockets) async {
         if sockets.areInherited {
             await wait(atMost: Self.startTimeLongest) { intake.bar.why == nil && isConfirmed }
-            await wait(atMost: .seconds(2)) { copies.isReady }
+            await copies.progress.wait(atMost: .seconds(2)) { self.copies.isReady }
         }
         openListeners(sockets.all)
         await closeListenersIfDraining()
