@@ -159,7 +159,7 @@ extension HostWatch: MailRestriction {
                 let who = ruling.kind == .found ? "" : " (\(ruling.by))"
                 let order = OperationOrder(
                     operation, by: sender.holdOwner, reason: ruling.reasons.joined(separator: "; ") + who,
-                    member: operation == .delete ? ruling.droppedVia : nil)
+                    member: operation == .delete ? ruling.droppedVia : nil, hasOwnHold: true)
                 let report = try await dispatcher.carryOut(order, on: .ids(ids)) { item in
                     fits(item.envelope)
                         && (operation == .release

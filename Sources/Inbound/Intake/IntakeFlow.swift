@@ -28,6 +28,8 @@ package final class IntakeFlow: MailReceiverFactory {
     let recipients: (any RecipientLookup)?
     package let slowing: Slowing
     package let bar = IntakeBar()
+    /// Returns the holds that the node's restrictions put on a new message.
+    package let restrictions = Hook<Envelope, [Envelope.Hold]> { _ in [] }
     package let clock: @Sendable () -> Timestamp
     let refusals: RefusalLedger
     let signatures: SigningBatch

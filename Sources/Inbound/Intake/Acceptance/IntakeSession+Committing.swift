@@ -64,7 +64,7 @@ extension IntakeSession {
         if let hold = senderHold(for: transaction, id: message.id, since: message.startedAt) {
             envelope.add(hold)
         }
-        for hold in judgement.holds { envelope.add(hold) }
+        for hold in judgement.holds + flow.restrictions(envelope) { envelope.add(hold) }
         envelope.notBefore = judgement.delay.map { flow.clock() + $0 }
         return envelope
     }

@@ -31,6 +31,9 @@ extension RelayNode {
 
         services.add(restriction: hosts)
         services.add(restriction: campaignWatch)
+        services.add(restriction: removedDomains)
+        intake.restrictions.set { [services] new in services.restrictions.compactMap { $0.hold(forNew: new) }
+        }
         services.add(views(context), stops: .afterDelivery)
         services.add(coordinator, stops: .afterDelivery)
         services.add(campaignWatch, stops: .afterFilter)

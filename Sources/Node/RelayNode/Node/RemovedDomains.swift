@@ -5,6 +5,7 @@ import MailValues
 import NodeConfiguration
 import QueueEngine
 import RoutingPolicy
+import Services
 import Synchronization
 import Timers
 
@@ -12,7 +13,7 @@ import Timers
 ///
 /// The MX records of such a domain usually still name this node, so its mail would bounce at the next attempt. The
 /// store has the last list of domains, so a removal is also found at a start.
-final class RemovedDomains: Sendable {
+final class RemovedDomains: MailRestriction {
     private struct Stored: Codable {
         var version = 1
         var patterns: Set<String>
@@ -46,6 +47,7 @@ final class RemovedDomains: Sendable {
     /// The later rounds find the messages of transactions that were open at the reload.
     static let rounds = 20
     private static let pause = Duration.milliseconds(250)
+    private static let reason = "the domain was removed from relay.domains"
 
     private let store: any QueueStore
     private let tenantOf: @Sendable (Domain) -> String?
@@ -107,6 +109,19 @@ final class RemovedDomains: Sendable {
         var settings = settings
         settings.isBeingRemoved = { [self] domain in state.withLock { $0.isBeingRemoved(domain) } }
         return settings
+    }
+
+    /// For a transaction that was open at the reload.
+    func hold(forNew envelope: Envelope) -> Envelope.Hold? {
+        let removed = state.withLock { state in
+            guard state.roundsLeft > 0 else { return nil as Domain? }
+            return envelope.recipients.lazy.map(\.mailbox.domain).first(where: state.isBeingRemoved)
+        }
+        return removed.map {
+            .init(
+                by: Envelope.Hold.removedDomainPrefix + $0.name, reason: Self.reason,
+                since: envelope.acceptedAt)
+        }
     }
 
     /// From memory alone.
@@ -180,7 +195,7 @@ final class RemovedDomains: Sendable {
         }
         var busy = 0
         for (owner, ids) in removed {
-            let order = OperationOrder(.hold, by: owner, reason: "the domain was removed from relay.domains")
+            let order = OperationOrder(.hold, by: owner, reason: Self.reason, hasOwnHold: true)
             let report = try await dispatcher.carryOut(order, on: .ids(ids))
             busy += report.busy
             if report.changed > 0 {
@@ -189,7 +204,8 @@ final class RemovedDomains: Sendable {
             }
         }
         for (owner, ids) in returned {
-            let order = OperationOrder(.release, by: owner, reason: "the domain is in relay.domains again")
+            let order = OperationOrder(
+                .release, by: owner, reason: "the domain is in relay.domains again", hasOwnHold: true)
             busy += try await dispatcher.carryOut(order, on: .ids(ids)).busy
         }
         guard busy == 0 else { return false }

@@ -313,9 +313,6 @@ extension OperationOrder {
 
     private var isBySender: Bool { by.hasPrefix(Envelope.Hold.senderPrefix) }
 
-    /// The owner adds and releases only its own hold.
-    private var hasOwnHold: Bool { isBySender || by.hasPrefix(Envelope.Hold.removedDomainPrefix) }
-
     /// Any member can write a decision about a sender, so none of them destroys mail.
     fileprivate var askingMember: String? { member ?? (isBySender ? Self.unnamedMember : nil) }
 

@@ -30,12 +30,14 @@ package struct OperationOrder: Sendable {
     package var overruled: Set<Fingerprint>?
     /// The member that asked, unless this node's own operator did. What it deletes can be recovered.
     package var member: String?
+    /// Whether it adds and releases only the hold of `by`, beside those of others.
+    package var hasOwnHold: Bool
 
     package init(
         _ operation: QueueOperation, by: String, reason: String, isDryRun: Bool = false,
-        overruling overruled: Set<Fingerprint>? = nil, member: String? = nil
+        overruling overruled: Set<Fingerprint>? = nil, member: String? = nil, hasOwnHold: Bool = false
     ) {
-        self.member = member
+        (self.member, self.hasOwnHold) = (member, hasOwnHold)
         self.overruled = overruled
         self.operation = operation
         self.by = by

@@ -147,7 +147,7 @@ struct MessageJudgeTests {
         #expect(fixture.isClean && fixture.feed.arrived.isEmpty == isOver)
     }
 
-    @Test("the listener, the judge and a campaign each keep their hold")
+    @Test("the listener, the judge, a campaign and a restriction each keep their hold")
     func holds() async {
         let gate = StubGate()
         gate.think(verdict: CampaignOpinion(.hold, nil, isOrder: false, reason: "reported"))
@@ -159,8 +159,14 @@ struct MessageJudgeTests {
                 $1.holds = [Envelope.Hold(by: "filter", reason: "score", since: $0.receivedAt)]
             }
         }
+        fixture.flow.restrictions.set { [Envelope.Hold(by: "list", reason: "listed", since: $0.acceptedAt)] }
         #expect(await send(Self.message(100), to: fixture)?.text != nil)
-        #expect(fixture.feed.arrived.first?.holds.map(\.by) == ["listener:door", "filter", "verdict:"])
+        #expect(
+            Set(fixture.feed.arrived.first?.holds.map(\.by) ?? []) == [
+                "listener:door", "filter", "verdict:", "list",
+            ])
+        #expect(
+            fixture.feed.arrived.first?.holds.map(\.by).prefix(3) == ["listener:door", "filter", "verdict:"])
     }
 
     @Test(

@@ -35,11 +35,15 @@ struct RemovedDomainsTests {
                 "relay: {domains: {\(domains)}}\nroutes: {default: {smarthost: \"192.0.2.1:25\"}}\n"))
     }
 
-    private func enqueue(_ number: UInt64, to domain: String) {
-        let envelope = Envelope(
+    private func envelope(_ number: UInt64, to domain: String) -> Envelope {
+        Envelope(
             id: QueueID(high: 1 << 40, low: number), acceptedAt: Timestamp(seconds: 1), reversePath: .null,
             recipients: [Recipient(mailbox: Mailbox(localPart: "a", domain: Domain(domain)))], sizeOctets: 1,
             origin: Envelope.Origin(listener: "mx"))
+    }
+
+    private func enqueue(_ number: UInt64, to domain: String) {
+        let envelope = envelope(number, to: domain)
         store.plant(envelope, content: [1])
         dispatcher.arrived(envelope, content: [])
     }
@@ -77,11 +81,14 @@ struct RemovedDomainsTests {
             return
         }
         try await domains.round(dispatcher)
+        #expect(domains.hold(forNew: envelope(6, to: "c.example.net"))?.by == "removed-domain:c.example.net")
+        #expect(domains.hold(forNew: envelope(6, to: "example.org")) == nil)
         enqueue(5, to: "b.example.net")
         try await finish(domains)
         #expect(owners == ["a", "a", "b"].map { "removed-domain:\($0).example.net" })
         #expect(dispatcher.status.heldForReview == [.removedDomain: 3])
         #expect(!domains.guarding(settings).isBeingRemoved(Domain("a.example.net")))
+        #expect(domains.hold(forNew: envelope(6, to: "c.example.net")) == nil)
         domains.adopt(before.relay)
         try await finish(domains)
         #expect(owners.isEmpty && dispatcher.status.held == 0)

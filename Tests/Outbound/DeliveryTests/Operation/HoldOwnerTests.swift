@@ -14,6 +14,19 @@ struct HoldOwnerTests {
         try await fixture.dispatcher.carryOut(OperationOrder(operation, by: owner, reason: "test"), on: .all)
     }
 
+    @Test("an owner of any name adds and releases its own hold beside the operator's")
+    func ownHold() async throws {
+        let id = fixture.accept(to: ["a@single.example"])
+        #expect(try await run(.hold, by: "operator:0").changed == 1)
+        for (operation, owners) in [
+            (QueueOperation.hold, ["list", "operator:0"]), (.release, ["operator:0"]),
+        ] {
+            let order = OperationOrder(operation, by: "list", reason: "test", hasOwnHold: true)
+            #expect(try await fixture.dispatcher.carryOut(order, on: .all).changed == 1)
+            #expect(fixture.store.contents.envelopes[id]?.holds.map(\.by).sorted() == owners)
+        }
+    }
+
     @Test("stays held until both are released, in any order", arguments: [0, 1], [0, 1])
     func separate(holdsFirst: Int, releasesFirst: Int) async throws {
         let id = fixture.accept(to: ["a@single.example"])
