@@ -24,6 +24,17 @@ final class CallNetwork: Sendable {
     /// Writes to the table wait here, so that they can arrive late and in any order.
     let pushes = AsyncStream.makeStream(of: Push.self)
 
+    func roster(
+        of own: MemberIdentity, among all: [MemberIdentity], isCut: (NodeID, NodeID) -> Bool
+    ) -> SharedCluster.Roster {
+        var roster = SharedCluster.Roster(id: own.id, name: own.name)
+        roster.others = all.filter { $0 != own }.map {
+            MemberIdentity(id: $0.id, name: $0.name, isAlive: !isCut(own.id, $0.id))
+        }
+        roster.send = { self.send($0, from: own.id, to: $1) }
+        return roster
+    }
+
     func send(_ octets: [UInt8], from: NodeID, to: NodeID) -> Bool {
         guard let frame = CallFrame(octets: octets) else { return false }
         if frame.name.hasSuffix("/push") {

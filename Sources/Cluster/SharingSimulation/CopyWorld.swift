@@ -80,7 +80,8 @@ package final class CopyWorld {
     ) throws -> CopyMember {
         serial += 1
         let member = try CopyMember(
-            roster(of: identity), on: disk, restore: restore, terms: terms, life: serial, etcd
+            network.roster(of: identity, among: identities, isCut: isCut), on: disk, restore: restore,
+            terms: terms, life: serial, etcd
         ) {
             [network] in network.now.withLock { $0 }
         }
@@ -89,15 +90,6 @@ package final class CopyWorld {
         }
         network.members.withLock { $0[identity.id] = member.cluster }
         return member
-    }
-
-    private func roster(of own: MemberIdentity) -> SharedCluster.Roster {
-        var roster = SharedCluster.Roster(id: own.id, name: own.name)
-        roster.others = identities.filter { $0 != own }.map {
-            MemberIdentity(id: $0.id, name: $0.name, isAlive: !isCut(own.id, $0.id))
-        }
-        roster.send = { [network] in network.send($0, from: own.id, to: $1) }
-        return roster
     }
 
     private func act(_ index: Int) async throws {
@@ -114,7 +106,8 @@ package final class CopyWorld {
         case 27...44: await accept(at: member)
         case 45...54:
             if let id = member.deliverable.randomElement(using: &chance) { try deliver(id, at: member) }
-        case 55...64: member.cluster.update(roster(of: member.identity))
+        case 55...64:
+            member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
         case 65...69: await member.service.stepMembers()
         default: await work(at: member, share: 2)
         }
@@ -181,7 +174,7 @@ package final class CopyWorld {
             identities.removeAll { $0 == old.identity }
             network.members.withLock { $0[old.identity.id] = nil }
             for member in members {
-                member.cluster.update(roster(of: member.identity))
+                member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
                 member.service.member(old.identity.id, is: .evicted)
             }
         }
@@ -221,7 +214,7 @@ package final class CopyWorld {
         network.framesLeft.withLock { $0 = [:] }
         for member in members {
             member.reachesEtcd.store(true, ordering: .relaxed)
-            member.cluster.update(roster(of: member.identity))
+            member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
         }
         for round in 0..<20 {
             for member in members {

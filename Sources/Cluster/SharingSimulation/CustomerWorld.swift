@@ -65,21 +65,14 @@ package final class CustomerWorld {
         _ identity: MemberIdentity, on disk: SimulatedDisk, delegation: Delegation? = nil
     ) -> Member {
         let clock: @Sendable () -> Timestamp = { [network] in network.now.withLock { $0 } }
-        let cluster = SharedCluster(alone: roster(of: identity), store: disk, lane: disk, clock: clock)
+        let cluster = SharedCluster(
+            alone: network.roster(of: identity, among: identities, isCut: isCut), store: disk, lane: disk,
+            clock: clock)
         let directory = CustomerDirectory(clock: clock)
         let log = ObjectLog(directory, store: disk, cluster: cluster, clock: clock)
         if let delegation { log.follow(delegation) }
         network.members.withLock { $0[identity.id] = cluster }
         return Member(identity: identity, disk: disk, cluster: cluster, directory: directory, log: log)
-    }
-
-    private func roster(of own: MemberIdentity) -> SharedCluster.Roster {
-        var roster = SharedCluster.Roster(id: own.id, name: own.name)
-        roster.others = identities.filter { $0 != own }.map {
-            MemberIdentity(id: $0.id, name: $0.name, isAlive: !isCut(own.id, $0.id))
-        }
-        roster.send = { [network] in network.send($0, from: own.id, to: $1) }
-        return roster
     }
 
     private func act(_ index: Int) async throws {
@@ -92,7 +85,8 @@ package final class CustomerWorld {
         case 7...8: delegate(to: member)
         // An order and the news of a partition reach each member at another time.
         case 9...13: member.log.follow(delegation)
-        case 14...17: member.cluster.update(roster(of: member.identity))
+        case 14...17:
+            member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
         case 18...19: try? await member.log.fetch(from: pick(identities).id)
         case 20...22: _ = await member.log.send(to: pick(identities).id)
         default:
@@ -163,7 +157,9 @@ package final class CustomerWorld {
         let lost = members.remove(at: pick(members.indices)).identity
         identities.removeAll { $0 == lost }
         network.members.withLock { $0[lost.id] = nil }
-        for member in members { member.cluster.update(roster(of: member.identity)) }
+        for member in members {
+            member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
+        }
     }
 
     private func setFaults() {
@@ -182,7 +178,7 @@ package final class CustomerWorld {
         delegate(to: members[0])
         for member in members {
             member.log.follow(delegation)
-            member.cluster.update(roster(of: member.identity))
+            member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
         }
         // The first attempt may only learn the number of the last round.
         for _ in 0..<2 { await members[0].log.lead() }

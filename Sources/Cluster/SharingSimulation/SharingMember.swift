@@ -25,9 +25,7 @@ struct SharingMember {
 
     init(_ machine: Machine, among all: [MemberIdentity], on network: CallNetwork) async {
         let own = machine.identity
-        var roster = SharedCluster.Roster(id: own.id, name: own.name)
-        roster.others = all.filter { $0 != own }
-        roster.send = { network.send($0, from: own.id, to: $1) }
+        let roster = network.roster(of: own, among: all) { _, _ in false }
         self.machine = machine
         cluster = SharedCluster(alone: roster, store: machine.disk, lane: machine.disk, clock: machine.clock)
         table = ReplicatedTable(
