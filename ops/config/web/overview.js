@@ -35,8 +35,8 @@ const figure = show => row => row.state === 'left' ? null : row.silentSince || [
   ? h('span', {class: 'soft', role: 'img', 'aria-label': 'no answer', title: 'no answer'}, '–') : show(row.load);
 
 async function nodes() {
-  const [list, copies] = await Promise.all([get('cluster/members'), get('copies')]);
-  return list.members.map(row => ({...row, copies: copies.members[row.name]}));
+  const [list, copies] = await Promise.all([get('cluster/members'), get('copies').catch(() => null)]);
+  return list.members.map(row => ({...row, copies: copies?.members[row.name]}));
 }
 
 const uncopied = ({copies}) => !copies?.isOn ? '–' : copies.uncopied > 0 ? badge(count(copies.uncopied), 'warn') : count(0);

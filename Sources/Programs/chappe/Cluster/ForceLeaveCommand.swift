@@ -63,7 +63,8 @@ struct ForceLeaveCommand: ReportingCommand {
         if let load = row.load {
             let when = load.ageSeconds.map { "\(Wording.span(seconds: $0)) ago" } ?? "at its last report"
             lines.append(
-                "mail on \(row.name) without a second copy will be lost: it had \(Wording.count(load.queuedMessages, "message")) "
+                "mail on \(row.name) without a second copy will be lost; `chappe lost \(row.name)` lists it. "
+                    + "With and without a copy, it had \(Wording.count(load.queuedMessages, "message")) "
                     + "\(when), and may have accepted more since")
             if let count = load.quarantinedMessages {
                 lines.append("the same holds for its quarantine: it had \(Wording.count(count, "message"))")
