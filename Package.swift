@@ -535,6 +535,7 @@ let programs: [Target] = [
     program(
         "chapped",
         on: ["FileInspection", "HostSystem", "NodeConfiguration", "RelayNode", "SmallFiles", arguments]),
+    // It links each service that has admin operations, so that a service can declare its routes in its own file.
     program(
         "chappe",
         on: [
@@ -548,7 +549,8 @@ let programs: [Target] = [
             "DNSResolution", "QueueStorage", "FileInspection", "VirusScanning", "AdminClient", "HostSystem",
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
             "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", "Sockets", "CustomerService",
-            "CustomerEvents", "SharedConfiguration", "QueueCopies", arguments,
+            "CustomerEvents", "SharedConfiguration", "QueueCopies", "ClusterViews", "EtcdService",
+            "SharedLimits", arguments,
         ]),
     program(
         "sendmail",

@@ -162,11 +162,7 @@ struct MessageJudgeTests {
         fixture.flow.restrictions.set { [Envelope.Hold(by: "list", reason: "listed", since: $0.acceptedAt)] }
         #expect(await send(Self.message(100), to: fixture)?.text != nil)
         #expect(
-            Set(fixture.feed.arrived.first?.holds.map(\.by) ?? []) == [
-                "listener:door", "filter", "verdict:", "list",
-            ])
-        #expect(
-            fixture.feed.arrived.first?.holds.map(\.by).prefix(3) == ["listener:door", "filter", "verdict:"])
+            fixture.feed.arrived.first?.holds.map(\.by) == ["listener:door", "filter", "list", "verdict:"])
     }
 
     @Test(
