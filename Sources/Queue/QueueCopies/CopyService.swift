@@ -91,6 +91,9 @@ package final class CopyService: Service {
         progress.changed()
     }
 
+    /// Whether this node has never had another member.
+    var isAlone: Bool { store.state.withLock { $0.isLoaded && $0.links.isEmpty } }
+
     /// Whether a queued message names a holder.
     package var hasCopies: Bool { store.state.withLock { !$0.entries.isEmpty } }
 

@@ -30,10 +30,10 @@ package final class HistoryCopies: Service, LedgerWatcher {
     private let isWanted = Atomic(false)
     private let wakeup = Wakeup()
     private let backlog = Mutex<(lines: [[UInt8]], octets: Int)>(([], 0))
-    private let receiver: @Sendable () -> NodeID?
+    private let copies: CopyService
 
     package init(_ copies: CopyService, ledger: @escaping Ledger) {
-        (context, self.ledger, receiver) = (copies.context, ledger, { copies.historyHolder })
+        (context, self.ledger, self.copies) = (copies.context, ledger, copies)
         context.cluster.answer(Self.call) { [store = context.store] request, _ async throws(CallFailure) in
             guard let fields = NumberedFields(request), store.intakeRefusal == nil else {
                 throw CallFailure("it cannot store the lines")
@@ -52,9 +52,9 @@ package final class HistoryCopies: Service, LedgerWatcher {
     }
 
     package func addition(for line: [UInt8]) -> Addition? {
+        guard isWanted.load(ordering: .relaxed), !copies.isAlone else { return nil }
         // A line with a name came from another member.
-        guard isWanted.load(ordering: .relaxed), !Explanation.namesMember(line) else { return nil }
-        return ([], { [self] in add([line]) })
+        return Explanation.namesMember(line) ? nil : ([], { [self] in add([line]) })
     }
 
     private func add(_ lines: [[UInt8]]) {
@@ -83,7 +83,7 @@ package final class HistoryCopies: Service, LedgerWatcher {
     /// Returns the lines that no member has stored.
     private func send(_ lines: ArraySlice<[UInt8]>, mayBeKnown: Bool) async -> ArraySlice<[UInt8]> {
         var (rest, name) = (lines, context.cluster.ownMember.name)
-        while !rest.isEmpty, let member = receiver() {
+        while !rest.isEmpty, let member = copies.historyHolder {
             var (writer, count) = (FieldWriter(), 0)
             for line in rest {
                 guard writer.octets.count < CopyCall.batchOctets else { break }

@@ -146,11 +146,12 @@ package struct LedgerLine: Sendable, Equatable {
 
 /// A change of the queue. All changes of one `commit` become durable together, or none does.
 package enum QueueChange: Sendable {
-    case accept(NewMessage)
+    /// Indirect, because a change is copied several times on its way, and an envelope is large.
+    indirect case accept(NewMessage)
     /// Replaces the progress of single recipients, by index.
     case progress(QueueID, [(index: Int, progress: Recipient.Progress)])
     /// Replaces everything but recipients and content (hold, priority, times).
-    case amend(Envelope)
+    indirect case amend(Envelope)
     /// The last recipient is done: envelope, progress and content go.
     case remove(QueueID, chunkCount: UInt32, recipientCount: Int)
     case ledger(LedgerLine)
