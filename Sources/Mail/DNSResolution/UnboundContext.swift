@@ -160,22 +160,22 @@ final class UnboundContext: @unchecked Sendable {
     private func configurePatience(_ mode: ResolverSettings.Mode) throws(ResolverOpenError) {
         switch mode {
         case .recursive:
-            // A server that takes longer than three seconds counts as dead; with the default of two minutes
-            // each dead one would occupy us for as long. It is judged anew each minute, and probed meanwhile,
-            // so that an outage of our own network ends when it ends: the default is a quarter of an hour.
-            try set("infra-cache-max-rtt:", "3000")
+            // With the default of two minutes, each dead server would occupy us for as long. Below 12 seconds, the
+            // library does not probe dead servers, so an outage of our own network would last until it forgets them.
+            // It doubles its timeout, so this also accepts only answers within half of that time.
+            try set("infra-cache-max-rtt:", "12000")
             try set("infra-host-ttl:", "60")
             try set("infra-keep-probing:", "yes")
-        case .forward:
-            // A forwarder is slow for the sake of others: names that do not answer must not make it look dead
-            // itself, and with it every name (seen with 1.17: thousands of silent names, then SERVFAIL for
-            // everybody). So it is judged anew each second, and given a second where a server is given a
-            // third.
-            try set("infra-host-ttl:", "1")
-            try set("unknown-server-time-limit:", "1000")
+        case .forward(let servers):
+            // Names that do not answer must not make a forwarder look dead, or every name would fail. That takes
+            // 12 seconds of timeouts, so the library must forget them sooner. With several forwarders, it must also
+            // remember which one is down, and try the next one within the timeout of the DNS lists.
+            try set("infra-host-ttl:", servers.count == 1 ? "1" : "10")
+            let timeout = servers.count == 1 ? "1000" : "400"
+            try set("unknown-server-time-limit:", timeout)
             // Its cached answers would lower the timeout to 50 ms. Each other answer would then come too late, and
             // be asked for again until the lookup fails.
-            try set("infra-cache-min-rtt:", "400")
+            try set("infra-cache-min-rtt:", timeout)
         }
     }
 

@@ -5,6 +5,7 @@ import MailValues
 import Services
 import TestSupport
 import Testing
+import Timers
 
 @testable import CustomerService
 
