@@ -139,6 +139,7 @@ final class UnboundContext: @unchecked Sendable {
             // The forwarder knows our private networks, if anybody does.
             try set("unblock-lan-zones:", "yes")
             try set("insecure-lan-zones:", "yes")
+            try set("domain-insecure:", "home.arpa.")
         } else if !settings.stubZones.contains(where: {
             $0.servers.contains { $0.address.specialPurpose == .loopback }
         }) {
@@ -197,8 +198,12 @@ final class UnboundContext: @unchecked Sendable {
         try check(ub_resolve_event(raw, "localhost.", 1, 1, nil, { _, _, _, _, _, _, _ in }, nil), "start")
         // RFC 6761 §6.2 keeps "test." for labs: whoever names servers for it means it.
         var own = settings.stubZones.compactMap { DNSName.normalized($0.name) }
-        if case .forward = settings.mode { own.append("test") }
-        for zone in own { try check(ub_ctx_zone_remove(raw, zone + "."), "zone \(zone)") }
+        if case .forward = settings.mode { own += ["test", "home.arpa"] }
+        for zone in own {
+            try check(ub_ctx_zone_remove(raw, zone + "."), "zone \(zone)")
+            // Otherwise a built-in zone above it, such as 168.192.in-addr.arpa, would still answer.
+            try check(ub_ctx_zone_add(raw, zone + ".", "transparent"), "zone \(zone)")
+        }
     }
 
     private func set(_ name: String, _ value: String) throws(ResolverOpenError) {

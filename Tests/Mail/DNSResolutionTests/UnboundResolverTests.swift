@@ -304,6 +304,22 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test(
+        "a stub zone below a zone that libunbound has built in is asked too",
+        arguments: ["corp.test", "lan.home.arpa", "1.168.192.in-addr.arpa"])
+    func stubBelowBuiltInZone(zone: String) async throws {
+        let stub = LoopbackNameServer()
+        defer { stub.stop() }
+        stub.set("5.\(zone)", .a, data: [[10, 0, 0, 7]])
+        func settings(_ settings: inout ResolverSettings) {
+            settings.mode = .recursive
+            settings.stubZones = [.init(name: zone, servers: [.init(.v4(0x7F00_0001), port: stub.port)])]
+        }
+        try await withResolver(settings) { resolver, _ in
+            expectEqual(try await resolver.addressesV4("5.\(zone)").values.map(\.description), ["10.0.0.7"])
+        }
+    }
+
     @Test("a stub zone is asked of its own servers, whatever the world says of it")
     func stubZone() async throws {
         let stub = LoopbackNameServer()
