@@ -6,10 +6,10 @@ import Dispatch
 /// with two processors.
 package final class DiskExecutor: TaskExecutor {
     package static let shared = DiskExecutor()
-    private let queue = DispatchQueue(label: "disk", attributes: .concurrent)
 
     package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+        // A concurrent queue would use the shared pool. Serial queues have a pool that grows when they block.
+        DispatchQueue(label: "disk").async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }
