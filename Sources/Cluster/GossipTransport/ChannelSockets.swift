@@ -25,6 +25,8 @@ final class ChannelSockets {
     let outwardMonitor: SocketMonitor
     var links: OutgoingLinks
     var waiting: WaitingFrames
+    /// The library completes a disconnect only while `outward` is used, so the loop polls it until then.
+    var closingUntil: Uptime?
     /// Bound now; while a key is replaced there are two.
     private(set) var listeners: [Listener] = []
     /// To be bound again as soon as the library has let go of the port, and since when that has failed.

@@ -97,6 +97,7 @@ final class TransportLoop {
             pollSet.add(sockets.inward)
             sockets.inwardMonitor.join(&pollSet)
             sockets.outwardMonitor.join(&pollSet)
+            if sockets.closingUntil != nil { pollSet.add(sockets.outward) }
         }
         joinPort?.join(&pollSet)
         pollSet.add(descriptor: mailbox.descriptor)
@@ -113,6 +114,8 @@ final class TransportLoop {
 
     /// How often a port is asked for that the library has not let go of yet.
     private static let bindInterval: Duration = .milliseconds(5)
+
+    private static let closingTime: Duration = .seconds(2)
 
     private func nextTick(_ now: Uptime) -> Uptime? {
         var times = [control.links.nextTick, bulk.links.nextTick, joinPort?.closesAt, notices.nextTick]
@@ -177,6 +180,7 @@ final class TransportLoop {
                 try? sockets.connect(connection, as: pairs[0])
             case .disconnect(let endpoint):
                 sockets.outward.disconnect(endpoint)
+                sockets.closingUntil = now() + Self.closingTime
             case .tell(let event):
                 if handleNoticeLink(event) { break }
                 tell(event)
@@ -230,6 +234,11 @@ final class TransportLoop {
     // MARK: Frames
 
     private func receive(_ sockets: ChannelSockets) {
+        if let end = sockets.closingUntil {
+            // Members send nothing to this socket.
+            _ = sockets.outward.receive(into: message)
+            if end <= now() { sockets.closingUntil = nil }
+        }
         for _ in 0..<sockets.limits.turn {
             guard sockets.inward.receive(into: message) else { return }
             // The route by which it came; nothing is ever sent there.
