@@ -103,6 +103,10 @@ package final class HTTPSession: @unchecked Sendable {
         if files.authorities != nil {
             set(CURLOPT_CAPATH, pointer: nil)
             set(CURLOPT_CA_CACHE_TIMEOUT, 0)
+        } else {
+            // Debian keeps this folder equal to its bundle. Reading the bundle would cost each connection 100 ms.
+            set(CURLOPT_CAINFO, pointer: nil)
+            "/etc/ssl/certs".withCString { set(CURLOPT_CAPATH, pointer: $0) }
         }
         // Without QUICK_EXIT, a request that has timed out waits for the system's resolver.
         for option in [CURLOPT_NOSIGNAL, CURLOPT_PATH_AS_IS, CURLOPT_QUICK_EXIT] { set(option, 1) }
