@@ -75,12 +75,12 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
         if let joined = try CSV.joiningRows(of: file, breaksMost: cellLinesMost) { text = joined }
         return text.lines.filter { line in
             guard line.octets.first == 0x23 else { return true }
-            // A table's row can begin with a number such as `#12`, or with a spreadsheet's error such as `#N/A`.
+            // A table's row can begin with a number such as `#12` or `#1 fan`, or with a spreadsheet's error such as `#N/A`.
             let cells = cells(line.octets)
             guard cells.count > 1, case let mark = cells[0].dropFirst(), let last = mark.last else {
                 return false
             }
-            return mark.allSatisfy(\.isNumber) || ["N/A", "NV", "N/D"].contains(mark)
+            return mark.first?.isNumber == true || ["N/A", "NV", "N/D"].contains(mark)
                 || "!?".contains(last) && !mark.contains { $0.isLowercase || $0.isWhitespace }
         }.map { ($0.number, $0.octets) }
     }

@@ -11,6 +11,7 @@ struct PeopleFileTests {
             "Jörg;Müller;jm@home.test",
             "#TYPE X\r\n\"Title\",\"DisplayName\",\"mail\"\r\n\"C# lead\",\"Müller, Jörg\",\"smtp:jm@home.test\"",
             "sep=;\nName;Vorname;Abteilung;Privat\nMüller;Jörg;Vertrieb;jm@home.test\n;;;",
+            "Address,Name,Mail\r\n\"Main Street 1\r\nJörg Meier\r\nBerlin\",Jörg Müller,jm@home.test",
             "\nName\n----\nJörg Müller jm@home.test",
         ])
     func exports(text: String) throws {

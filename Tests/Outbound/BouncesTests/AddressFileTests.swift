@@ -14,7 +14,7 @@ struct AddressFileTests {
             "wer\twann\na@x.example\t2024\nBea <b@x.example>\t2025\n",
             "Export vom 1.1., 9 Uhr\nemail;by\na@x.example;o@x.example\nb@x.example;o@x.example\n",
             "Sender,Recipient Email\no@x.example,a@x.example\no@x.example,b@x.example\n",
-            "\u{200B}a@x.example\n'b@x.example\n",
+            "note,email\n#1 fan,a@x.example\nx,b@x.example\n", "\u{200B}a@x.example\n'b@x.example\n",
         ])
     func forms(text: String) throws {
         var utf16: [UInt8] = [0xFF, 0xFE]

@@ -2,13 +2,18 @@ package import MailValues
 
 /// A file with one person on each line, or a table with column headings as Excel and Active Directory export it.
 package struct PeopleFile: Sendable {
+    /// Line breaks in one cell, such as a street address.
+    private static let cellLinesMost = 20
+
     package private(set) var people: [Person] = []
     /// The rows of a table that have no full name, such as `Administrator`.
     package private(set) var skippedLines: [Int] = []
 
     package init(_ octets: [UInt8]) throws(FileText.Problem) {
         var table: Table?
-        for line in try FileText(octets).lines {
+        var file = try FileText(octets)
+        if let joined = try CSV.joiningRows(of: octets, breaksMost: Self.cellLinesMost) { file = joined }
+        for line in file.lines {
             let text = line.text.prefix { $0 != "#" }
             // PowerShell underlines headings, and Excel saves empty rows.
             let isEmpty = text.allSatisfy { $0.isWhitespace || "-,;\"".contains($0) }
