@@ -1,4 +1,6 @@
-/// What `--from` and `--to` mean in every command that selects mail. Matching ignores case.
+import MailValues
+
+/// What `--from` and `--to` mean in every command that selects mail. Matching ignores case, and `xn--` spellings.
 ///
 /// | Text | Selects |
 /// | --- | --- |
@@ -13,12 +15,24 @@ package struct AddressPattern: Hashable, Sendable {
     private let alternatives: [[[UInt8]]]
     /// It can match a part of a name as well as of an address.
     private let isText: Bool
+    /// The part of the pattern that is the same in each spelling of a matching address.
+    package let constantPart: String
 
     package init(_ written: String) {
         let text = Self.bare(SearchText.normalised(written))
+        let patterns = Set([text, Self.readable(text)]).map(Self.patterns)
+        isText = patterns.contains(where: \.isText)
+        alternatives = patterns.flatMap(\.texts).map {
+            Array($0.utf8).split(separator: 0x2A, omittingEmptySubsequences: false).map(Array.init)
+        }
+        let isInternational = text.utf8.contains { $0 >= 0x80 } || text.contains("xn--")
+        constantPart = !isInternational ? text : text.lastIndex(of: "@").map { String(text[...$0]) } ?? ""
+    }
+
+    private static func patterns(for text: String) -> (texts: [String], isText: Bool) {
         let (hasAt, hasStar) = (text.utf8.contains(0x40), text.utf8.contains(0x2A))
         let isDomain = text.utf8.contains(0x2E) && !text.utf8.contains(0x20)
-        isText = !text.isEmpty && !hasAt && !hasStar && !isDomain
+        let isText = !text.isEmpty && !hasAt && !hasStar && !isDomain
         let patterns: [String] =
             if isText {
                 ["*\(text)*"]
@@ -33,21 +47,31 @@ package struct AddressPattern: Hashable, Sendable {
             } else {
                 ["*@" + text, "*@*." + text, text + "@*"]
             }
-        alternatives = patterns.map {
-            Array($0.utf8).split(separator: 0x2A, omittingEmptySubsequences: false).map(Array.init)
-        }
+        return (patterns, isText)
     }
 
-    /// People paste addresses with their brackets.
+    /// People paste addresses with their brackets and names.
     private static func bare(_ text: String) -> String {
-        guard text.utf8.first == 0x3C, text.utf8.last == 0x3E else { return text }
-        return String(decoding: text.utf8.dropFirst().dropLast(), as: UTF8.self)
+        guard let start = text.utf8.lastIndex(of: 0x3C), text.utf8.last == 0x3E else { return text }
+        return String(decoding: text.utf8[start...].dropFirst().dropLast(), as: UTF8.self)
+    }
+
+    /// With the domain in Unicode (RFC 5890).
+    private static func readable(_ text: String) -> String {
+        guard text.utf8.contains(0x2D) else { return text }
+        let start = text.lastIndex(of: "@").map(text.index(after:)) ?? text.startIndex
+        return text[..<start] + Domain(text[start...]).uLabel.name
     }
 
     package func matches(_ address: String) -> Bool {
         let hasSpaces = address.utf8.contains { $0 <= 0x20 || $0 >= 0x7F }
-        let octets = Array((hasSpaces ? SearchText.normalised(address) : address.lowercased()).utf8)
-        return alternatives.contains { Self.matches(octets[...], pieces: $0) }
+        let text = hasSpaces ? SearchText.normalised(address) : address.lowercased()
+        func matches(_ text: String) -> Bool {
+            let octets = Array(text.utf8)
+            return alternatives.contains { Self.matches(octets[...], pieces: $0) }
+        }
+        let readable = Self.readable(text)
+        return matches(text) || readable != text && matches(readable)
     }
 
     /// For the value of a header field such as From, which has names beside its addresses.

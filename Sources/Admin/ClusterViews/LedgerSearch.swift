@@ -46,7 +46,9 @@ struct LedgerSearch {
         wholeRange = min(first, end)..<end
         end = min(end, query.cursor.flatMap { QueueID($0) } ?? end)
         range = min(first, end)..<end
-        let terms = [query.text, query.sender, query.recipient, query.subject].compactMap { $0 }
+        let terms = [query.text, sender?.constantPart, recipient?.constantPart, query.subject].compactMap {
+            $0
+        }
         // JSON escapes some characters, `bare` changes spaces and brackets, and `folded` ignores only the case of ASCII.
         let runs = terms.flatMap { $0.utf8.split { $0 <= 0x20 || $0 >= 0x7F || #""\<>*"#.utf8.contains($0) } }
         needle = (runs.max { $0.count < $1.count }?.map { CChar($0 | 0x20) } ?? []) + [0]
@@ -103,7 +105,7 @@ struct LedgerSearch {
             } != nil
         return [
             (query.text ?? "", Self.textFields + (mayBeID ? ["id"] : [])), (query.subject ?? "", ["subject"]),
-            (query.sender ?? "", ["from", "header_from"]), (query.recipient ?? "", ["to"]),
+            (sender?.constantPart ?? "", ["from", "header_from"]), (recipient?.constantPart ?? "", ["to"]),
         ]
     }
 
@@ -122,6 +124,8 @@ struct LedgerSearch {
             guard let term else { return true }
             return names.contains {
                 let text = $0 == "id" ? event.id : event.fields[$0]?.description
+                // A Message-ID is recorded in ASCII.
+                let term = $0 == "message_id" && term.contains("@") ? term.printable(limit: .max) : term
                 return text.map(SearchText.normalised)?.contains(term) == true
             }
         }
@@ -174,9 +178,7 @@ struct LedgerSearch {
 
     private mutating func containsNeedle(_ line: UnsafeRawBufferPointer) -> Bool {
         guard needle.count > 1 else {
-            let isForeign = [query.text, query.sender, query.recipient, query.subject].contains {
-                $0?.utf8.contains { $0 >= 0x80 } == true
-            }
+            let isForeign = [query.text, query.subject].contains { $0?.utf8.contains { $0 >= 0x80 } == true }
             return !isForeign || line.contains { $0 >= 0x80 }
         }
         if folded.count <= line.count { folded = Array(repeating: 0, count: 2 * line.count + 1) }

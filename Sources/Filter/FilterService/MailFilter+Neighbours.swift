@@ -60,8 +60,9 @@ extension MailFilter {
         var event = Event(.filter, at: context.receivedAt, message: id)
         event.add("asked_by", asker.printable(limit: 200))
         event.add("client", context.client?.description)
-        event.add("from", context.reversePath?.description.printable(limit: 320))
-        event.add("to", .list(context.recipients.prefix(20).map { $0.description.printable(limit: 320) }))
+        func short(_ address: String) -> String { String(address.unicodeScalars.prefix(320)) }
+        event.add("from", context.reversePath.map { short($0.description) })
+        event.add("to", .list(context.recipients.prefix(20).map { short($0.description) }))
         event.add("message_id", assessment.message.view.field("message-id").flatMap { messageIDText($0.raw) })
         event.add("answer", answer.rawValue)
         for field in fields { event.add(field.name, field.value) }

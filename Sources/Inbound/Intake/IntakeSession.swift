@@ -328,7 +328,10 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         guard let recipient else {
             return flow.events.write(rejection(refusal, id: nil, sender: sender, to: recipients).encoded())
         }
-        let path = String(decoding: recipient.rawPath, as: UTF8.self).printable(limit: Self.addressOctets)
+        let path =
+            recipient.mailbox.isASCII
+            ? String(decoding: recipient.rawPath, as: UTF8.self).printable(limit: Self.addressOctets)
+            : String(recipient.mailbox.description.unicodeScalars.prefix(Self.addressOctets))
         record(
             refusal: refusal, from: sender?.description, to: .text(path),
             tenant: tenant(for: recipient.mailbox))

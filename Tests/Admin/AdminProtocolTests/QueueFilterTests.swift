@@ -140,7 +140,11 @@ struct AddressPatternTests {
             (".kunde.example", "a@mail.kunde.example", true),
             ("anna@x.org", "joanna@x.org", false), ("<Anna@x.org>", "anna@x.org", true),
             ("anna@", "anna@x.org", true), ("anna@", "joanna@x.org", false),
-            ("kund", "a@kunde.example", true),
+            ("kund", "a@kunde.example", true), ("Anna M. <anna@x.org>", "anna@x.org", true),
+            ("bob@bücher.example", "bob@xn--bcher-kva.example", true),
+            ("xn--bcher-kva.example", "bob@bücher.example", true),
+            ("xn--", "bob@xn--bcher-kva.example", true),
+            ("bücher.example", "bob@xn--mller-kva.example", false),
             ("anna.meier", "anna.meier@x.org", true), ("<>", "a@x.org", false),
         ])
     func forms(_ pattern: String, _ address: String, _ matches: Bool) {

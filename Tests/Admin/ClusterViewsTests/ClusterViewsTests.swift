@@ -242,6 +242,20 @@ struct ClusterViewsTests {
         #expect(await member.views.search(query).messages.count == count)
     }
 
+    @Test("international addresses and Message-IDs are found in each spelling")
+    func international() async throws {
+        let (member, id) = (Member(cluster), Member.id(1))
+        var event = Event(.reception, at: id.time, message: id)
+        event.add("from", "carl@müller.example")
+        event.add("to", .list(["bob@xn--bcher-kva.example"]))
+        event.add("message_id", "gr????e.1@x.example")
+        try await member.record(event, of: id)
+        var query = MessageQuery()
+        (query.sender, query.recipient) = ("carl@xn--mller-kva.example", "bücher.example")
+        query.text = "<grüße.1@x.example>"
+        #expect(await member.views.search(query).messages.count == 1)
+    }
+
     @Test("a search that runs out of time goes on where it stopped")
     func timeLimit() async throws {
         let member = Member(cluster)
