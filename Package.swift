@@ -285,7 +285,10 @@ let inputOutput: [Target] = [
     // The admin socket and the metrics port
     library(
         5, "AdminServer",
-        on: ["MailValues", "Telemetry", "AdminProtocol", "HTTPServing", nioCore, hummingbird, log, lifecycle]),
+        on: [
+            "MailValues", "Telemetry", "AdminProtocol", "HTTPServing", nioCore, nioHTTP1, hummingbird, log,
+            lifecycle,
+        ]),
     // Clock, privileges, interfaces, key and account files
     library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles", "Sockets"]),
 ]

@@ -61,7 +61,12 @@ private struct Asked: AdminRequest {
     let mayReadMail: Bool
 
     var query: [(name: String, value: String)] {
-        request.uri.queryParameters.map { (String($0.key), String($0.value)) }
+        (request.uri.query ?? "").split(separator: "&").map { pair in
+            let (name, value) = (pair.prefix { $0 != "=" }, String(pair.drop { $0 != "=" }.dropFirst()))
+            // Libraries write a space as `+`. They escape `@`, so a plain one shows an address that a person has typed.
+            let text = value.contains("@") ? value : value.replacing("+", with: " ")
+            return (String(name), text.removingPercentEncoding ?? text)
+        }
     }
 
     func parameter(_ name: String) -> String? {

@@ -104,7 +104,7 @@ package final class AdminServer: Service {
     }
 
     private func router() -> Router<AdminContext> {
-        let router = Router(context: AdminContext.self)
+        let router = Router(context: AdminContext.self, options: .autoGenerateHeadEndpoints)
         router.middlewares.add(
             NoRoute { request, _ in
                 AdminProblem(.notFound, "there is no \(request.method.rawValue) \(request.uri.path)").response

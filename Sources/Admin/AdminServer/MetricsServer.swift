@@ -64,7 +64,7 @@ package final class MetricsServer: Service {
     }
 
     private func router() -> Router<BasicRequestContext> {
-        let router = Router()
+        let router = Router(options: .autoGenerateHeadEndpoints)
         router.get("metrics") { [source] _, _ in
             .text(await source.metrics(), type: Self.contentType) as Response
         }

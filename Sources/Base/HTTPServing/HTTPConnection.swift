@@ -69,6 +69,9 @@ actor HTTPConnection {
             switch try channel.readInbound(as: HTTPServerRequestPart.self) {
             case .head(let part):
                 head = part
+                guard part.headers[canonicalForm: "transfer-encoding"].count <= 1 else {
+                    throw RequestError(501, "the only transfer coding is chunked")
+                }
                 let length = part.headers.first(name: "content-length").flatMap { UInt64($0) } ?? 0
                 if length > limits.bodyOctets || part.headers.contains(name: "transfer-encoding") {
                     limits.bodyOctets = await session.bodyOctets(

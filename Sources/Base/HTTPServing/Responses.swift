@@ -45,7 +45,8 @@ package struct NoRoute<Context>: RouterMiddleware {
         do { return try await next(request, context) } catch let error as HTTPError
             where error.status == .notFound
         {
-            return answer(request, context)
+            let response = answer(request, context)
+            return request.method == .head ? response.createHeadResponse() : response
         }
     }
 }

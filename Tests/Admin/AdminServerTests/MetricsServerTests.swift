@@ -4,7 +4,9 @@ import Glibc
 import Testing
 
 /// One request over TCP, as an orchestrator makes it.
-private func ask(_ port: Int, _ path: String, method: String = "GET") -> String {
+private func ask(
+    _ port: Int, _ path: String, method: String = "GET", rest: String = "HTTP/1.1\r\nConnection: close"
+) -> String {
     let descriptor = socket(AF_INET, CInt(SOCK_STREAM.rawValue), 0)
     defer { close(descriptor) }
     var name = sockaddr_in()
@@ -17,7 +19,7 @@ private func ask(_ port: Int, _ path: String, method: String = "GET") -> String 
         }
     }
     guard connected == 0 else { return "not connected" }
-    let request = Array("\(method) \(path) HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".utf8)
+    let request = Array("\(method) \(path) \(rest)\r\nHost: x\r\n\r\n".utf8)
     send(descriptor, request, request.count, 0)
     var received: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 4096)
@@ -63,6 +65,21 @@ struct MetricsServerTests {
             answers.map { $0.prefix(12) } == ["HTTP/1.1 200", "HTTP/1.1 200", "HTTP/1.1 200", "HTTP/1.1 503"])
         #expect(answers[0].contains("text/plain; version=0.0.4") && answers[0].hasSuffix("chappe_fake 1\n"))
         #expect(answers[3].hasSuffix("draining\n"))
+    }
+
+    @Test("answers HEAD and Expect, and closes after HTTP/1.0 or a request for an upgrade")
+    func connectionRules() async throws {
+        let answers = try await asking(FakeBackend()) { port in
+            ["HTTP/1.0", "HTTP/1.1\r\nConnection: upgrade\r\nUpgrade: h2c"].map {
+                ask(port, "/healthz/live", rest: $0)
+            } + [
+                ask(port, "/healthz/live", method: "HEAD"),
+                ask(port, "/healthz/live", rest: "HTTP/1.1\r\nConnection: close\r\nExpect: 100-continue"),
+            ]
+        }
+        #expect(answers.map { $0.prefix(12).suffix(3) } == ["200", "200", "200", "100"])
+        #expect(answers.allSatisfy { $0.lowercased().contains("connection: close") })
+        #expect(answers.map { $0.hasSuffix("ok\n") } == [true, true, false, true])
     }
 
     @Test("says which address it cannot have, and why")

@@ -53,6 +53,7 @@ struct HTTPSessionTests {
         ("\(chunked)\r\n2\r\nbo\r\n2\r\ndy\r\n0\r\n\r\n", ["200/body"]),
         ("\(chunked)\r\n2\r\nbo\r\n3\r\ndys\r\n0\r\n\r\n", ["413"]),
         ("\(chunked)Content-Length: 1\r\n\r\n\(get)", ["400"]),
+        ("\(post)Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", ["501"]),
         ("\(post)Content-Length: 5\r\n\r\n", ["413"]),
         ("\(post)Content-Length: \(UInt64.max)\r\n\r\n", ["413"]),
         ("\(post)A: \(String(repeating: "b", count: 77))\r\n\r\n", ["431"]),
