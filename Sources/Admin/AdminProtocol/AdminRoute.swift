@@ -54,6 +54,9 @@ package struct RouteOutline: Sendable {
     /// `String` is plain text, and `RawMessage` is a message. All other types are JSON.
     package let answers: [Any.Type]
 
+    /// On the page, each change needs a reason. The routes of the customers take it in the query.
+    package var needsReasonInBody: Bool { method != .get && !query.contains("reason") }
+
     /// The path, with a text in place of each parameter.
     package func path(filling text: (_ name: String) -> String) -> String {
         path.split(separator: "/").map { $0.first == ":" ? text(String($0.dropFirst())) : String($0) }.joined(

@@ -97,7 +97,7 @@ extension WebConsole {
             return await operation.response(to: request, context, by: user, mayReadMail: true)
         }
         // The log of the customers records these changes, with their reasons.
-        guard operation.route.method != .get, !operation.route.query.contains("reason") else {
+        guard operation.route.needsReasonInBody else {
             return await respond(needing: role)
         }
         guard let change: Change = await request.json() else {

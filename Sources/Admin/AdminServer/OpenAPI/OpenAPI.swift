@@ -14,7 +14,8 @@ package struct OpenAPI {
         var paths: [String: JSONObject] = [:]
         for route in routes {
             let path = AdminAPI.root + "/" + route.path { "{\($0)}" }
-            paths[path, default: [:]][route.method.rawValue.lowercased()] = try writer.operation(route)
+            paths[path, default: [:]][route.method.rawValue.lowercased()] = try writer.operation(
+                route, isOnPage: needsToken)
         }
         var document: JSONObject = [
             "openapi": "3.1.0", "info": ["title": "Chappe admin API", "version": version], "paths": paths,
@@ -33,7 +34,7 @@ package struct OpenAPI {
             decoding: try JSONSerialization.data(withJSONObject: document, options: options), as: UTF8.self)
     }
 
-    private func operation(_ route: RouteOutline) throws -> JSONObject {
+    private func operation(_ route: RouteOutline, isOnPage: Bool) throws -> JSONObject {
         schemas.object = route.object
         let inPath = route.path.split(separator: "/").filter { $0.first == ":" }.map {
             String($0.dropFirst())
@@ -54,9 +55,15 @@ package struct OpenAPI {
         ]
         if let role = route.role { operation["x-role"] = role.rawValue }
         if route.isForTenants { operation["x-tenants"] = true }
-        if let body = route.body {
-            operation["requestBody"] = ["required": true, "content": try content([body])] as JSONObject
+        var body = try route.body.map { try content([$0]) }
+        if isOnPage, route.needsReasonInBody {
+            let reason: JSONObject = [
+                "type": "object", "required": ["reason"], "properties": ["reason": ["type": "string"]],
+            ]
+            let own = body?["application/json"]?["schema"]
+            body = ["application/json": ["schema": own.map { ["allOf": [$0, reason]] } ?? reason]]
         }
+        if let body { operation["requestBody"] = ["required": true, "content": body] as JSONObject }
         return operation
     }
 
