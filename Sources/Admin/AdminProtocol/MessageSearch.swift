@@ -2,7 +2,7 @@
 package struct MessageQuery: Codable, Sendable, Equatable {
     package static let textOctetsLongest = 320
 
-    /// In the sender, a recipient, the subject, the Message-ID, the id, the client or the reply.
+    /// In the sender, a recipient, the subject, the Message-ID, the id, the client or the refusal.
     package var text: String?
     package var sender: String?
     package var recipient: String?
@@ -38,6 +38,9 @@ package struct MessageQuery: Codable, Sendable, Equatable {
         (since, until, cursor, isRefused) = try (
             moment("since"), moment("until"), text("cursor"), parameter("refused") == "true"
         )
+        guard try ["true", "false", nil].contains(text("refused")) else {
+            throw AdminProblem(.badRequest, "`refused` must be true or false")
+        }
     }
 
     package var pairs: [(name: String, value: String)] {

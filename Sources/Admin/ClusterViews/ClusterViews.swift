@@ -101,6 +101,11 @@ package final class ClusterViews: Service {
                 await self.top()
             },
             Routes.messages.answer { request in
+                // A misspelt condition would select everybody's mail.
+                let known = Routes.messages.outline.query
+                guard request.query.allSatisfy({ known.contains($0.name) }) else {
+                    throw AdminProblem(.badRequest, "the parameters are \(known.joined(separator: ", "))")
+                }
                 var query = try MessageQuery(request.parameter)
                 query.tenant = try request.caller.tenant(naming: request.parameter("tenant"))
                 if let since = request.caller.tenant?.since,

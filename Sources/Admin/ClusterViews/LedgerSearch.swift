@@ -12,7 +12,7 @@ import Telemetry
 struct LedgerSearch {
     static let timeLimit = Duration.milliseconds(400)
     private static let textFields = [
-        "from", "header_from", "to", "subject", "message_id", "client", "account", "reply",
+        "from", "header_from", "to", "aliases", "subject", "message_id", "client", "account", "reply",
     ]
 
     private let query: MessageQuery
@@ -105,7 +105,8 @@ struct LedgerSearch {
             } != nil
         return [
             (query.text ?? "", Self.textFields + (mayBeID ? ["id"] : [])), (query.subject ?? "", ["subject"]),
-            (sender?.constantPart ?? "", ["from", "header_from"]), (recipient?.constantPart ?? "", ["to"]),
+            (sender?.constantPart ?? "", ["from", "header_from"]),
+            (recipient?.constantPart ?? "", ["to", "aliases"]),
         ]
     }
 
@@ -148,7 +149,7 @@ struct LedgerSearch {
             }
         }
         if let sender, !matches(sender, "from"), !matches(sender, "header_from") { return false }
-        return recipient.map { matches($0, "to") } ?? true
+        return recipient.map { matches($0, "to") || matches($0, "aliases") } ?? true
     }
 
     /// Whether a message has left the quarantine, and the search also finds the copy that the release queued.
@@ -168,7 +169,7 @@ struct LedgerSearch {
             let original = (try? views.context.store.ledger(id))?.first.flatMap({ Self.record($0.line) })
         else { return [:] }
         return original.fields.filter {
-            ["subject", "header_from", "message_id", "client", "account", "score"].contains($0.key)
+            ["subject", "header_from", "aliases", "message_id", "client", "account", "score"].contains($0.key)
         }
     }
 
@@ -189,9 +190,10 @@ struct LedgerSearch {
         }
     }
 
-    /// People paste addresses and Message-IDs with their brackets.
+    /// People paste addresses and Message-IDs with their brackets, or the whole field.
     private static func bare(_ term: String) -> String {
-        SearchText.normalised(term).trimmingCharacters(in: CharacterSet(charactersIn: "<> "))
+        SearchText.normalised(term).trimmingPrefix("message-id:").trimmingCharacters(
+            in: CharacterSet(charactersIn: "<> "))
     }
 
     /// The last few events. A message to thousands has as many.

@@ -14,7 +14,8 @@ struct FindCommand: ReportingCommand {
     )
 
     @Argument(
-        help: "Text in the sender, a recipient, the subject, the Message-ID, the id, the client or the reply."
+        help:
+            "Text in the sender, a recipient, the subject, the Message-ID, the id, the client or the refusal."
     ) var text: String?
     @Option(help: .addresses("envelope sender or From field")) var from: String?
     @Option(help: .addresses("one of the first 20 recipients")) var to: String?
@@ -45,6 +46,11 @@ struct FindCommand: ReportingCommand {
         progress.clear()
         if query.cursor != nil || found.messages.count > most {
             screen.warn("chappe: there may be more messages; --limit 0 lists all")
+        }
+        if found.messages.isEmpty, subject != nil {
+            screen.warn("chappe: note: a node records subjects only with a web page or admin.web.subjects")
+        } else if found.messages.isEmpty, to != nil {
+            screen.warn("chappe: note: --to searches only the first 20 recipients of each message")
         }
         found.messages = Array(found.messages.prefix(most))
         try screen.answer(

@@ -242,6 +242,18 @@ struct ClusterViewsTests {
         #expect(await member.views.search(query).messages.count == count)
     }
 
+    @Test("a message is found by the alias to which it was sent")
+    func alias() async throws {
+        let (member, id) = (Member(cluster), Member.id(1))
+        var event = Event(.reception, at: id.time, message: id)
+        event.add("to", .list(["anna@example.org"]))
+        event.add("aliases", .list(["info@example.org"]))
+        try await member.record(event, of: id)
+        var query = MessageQuery()
+        (query.recipient, query.text) = ("info@example.org", "info@example.org")
+        #expect(await member.views.search(query).messages.count == 1)
+    }
+
     @Test("international addresses and Message-IDs are found in each spelling")
     func international() async throws {
         let (member, id) = (Member(cluster), Member.id(1))
@@ -252,7 +264,7 @@ struct ClusterViewsTests {
         try await member.record(event, of: id)
         var query = MessageQuery()
         (query.sender, query.recipient) = ("carl@xn--mller-kva.example", "bücher.example")
-        query.text = "<grüße.1@x.example>"
+        query.text = "Message-ID: <grüße.1@x.example>"
         #expect(await member.views.search(query).messages.count == 1)
     }
 

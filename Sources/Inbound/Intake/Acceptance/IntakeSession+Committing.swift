@@ -98,6 +98,10 @@ extension IntakeSession {
         if !transaction.steps.isEmpty || !message.addressSteps.isEmpty, !envelope.hidesTargets {
             event.add("address_steps", .list(transaction.steps + message.addressSteps))
         }
+        if !transaction.aliases.isEmpty || !transaction.otherNames.isEmpty, !envelope.hidesTargets {
+            let names = Set(transaction.aliases.values).union(transaction.otherNames.values.joined())
+            event.add("aliases", .list(Array(names.map(\.description).sorted().prefix(Self.recipientsShown))))
+        }
         event.add("sender_route", envelope.route)
         event.add("pool", envelope.pool)
         if envelope.tls != .standard { event.add("tls_required", .flag(envelope.tls == .required)) }

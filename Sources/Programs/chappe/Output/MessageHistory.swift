@@ -89,7 +89,7 @@ enum MessageHistory {
         if let from = take("from") { words.append("from \(Wording.sender(from))") }
         if let to = take("to") { words.append("to \(to)") }
         for name in checkFields { rest[name] = nil }
-        rest["address_steps"] = nil
+        (rest["address_steps"], rest["aliases"]) = (nil, nil)
         rest["rcpt_to"] = nil  // repeats `to` as a list
         if let host = take("host") {
             let address = take("address").map { "[\($0)]" } ?? ""

@@ -49,6 +49,7 @@ struct AddressTests {
         #expect(envelope.recipients == targets + [Recipient(mailbox: Self.own("safe"), notify: .never)])
         #expect(envelope.reversePath.mailbox == Self.own("a"))
         #expect(fixture.events.lines.joined().contains("alias: info@example.test -> u1@example.test, u2@"))
+        #expect(fixture.events.lines.joined().contains(#"aliases":["info@example.test"#))
     }
 
     @Test("subaddresses cannot multiply a large alias without limit")
