@@ -553,7 +553,7 @@ let programs: [Target] = [
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
             "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", "Sockets", "CustomerService",
             "CustomerEvents", "SharedConfiguration", "QueueCopies", "ClusterViews", "EtcdService",
-            "SharedLimits", arguments,
+            "SharedLimits", "PublicSuffixes", arguments,
         ]),
     program(
         "sendmail",

@@ -22,10 +22,14 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
     package private(set) var addresses: [Value] = []
     /// The numbers of the lines that have no address, or several.
     package private(set) var badLines: [Int] = []
+    /// The numbers of the comments that would be complete rows. A spreadsheet does not quote a cell that begins with `#`.
+    package private(set) var commentedRows: [Int] = []
+    /// The title of the column that was read, and then those of the others.
+    package private(set) var titles: [String] = []
 
     /// One column is used for the whole file, because another column may hold the address of an employee.
     package init(_ file: [UInt8]) throws(FileText.Problem) {
-        let rows = try Self.rows(of: file)
+        let (rows, comments) = try Self.lines(of: file)
         let header = rows.prefix(Self.captionRowsMost).firstIndex { Self.titledColumn(in: $0.octets) != nil }
         let firstWithAddress = rows.firstIndex { Self.cells($0.octets).contains { Value(cell: $0) != nil } }
         let start = header.map { $0 + 1 } ?? firstWithAddress ?? rows.count
@@ -34,6 +38,10 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
         guard let model = (header ?? firstWithAddress).map({ rows[$0].octets }) else { return }
         let (separator, width) = (Self.separator(in: model), Self.cells(model).count)
         let titled = Self.titledColumn(in: model)
+        if let titled {
+            titles = Self.cells(model)
+            titles.insert(titles.remove(at: titled), at: 0)
+        }
         var column = titled
         for row in rows[start...] {
             let cells = Self.cells(row.octets, separator: separator)
@@ -55,6 +63,10 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
                 badLines.append(row.number)
             }
         }
+        commentedRows = comments.filter {
+            let cells = Self.cells($0.octets, separator: separator)
+            return cells.count == width && column.map { $0 > 0 && Value(cell: cells[$0]) != nil } == true
+        }.map(\.number)
     }
 
     /// Nil if the row has no known title, or has the preferred one twice.
@@ -70,19 +82,28 @@ package struct ColumnFile<Value: ColumnValue>: Sendable, Equatable {
     /// Line breaks in one cell.
     static var cellLinesMost: Int { 20 }
 
-    package static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] {
+    package static func rows(of file: [UInt8]) throws(FileText.Problem) -> [Row] { try lines(of: file).rows }
+
+    private static func lines(of file: [UInt8]) throws(FileText.Problem) -> (rows: [Row], comments: [Row]) {
         var text = try FileText(file)
         if let joined = try CSV.joiningRows(of: file, breaksMost: cellLinesMost) { text = joined }
-        return text.lines.filter { line in
-            guard line.octets.first == 0x23 else { return true }
-            // A table's row can begin with a number such as `#12` or `#1 fan`, or with a spreadsheet's error such as `#N/A`.
-            let cells = cells(line.octets)
-            guard cells.count > 1, case let mark = cells[0].dropFirst(), let last = mark.last else {
-                return false
-            }
-            return mark.first?.isNumber == true || ["N/A", "NV", "N/D"].contains(mark)
-                || "!?".contains(last) && !mark.contains { $0.isLowercase || $0.isWhitespace }
-        }.map { ($0.number, $0.octets) }
+        var (rows, comments) = ([Row](), [Row]())
+        for line in text.lines {
+            let row = (line.number, line.octets)
+            if isComment(line.octets) { comments.append(row) } else { rows.append(row) }
+        }
+        return (rows, comments)
+    }
+
+    /// A table's row can begin with a number such as `#12`, or with a spreadsheet's error such as `#N/A`.
+    private static func isComment(_ line: ArraySlice<UInt8>) -> Bool {
+        guard line.first == 0x23 else { return false }
+        let cells = cells(line)
+        guard cells.count > 1, case let mark = cells[0].dropFirst(), let last = mark.last else { return true }
+        let isError =
+            ["N/A", "NV", "N/D"].contains(mark)
+            || "!?".contains(last) && !mark.contains { $0.isLowercase || $0.isWhitespace }
+        return !isError && mark.first?.isNumber != true
     }
 
     private static func separator(in row: ArraySlice<UInt8>) -> UInt8? {

@@ -10,14 +10,22 @@ extension ColumnFile {
             let octets =
                 try path == "-"
                 ? SmallFile.read(0, limitOctets: limit) : SmallFile(path).read(limitOctets: limit)
+            guard !octets.starts(with: [0x50, 0x4B, 3, 4]) else {
+                throw Complaint("this is a workbook or an archive; save the table as CSV")
+            }
             try check(octets)
             self = try Self(octets)
         } catch { throw Complaint("\(path): \(error)", .usage) }
-        if !badLines.isEmpty {
-            let first = badLines.prefix(10).map(String.init).joined(separator: ", ")
-            screen.warn(
-                "chappe: \(path): skipped \(Wording.count(badLines.count, "line")) without exactly one address: \(first)"
-            )
+        if let used = titles.first, titles.count > 1 {
+            let others = titles.dropFirst().joined(separator: ", ")
+            screen.warn(Table.harmless("chappe: \(path): read the column \(used), and ignored \(others)"))
+        }
+        for (lines, why) in [
+            (badLines, "without exactly one address"), (commentedRows, "as comments, which begin with #"),
+        ]
+        where !lines.isEmpty {
+            let first = lines.prefix(10).map(String.init).joined(separator: ", ")
+            screen.warn("chappe: \(path): skipped \(Wording.count(lines.count, "line")) \(why): \(first)")
         }
         guard !addresses.isEmpty else {
             throw Complaint(

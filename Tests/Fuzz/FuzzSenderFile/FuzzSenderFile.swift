@@ -5,7 +5,7 @@ import SenderPolicy
 @_cdecl("LLVMFuzzerTestOneInput")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let octets = Array(UnsafeBufferPointer(start: data, count: count))
-    try? ListedSender.refuseMixedActions(in: octets)
+    try? ListedSender.refuseOtherActions(in: octets, than: .allow)
     for sender in (try? SenderFile(octets))?.addresses ?? [] {
         precondition(
             AddressScope(sender.scope.description) == sender.scope,

@@ -5,6 +5,7 @@ import Bounces
 import ClusterInterface
 import FilterValues
 import MailValues
+import PublicSuffixes
 import SenderPolicy
 
 /// `chappe allow` and `chappe block`, which have the same subcommands.
@@ -39,12 +40,16 @@ private struct SenderOptions: ParsableArguments {
     /// The outcome is partial if lines of the file were skipped.
     func entries(_ kind: SenderEntry.Kind, on screen: Screen) throws -> ([SenderEntry], Outcome) {
         let listed = try file.map {
-            try SenderFile(path: $0, on: screen, check: ListedSender.refuseMixedActions)
+            try SenderFile(path: $0, on: screen) { try ListedSender.refuseOtherActions(in: $0, than: kind) }
         }
         let recipients: [AddressScope?] = to.isEmpty ? [nil] : try to.map(Self.scope)
         let networks: [Network?] = network.isEmpty ? [nil] : try network.map(Self.clients)
         var entries: [SenderEntry] = []
         for sender in try senders.map(Self.scope) + (listed?.addresses ?? []).map(\.scope) {
+            if PublicSuffixList.contains(sender.description) {
+                screen.warn(
+                    "chappe: warning: \(sender) is a public suffix, so it stands for all domains below it")
+            }
             for network in networks {
                 entries += recipients.map {
                     SenderEntry(kind, sender: sender, network: network, recipient: $0)

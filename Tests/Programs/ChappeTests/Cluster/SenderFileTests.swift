@@ -42,11 +42,34 @@ struct SenderFileTests {
         arguments: ["", "\"Doe, Jo\"", "\"a\nb\"", "#N/A", "a;b"])
     func mixed(name: String) throws {
         let text = "Name,Sender,Action\nBlock,a.example,Allow\n"
-        try ListedSender.refuseMixedActions(in: Array(text.utf8))
+        try ListedSender.refuseOtherActions(in: Array(text.utf8), than: .allow)
         let problem = #expect(throws: FileText.Problem.self) {
-            try ListedSender.refuseMixedActions(in: Array((text + name + ",b.example,\"Block\"\n").utf8))
+            try ListedSender.refuseOtherActions(
+                in: Array((text + name + ",b.example,\"Block\"\n").utf8), than: .allow)
         }
         #expect(problem?.line == 3)
+    }
+
+    @Test(
+        "blocked senders are not allowed",
+        arguments: ["Sender,List\na.example,Safe\nb.example,Blocked", "Sender;Action\na.example;Block"])
+    func contrary(text: String) {
+        #expect(throws: FileText.Problem.self) {
+            try ListedSender.refuseOtherActions(in: Array(text.utf8), than: .allow)
+        }
+    }
+
+    @Test("the command names the columns and the comments that it has not used, and a public suffix")
+    func ignored() async throws {
+        try await ClusterOfTwo.with { two in
+            let file = SmallFile(two.keyFile + ".senders")
+            try file.replace(with: Array("Name,From,Email\n#tag,a.example,\nB,co.uk,anna@own.example\n".utf8))
+            let run = try await two.run(["block", "add", "--file", file.path, "--reason", "test"])
+            #expect(try two.orders.map(\.entry?.text) == ["block co.uk"])
+            for part in ["column From, and ignored Name, Email", "begin with #: 2", "public suffix"] {
+                #expect(run.errors.contains(part), "\(run.errors)")
+            }
+        }
     }
 
     private func add(_ count: Int, _ two: ClusterOfTwo) async throws -> CommandRun {
