@@ -3,13 +3,14 @@ import ConfigurationSupport
 import Cryptography
 import MailAuthentication
 import MailValues
-import NodeConfiguration
 import RoutingPolicy
 import SmallFiles
 import SourceAddresses
 import SourceWatch
 import TestSupport
 import Testing
+
+@testable import NodeConfiguration
 
 @Suite("The sections outbound and dkim")
 struct OutboundConfigurationTests {
@@ -112,8 +113,11 @@ struct OutboundConfigurationTests {
         try write("example.org/open.key", key.key.fileText, mode: 0o644)
         try write("example.org/small.key", SigningKey.generate(.rsa, bits: 512).fileText)
         try write("example.net.key", key.key.fileText)
+        try Folder(folder.path + "/t.example").create(owner: nil)
+        try write("t.example/mail.private.txt", key.key.fileText)
         let (entries, problems) = folder.read()
         #expect(entries.map { "\($0.key.selector) \($0.use.rawValue)" } == ["mail key", "new old"])
+        #expect(folder.directoriesWithoutKey(beside: entries) == [folder.path + "/t.example"])
         #expect(
             problems.count == 3
                 && zip(problems, ["move the key", "open.key", "512 bits"]).allSatisfy { $0.contains($1) })

@@ -61,6 +61,18 @@ package struct DKIMKeyFolder: Sendable {
         return (entries, problems + conflicts(among: entries))
     }
 
+    /// The paths of broken links, and of directories that have only other files, such as `mail.private.txt`.
+    func directoriesWithoutKey(beside entries: [Entry]) -> [String] {
+        let used = Set(entries.map { $0.path[..<($0.path.lastIndex(of: "/") ?? $0.path.endIndex)] })
+        let domains = ((try? Folder(path).names()) ?? []).filter { Self.name($0) != nil }
+        return domains.map { "\(path)/\($0)" }.filter { folder in
+            guard !used.contains(folder[...]) else { return false }
+            do throws(SmallFileError) { return try !Folder(folder).names().isEmpty } catch {
+                return error == .system(errno: ENOENT)
+            }
+        }
+    }
+
     /// Stores a new key that only this user can read. The directory at `path` must exist.
     package func add(_ key: DKIMSigningKey, as use: Use) throws(SmallFileError) -> Entry {
         let file = "\(path)/\(key.domain)/\(key.selector).\(use.rawValue)"

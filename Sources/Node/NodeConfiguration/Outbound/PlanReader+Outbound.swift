@@ -14,6 +14,11 @@ extension PlanReader {
         guard !path.isEmpty else { return DKIMSigner(live: configuration.customers) }
         let (entries, problems) = DKIMKeyFolder(path).read()
         for problem in problems { note(.error, "dkim.directory", problem) }
+        for folder in problems.isEmpty ? DKIMKeyFolder(path).directoriesWithoutKey(beside: entries) : [] {
+            note(
+                .warning, "dkim.directory",
+                "\(folder) has no key, so this domain's mail is not signed; it needs a file SELECTOR.key")
+        }
         let keys = entries.filter { $0.use == .active }.map(\.key)
         if keys.isEmpty, problems.isEmpty, configuration.isGiven("dkim.directory") {
             note(
