@@ -63,7 +63,8 @@ package final class OrderedEntries: Sendable {
         let count = OrderedTable.allCases.reduce(0) { $0 + current($1).orders.count }
         guard added.isEmpty || count + added.count <= Self.countMost else {
             throw AdminProblem(
-                .refused, "there are \(count) entries, and the limit is \(Self.countMost)",
+                .refused,
+                "there are \(count) entries, with those removed in the last hour, and the limit is \(Self.countMost)",
                 advice: "remove entries; their space is free after one hour")
         }
     }

@@ -16,10 +16,14 @@ struct EntryChange {
     /// In a cluster, the command signs one batch while the node and the other members verify earlier ones.
     private static let concurrentRequestsMost = 4
 
+    /// A full table refuses each further entry, and thousands of single requests would take minutes.
+    private static let refusalsInRowMost = 100
+
     private final class Progress: Sendable {
         let results = Mutex<Results>([:])
-        /// Each further request would run into the same timeout.
-        let unreachable = Mutex<Complaint?>(nil)
+        /// Each further request would fail in the same way.
+        let obstacle = Mutex<Complaint?>(nil)
+        let refusalsInRow = Mutex(0)
     }
 
     let sender: OrderSender
@@ -75,13 +79,21 @@ struct EntryChange {
     }
 
     private func request(_ batch: [String]) -> Result<OrderAnswer, Complaint> {
-        if let complaint = progress.unreachable.withLock({ $0 }) { return .failure(complaint) }
+        if let complaint = progress.obstacle.withLock({ $0 }) { return .failure(complaint) }
         do {
-            return .success(
-                try sender.entries(batch, in: table, isLifted: isLifted, reason: reason, lifetime: lifetime))
+            let answer = try sender.entries(
+                batch, in: table, isLifted: isLifted, reason: reason, lifetime: lifetime)
+            progress.refusalsInRow.withLock { $0 = 0 }
+            return .success(answer)
         } catch {
             let complaint = Complaint(any: error)
-            if complaint.outcome == .unreachable { progress.unreachable.withLock { $0 = complaint } }
+            let refusals = progress.refusalsInRow.withLock {
+                $0 += 1
+                return $0
+            }
+            if complaint.outcome == .unreachable || refusals >= Self.refusalsInRowMost {
+                progress.obstacle.withLock { $0 = complaint }
+            }
             return .failure(complaint)
         }
     }
