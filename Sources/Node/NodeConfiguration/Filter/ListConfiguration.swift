@@ -1,6 +1,7 @@
 package import BlockLists
 package import FilterValues
 package import MailValues
+import Synchronization
 import TransportSecurity
 import Yams
 
@@ -121,6 +122,9 @@ package struct ListConfiguration: Sendable, Equatable {
 }
 
 extension LocalList {
+    /// By the list's name. Parsing a large list takes seconds, which a reload must not repeat.
+    private static let lastRead = Mutex<[String: ListFile]>([:])
+
     fileprivate static var settings: SettingTable<Self> {
         // Its errors do not repeat the value, which may contain a key.
         let url: SettingKind<String> = SettingKind<String>.text.checked { text, context in
@@ -161,6 +165,10 @@ extension LocalList {
                 "names \(path), which cannot be read; check its permissions and that it has at most \(sizeText(ListFile.octetsLongest))"
             )
         }
+        file = Self.lastRead.withLock { [name] in $0[name] }
+        defer { Self.lastRead.withLock { [name, file] in $0[name] = file } }
+        guard file?.octets != octets else { return }
+        file = nil
         do { file = try ListFile(octets) } catch {
             section.error("path", "names an invalid file: \(path):\(error.line): \(error.message)")
         }
