@@ -55,6 +55,7 @@ package final class SourceWatch: Service {
     ) {
         (self.context, self.delivery, self.resolver) = (context, delivery, resolver)
         (self.changes, self.hasAddress) = (changes, hasAddress)
+        context.cluster.answer(Self.ordersCall) { [weak self] _, _ in self?.ordersDigest ?? [] }
         let metrics = context.metrics
         metrics.gauge(
             "chappe_source_addresses_listed", "Source addresses of the cluster that are on a DNS list."

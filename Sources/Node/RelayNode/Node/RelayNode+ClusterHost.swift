@@ -67,13 +67,12 @@ extension RelayNode: ClusterHost {
         dispatcher.pause(!isAllowed)
     }
 
-    /// The other members may have isolated a sender before this node started or joined, or while it was frozen.
+    /// The other members may have isolated a sender or suspended an address before this node started or joined, or while it was frozen.
     package func catchUp() {
         guard cluster.sharing.members.count > 1 else { return }
         customers.catchingUp.request()
         floating.withLock { $0 }?.expire()
-        dispatcher.postponeAttempts { [services] in for each in services.restrictions { await each.catchUp() }
-        }
+        for restriction in services.restrictions { dispatcher.postponeAttempts(until: restriction.catchUp) }
     }
 
     /// Applies to clients and to leaving members.

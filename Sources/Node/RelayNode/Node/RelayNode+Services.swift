@@ -32,6 +32,7 @@ extension RelayNode {
         services.add(restriction: hosts)
         services.add(restriction: campaignWatch)
         services.add(restriction: removedDomains)
+        services.add(restriction: sourceWatch)
         intake.restrictions.set { [services] new in services.restrictions.compactMap { $0.hold(forNew: new) }
         }
         services.add(views(context), stops: .afterDelivery)
