@@ -134,7 +134,8 @@ struct SuppressedAddresses: ParsableArguments {
         try screen.answer(form, total, page: ["\(verb): \(Wording.count(total.changed)).\(absent)"])
         for name in total.unconfirmed {
             screen.warn(
-                "chappe: \(name) has not confirmed; it gets the change when it runs with `bounces.suppress`")
+                "chappe: \(name) has not confirmed; it gets the change as soon as it is reachable and has `bounces.suppress` on"
+            )
         }
         return isComplete && total.unconfirmed.isEmpty && total.unchanged == 0 ? .ok : .partial
     }
