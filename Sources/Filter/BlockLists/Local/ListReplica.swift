@@ -83,6 +83,11 @@ package final class ListReplica: Sendable {
         state.withLock { ($0.list.file, $0.modified, $0.fileProblem) = (file, modified, nil) }
     }
 
+    /// The time with which this node has offered the same content before.
+    package func offeredTime(of file: ListFile?) -> Timestamp? {
+        offers.first { $0.origin == cluster?.ownMember.id && $0.digest == file?.digest }?.modified
+    }
+
     /// Records that the own file has become invalid. Its previous content stays in use.
     package func report(fileProblem: String) { state.withLock { $0.fileProblem = fileProblem } }
 

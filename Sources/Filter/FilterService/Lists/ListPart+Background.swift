@@ -109,14 +109,16 @@ struct ListFileWatch {
         defer { versions.seen = version }
         // A file that changed since the last poll may be half written.
         guard version == versions.seen ?? version, version != versions.read else { return }
-        versions.read = version
+        let isFirst = exchange(&versions.read, with: version) == nil
         if isMissing { return replica.update(nil, modified: nil) }
         do {
             let octets = try SmallFile(list.path).read(limitOctets: ListFile.octetsLongest)
             let modified =
                 Timestamp(seconds: Int64(status.st_mtim.tv_sec)) + .nanoseconds(status.st_mtim.tv_nsec)
-            replica.update(
-                try octets == list.file?.octets ? list.file : ListFile(octets), modified: min(modified, now))
+            let file = try octets == list.file?.octets ? list.file : ListFile(octets)
+            // A file that is dated ahead must not become the newest one again at each start.
+            let offered = isFirst ? replica.offeredTime(of: file) : nil
+            replica.update(file, modified: offered ?? min(modified, now))
         } catch {
             replica.report(fileProblem: "\(list.path): \(error)")
         }

@@ -4,6 +4,7 @@ import ClusterInterface
 import ConfigurationSupport
 import DNSRecords
 import FilterValues
+import Glibc
 import MailValues
 import MessageAnalysis
 import NodeConfiguration
@@ -182,6 +183,21 @@ struct ListsAndRelaysTests {
                 return "\(watch.replica.row.entries ?? 0) \(watch.replica.row.state)"
             }
             #expect(rows == ["1 healthy", "2 healthy", "2 failing"])
+        }
+    }
+
+    @Test("a file that is dated ahead keeps the time of its first offer after a restart")
+    func datedAhead() async throws {
+        var list = LocalList(name: "own")
+        list.path = "/tmp/chappe-list-\(UInt64.random(in: 0 ... .max))"
+        try SmallFile(list.path).replace(with: Array("a.example".utf8))
+        defer { unlink(list.path) }
+        let cluster = FakeCluster(members: 2)
+        for now in [100, 200].map({ Timestamp(seconds: $0) }) {
+            var watch = ListFileWatch(ListReplica(list, cluster: cluster[0]))
+            watch.poll(now: now)
+            await watch.replica.synchronize(now: now)
+            #expect(watch.replica.row.updatedAt?.timestamp == Timestamp(seconds: 100))
         }
     }
 
