@@ -54,9 +54,10 @@ package struct LedgerIndex {
         var (builder, grams) = (Builder(file: [version] + label), LedgerGrams())
         try lines(of: table, blocks: 0..<Int.max) { block, key, line in
             grams.read(line)
-            guard grams.isSearchable, let id = QueueID(octets: key.prefix(16))
-            else { return }
-            builder.add(grams, id: id, block: block)
+            var reader = OctetReader(key)
+            guard grams.isSearchable, let id = Self.id(&reader) else { return }
+            // A key is big-endian.
+            builder.add(grams, id: QueueID(high: id.high.byteSwapped, low: id.low.byteSwapped), block: block)
         }
         builder.endSegment()
         builder.append(builder.file.withUnsafeBytes(CRC32C.masked))
