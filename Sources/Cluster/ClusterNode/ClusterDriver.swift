@@ -87,6 +87,7 @@ package actor ClusterDriver: FactPublisher {
         case declare(MemberState, within: Duration?)
         case recall([Claim])
         case progressed(count: UInt64)
+        case catchUp(number: Int)
         case change(Change)
     }
 
@@ -237,6 +238,9 @@ package actor ClusterDriver: FactPublisher {
     /// Sends the members a progress mark. The store must have synced `count` before.
     package nonisolated func progressed(count: UInt64) { inbox.yield(.progressed(count: count)) }
 
+    /// Fetches the orders that this node has missed. `ClusterAction.caughtUp` follows.
+    nonisolated func catchUp(number: Int) { inbox.yield(.catchUp(number: number)) }
+
     /// Publishes a fact of this node. It is dropped if the node has reached the limit for its kind.
     package nonisolated func publish<F: Fact>(_ fact: F, about subject: F.Subject, lifetime: Duration? = nil)
     {
@@ -358,6 +362,7 @@ package actor ClusterDriver: FactPublisher {
         case .declare(let state, let within): await handle(.declare(state, within: within))
         case .recall(let claims): await handle(.recalled(claims))
         case .progressed(let count): await handle(.progressed(count: count))
+        case .catchUp(let number): await handle(.catchUp(number: number))
         case .change(let change):
             change(&machine, now, &actions)
             await carryOut()

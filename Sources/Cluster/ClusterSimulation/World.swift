@@ -216,6 +216,7 @@ package final class World {
         case .persist(let incarnation): processes[index].disk.incarnation = incarnation
         case .started(let incarnation, let isOld):
             see(.started(process: index, incarnation: incarnation, storeIsOld: isOld))
+            feed(index, .catchUp(number: 1))
         case .storeIsOld(let seen): see(.storeIsOld(process: index, seen: seen))
         case .stopCloned:
             figures.clonesStopped += 1
@@ -227,6 +228,7 @@ package final class World {
         case .facts(let changes): learn(changes, at: index)
         case .statements(let statements, _): learn(statements, at: index)
         case .statementRefused: figures.refusals["statement", default: 0] += 1
+        case .caughtUp: break  // No mail waits for it here.
         case .moved, .cloneAsks: break  // nobody here says where it is
         case .overtaken: break  // its store is as good as before
         case .factRefused(let refusal, _): figures.refusals[refusal.rawValue, default: 0] += 1

@@ -11,6 +11,8 @@ package protocol MailRestriction: Sendable {
     func queueLoaded()
     /// After a start, a join or a freeze of a node with other members. No delivery begins until it returns.
     func catchUp() async
+    /// At the same occasions, once the node has the operator's orders that it missed. No delivery has begun yet.
+    func ordersArrived()
     /// The hold with which intake stores a message. It is called on the event loop.
     func hold(forNew envelope: Envelope) -> Envelope.Hold?
     /// The hold with which a message from another member is stored. That member may have missed a change.
@@ -23,6 +25,7 @@ extension MailRestriction {
     package func load() async {}
     package func queueLoaded() {}
     package func catchUp() async {}
+    package func ordersArrived() {}
     package func hold(forNew envelope: Envelope) -> Envelope.Hold? { nil }
     package func hold(forAdopted envelope: Envelope) -> Envelope.Hold? { nil }
     package func handedOver(_ envelope: Envelope) {}

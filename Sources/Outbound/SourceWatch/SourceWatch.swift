@@ -12,7 +12,7 @@ package import Timers
 ///
 /// In each round it shares what delivery has seen, reads what the members have shared, tells delivery the condition
 /// of each address, and starts the lookups that are due. An order, a shared record or a refusal starts a round.
-package final class SourceWatch: Service {
+package final class SourceWatch: Service, MailRestriction {
     struct State {
         var settings = SourceSettings()
         var own = SourcePools()
@@ -55,7 +55,6 @@ package final class SourceWatch: Service {
     ) {
         (self.context, self.delivery, self.resolver) = (context, delivery, resolver)
         (self.changes, self.hasAddress) = (changes, hasAddress)
-        context.cluster.answer(Self.ordersCall) { [weak self] _, _ in self?.ordersDigest ?? [] }
         let metrics = context.metrics
         metrics.gauge(
             "chappe_source_addresses_listed", "Source addresses of the cluster that are on a DNS list."
@@ -94,6 +93,9 @@ package final class SourceWatch: Service {
         state.withLock { $0.isPrepared = true }
         refresh()
     }
+
+    /// A member that was away must not send from an address that the operator has suspended meanwhile.
+    package func ordersArrived() { if state.withLock({ $0.isPrepared }) { refresh() } }
 
     package func run() async {
         await withDiscardingTaskGroup { group in

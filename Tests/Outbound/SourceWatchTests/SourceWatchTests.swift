@@ -1,7 +1,6 @@
 import AdminProtocol
 import BlockLists
 import ClusterInterface
-import Cryptography
 import DNSRecords
 import MailValues
 import SourceAddresses
@@ -216,25 +215,13 @@ struct SourceWatchTests {
             ])
     }
 
-    @Test("a member that was away waits for a suspension that the others have")
-    func catchUp() async {
+    @Test("a suspension that a member has missed applies before its next round")
+    func ordersArrived() async {
         let fixture = WatchFixture()
         await fixture.run(1)
-        let (asked, asking) = AsyncStream.makeStream(of: Void.self)
-        let digest = SHA256.digest(of: Array("suspend 192.0.2.1".utf8))
-        for member in 1...2 {
-            fixture.cluster[member].answer(SourceWatch.ordersCall) { _, _ in
-                asking.yield()
-                return digest
-            }
-        }
-        let catchingUp = Task { [watch = fixture.watches[0]] in
-            await watch.catchUp(waiting: (.seconds(3600), .seconds(3600)))
-            asking.finish()
-        }
-        #expect(await asked.prefix(3).reduce(0) { count, _ in count + 1 } == 3)
         fixture.cluster.add("suspend 192.0.2.1", to: .sourceAddresses)
-        await catchingUp.value
+        #expect(fixture.unused(on: 0).isEmpty)
+        fixture.watches[0].ordersArrived()
         #expect(fixture.unused(on: 0) == [1])
     }
 

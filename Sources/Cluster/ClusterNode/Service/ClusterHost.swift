@@ -16,7 +16,7 @@ package protocol ClusterHost: AnyObject, Sendable {
 
     func log(_ event: Event)
     func allowDelivery(_ isAllowed: Bool)
-    /// Starts no delivery until the node has asked the members which senders they have isolated.
+    /// Starts no delivery until the node has the orders and restrictions of the other members.
     func catchUp()
     /// Refuses new mail for this reason, or accepts it again if the reason is nil.
     func refuseMail(because obstacle: String?)

@@ -50,6 +50,7 @@ extension ClusterService {
         case .cloneSeen: handle(clones: .ownCloneSeen)
         case .facts(let changes): await learn(changes)
         case .statements(let statements, let bearer): await learn(statements, from: bearer)
+        case .caughtUp(let last): endCatchUps(upTo: last)
         case .moved(let node, let contact): await moved(node, to: contact)
         case .send, .broadcast, .persist, .stopCloned, .evicted, .refused, .factRefused, .statementRefused:
             break  // The driver performs these.

@@ -4,8 +4,27 @@ import HostSystem
 import MailValues
 import Membership
 import QueueEngine
+import Timers
 
 extension ClusterService {
+    /// A stream of orders must not stop delivery for ever.
+    private static let catchUpLongest = Duration.seconds(10)
+
+    /// Returns when the orders that this node has missed are stored and applied.
+    package func catchUp() async {
+        guard let member, !member.hasEnded else { return }
+        catchUps.lastNumber += 1
+        let (number, end) = (catchUps.lastNumber, Latch())
+        catchUps.open[number] = end
+        member.driver.catchUp(number: number)
+        await Timeout.run(within: Self.catchUpLongest) { await end.wait() }
+        catchUps.open[number] = nil
+    }
+
+    func endCatchUps(upTo last: Int = .max) {
+        for (number, end) in catchUps.open where number <= last { end.open() }
+    }
+
     /// Stores, publishes and applies new orders. Returns the number of queued messages that they affect.
     @discardableResult
     func keep(_ orders: [Order], isOurs: Bool, batchSignature: [UInt8] = [], now: Timestamp) async -> Int {

@@ -9,6 +9,7 @@ package import Membership
 import QueueEngine
 import ReplicatedFacts
 import Telemetry
+import Timers
 
 /// Manages this node's membership in at most one cluster.
 ///
@@ -106,6 +107,8 @@ package actor ClusterService {
     var isEntering = false
     /// Refused orders, admissions and tokens since the process started. The driver counts the rest.
     package var refusals = ClusterRefusals()
+    /// The catch-ups that the driver has not ended yet, by number.
+    var catchUps: (lastNumber: Int, open: [Int: Latch]) = (0, [:])
     private var running: Task<Void, Never>?
 
     package init(_ settings: Settings, store: ClusterStore) {
@@ -297,6 +300,7 @@ package actor ClusterService {
     private func ended(_ end: ClusterEnd) async {
         member?.hasEnded = true
         sharing.endMembership()
+        endCatchUps()
         // Store first: a late write could mark a node as evicted that has already joined again.
         if end == .evicted { _ = await store.turnedAway() }
         handle(.ended(end))

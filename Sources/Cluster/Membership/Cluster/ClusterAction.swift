@@ -37,6 +37,8 @@ package enum ClusterAction: Sendable, Equatable {
     case facts([FactChange])
     /// A member sent new orders or admissions with valid signatures.
     case statements([Statement], bearer: NodeID)
+    /// The catch-up with this number and all earlier ones are over. Their orders came in earlier actions.
+    case caughtUp(number: Int)
 
     // MARK: Invalid input
 

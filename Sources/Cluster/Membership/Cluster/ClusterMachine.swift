@@ -24,6 +24,8 @@ package struct ClusterMachine: Sendable {
         case recalled([Claim])
         /// The store has synced this progress count.
         case progressed(count: UInt64)
+        /// The node may have missed orders. `ClusterAction.caughtUp` follows, with this number or a later one.
+        case catchUp(number: Int)
     }
 
     package let cluster: ClusterID
@@ -164,6 +166,15 @@ package struct ClusterMachine: Sendable {
             link(.declare(state, within: within), inquiry: nil, now, &random, &actions)
         case .recalled(let claims): link(.recalled(claims), inquiry: nil, now, &random, &actions)
         case .progressed(let count): announceProgress(count, &actions)
+        case .catchUp(let number):
+            let members = reached
+            exchange?.beginCatchUp(number: number, with: members, now: clock)
+            gossip?.stir(now: now)
+            askForOrders(&actions)
+        }
+        if exchange?.catchUp != nil, gossip != nil {
+            compare(clock, &actions)
+            if let number = exchange?.endCatchUp(now: clock) { actions.append(.caughtUp(number: number)) }
         }
     }
 
@@ -220,7 +231,8 @@ package struct ClusterMachine: Sendable {
         let peer = frame.sender.node
         if case .statements(let message) = frame.body { return hear(message, from: peer, clock, &actions) }
         if case .facts(let message) = frame.body {
-            if let statements = message.statements { exchange?.hear(statements, from: peer, now: clock) }
+            if let sums = message.statements { exchange?.hear(sums, from: peer, age: age, now: clock) }
+            if case .summary = message { gossip?.statements = exchange?.sums(now: clock) }
             let first = actions.count
             gossip?.receive(message, from: peer, age: age, now: clock, into: &actions)
             for (origin, incarnation) in provenStarts(in: actions[first...]) {
@@ -440,6 +452,16 @@ extension ClusterMachine {
         if exchange?.isInDoubt == true { gossip?.stir(now: clock.uptime) }
         gossip?.statements = exchange?.sums(now: clock)
         gossip?.tick(now: clock, using: &random, into: &actions)
+        askForOrders(&actions)
+        compare(clock, &actions)
+    }
+
+    /// The answers carry the checksums of the members' orders. Members of version 0.2.0 send them with their next round.
+    private func askForOrders(_ actions: inout [ClusterAction]) {
+        if let members = exchange?.catchUp?.unheard { gossip?.ask(members.sorted(), into: &actions) }
+    }
+
+    private mutating func compare(_ clock: ClockReading, _ actions: inout [ClusterAction]) {
         for (peer, message) in exchange?.openings(now: clock) ?? [] {
             actions.append(.send(.statements(message), to: peer))
         }
@@ -472,12 +494,15 @@ extension ClusterMachine {
         return book.admissions.isEvicted(node)
     }
 
-    /// Updates the gossip peers if they have changed: linked members that are not dead and have not left.
+    /// The linked members that are not dead and have not left.
+    private var reached: Set<NodeID> { linked.filter { state(of: $0) != .dead && state(of: $0) != .left } }
+
+    /// Updates the gossip peers if they have changed.
     private mutating func tellPeers(_ now: Uptime) {
         guard arePeersNew, gossip != nil else { return }
         arePeersNew = false
-        let reached = linked.filter { state(of: $0) != .dead && state(of: $0) != .left }
-        gossip?.setPeers(reached, now: now)
+        let members = reached
+        gossip?.setPeers(members, now: now)
     }
 
     /// Members of which something signed was just learnt in an incarnation that the detector does not know yet.

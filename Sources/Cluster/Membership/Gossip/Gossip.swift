@@ -249,7 +249,8 @@ package struct Gossip: Sendable {
             let digest = replica.digest()
             guard digest.summary != sum else { return }
             stir(now: now.uptime)
-            actions.append(.broadcast(.facts(.digest(digest, asks: true)), to: [peer]))
+            actions.append(
+                .broadcast(.facts(.digest(digest, asks: true, statements: statements)), to: [peer]))
         case .digest(let digest, let asks, _):
             note(digest, of: peer)
             let (deltas, isCut) = replica.deltas(

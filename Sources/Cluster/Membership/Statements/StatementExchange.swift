@@ -26,6 +26,7 @@ package struct StatementExchange: Sendable {
     package private(set) var book: StatementBook
     private var doubts: [NodeID: Doubt] = [:]
     private var allowances: [NodeID: Allowance] = [:]
+    private(set) var catchUp: OrderCatchUp?
 
     package init(_ book: StatementBook, settings: StatementSettings = StatementSettings()) {
         self.book = book
@@ -47,20 +48,46 @@ package struct StatementExchange: Sendable {
     }
 
     /// The link is down; what was sent of late still counts.
-    package mutating func lose(_ peer: NodeID) { doubts[peer] = nil }
+    package mutating func lose(_ peer: NodeID) {
+        doubts[peer] = nil
+        catchUp?.lose(peer)
+    }
+
+    // MARK: Catching up
+
+    /// Replaces a catch-up that is under way. Until it ends, differences are compared at once.
+    mutating func beginCatchUp(number: Int, with members: Set<NodeID>, now: ClockReading) {
+        catchUp = OrderCatchUp(number: number, members: members, orders: book.sums().orders, now: now.uptime)
+        doubts = [:]
+    }
+
+    /// Returns the number of the catch-up if it ends now.
+    mutating func endCatchUp(now: ClockReading) -> Int? {
+        let orders = book.sums().orders
+        let isLevel = doubts.values.allSatisfy { $0.sums.orders == orders }
+        guard catchUp?.isOver(orders: orders, isLevel: isLevel, now: now.uptime) == true else { return nil }
+        return catchUp.take()?.number
+    }
 
     // MARK: Comparing
 
-    /// Somebody holds other statements than we, as it says.
-    package var isInDoubt: Bool { !doubts.isEmpty }
+    /// Whether a member may hold other statements than this node.
+    package var isInDoubt: Bool { !doubts.isEmpty || catchUp != nil }
 
-    package mutating func hear(_ sums: StatementSums, from peer: NodeID, now: ClockReading) {
+    private var patience: Duration { catchUp == nil ? settings.patience : settings.catchUpInterval }
+
+    /// - Parameter age: the frame's time in transit.
+    package mutating func hear(
+        _ sums: StatementSums, from peer: NodeID, age: Duration = .zero, now: ClockReading
+    ) {
+        catchUp?.hear(peer, sentAt: now.uptime - age)
         guard sums != self.sums(now: now) else {
             doubts[peer] = nil
             return
         }
         if doubts[peer] == nil {
-            doubts[peer] = Doubt(sums: sums, due: now.uptime + settings.patience, wait: settings.patience)
+            let due = catchUp == nil ? now.uptime + patience : now.uptime
+            doubts[peer] = Doubt(sums: sums, due: due, wait: patience)
         }
         doubts[peer]?.sums = sums
     }
@@ -77,7 +104,7 @@ package struct StatementExchange: Sendable {
                 continue
             }
             let hasLearnt = doubt.compared.map { $0 != own } ?? true
-            doubt.wait = hasLearnt ? settings.patience : min(doubt.wait * 2, settings.patienceLongest)
+            doubt.wait = hasLearnt ? patience : min(doubt.wait * 2, settings.patienceLongest)
             doubt.due = now.uptime + doubt.wait
             doubt.compared = own
             doubts[peer] = doubt

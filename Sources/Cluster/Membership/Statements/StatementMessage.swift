@@ -53,6 +53,8 @@ package struct StatementMessage: Hashable, Sendable {
 package struct StatementSettings: Sendable, Equatable {
     /// What two hold differently for so long is compared in full: until then it may be on its way as a fact.
     package var patience: Duration = .seconds(2)
+    /// Between two comparisons with one member while this node catches up.
+    package var catchUpInterval: Duration = .milliseconds(200)
     /// As long as comparing with a member brings nothing, it is done at ever longer intervals, up to this.
     package var patienceLongest: Duration = .seconds(30)
     /// Ids that are listed one by one; of more only sums are told, each of one part of so many.

@@ -73,6 +73,10 @@ extension RelayNode: ClusterHost {
         customers.catchingUp.request()
         floating.withLock { $0 }?.expire()
         for restriction in services.restrictions { dispatcher.postponeAttempts(until: restriction.catchUp) }
+        dispatcher.postponeAttempts { [cluster, services] in
+            await cluster.catchUp()
+            for restriction in services.restrictions { restriction.ordersArrived() }
+        }
     }
 
     /// Applies to clients and to leaving members.
