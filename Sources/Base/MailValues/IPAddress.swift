@@ -5,6 +5,7 @@ package enum IPAddress: Hashable, Sendable {
     case v6(high: UInt64, low: UInt64)
 
     /// From four or sixteen octets in network order.
+    @inlinable
     package init?(octets: some Collection<UInt8>) {
         switch octets.count {
         case 4:
@@ -17,6 +18,7 @@ package enum IPAddress: Hashable, Sendable {
         }
     }
 
+    @inlinable
     package static func unmapped(high: UInt64, low: UInt64) -> IPAddress {
         high == 0 && low >> 32 == 0xFFFF ? .v4(UInt32(truncatingIfNeeded: low)) : .v6(high: high, low: low)
     }

@@ -3,9 +3,11 @@ package struct NodeID: Hashable, Comparable, Sendable {
     /// The 32 octets, most significant first. Four words hash and compare faster than an array.
     @usableFromInline let words: (UInt64, UInt64, UInt64, UInt64)
 
-    package static let sizeOctets = 32
+    @inlinable
+    package static var sizeOctets: Int { 32 }
 
     /// Nil unless there are 32 octets.
+    @inlinable
     package init?(octets: some Collection<UInt8>) {
         guard octets.count == Self.sizeOctets else { return nil }
         var words: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)

@@ -37,6 +37,7 @@ package struct QueueID: Hashable, Comparable, Sendable {
         }
     }
 
+    @inlinable
     package init?(octets: some Collection<UInt8>) {
         guard octets.count == 16 else { return nil }
         self.init(high: UInt64(bigEndian: octets.prefix(8)), low: UInt64(bigEndian: octets.dropFirst(8)))

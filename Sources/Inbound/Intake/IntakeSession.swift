@@ -218,7 +218,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, from: command.reversePath.description, tenant: tenant)
             return refuse(reply, stage: .mail)
         }
-        transaction = Transaction(command, clientIdentity: client)
+        transaction = Transaction(command, clientIdentity: client, clientDirection: direction(of: client))
         transaction?.tenant = tenant
         if policy.relay.plansEnvelopes { transaction?.given = [] }
         return accepted(.mail(command), ticket, asker)

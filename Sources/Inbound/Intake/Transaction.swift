@@ -1,3 +1,4 @@
+import FilterValues
 import MailValues
 import QueueEngine
 import RoutingPolicy
@@ -8,6 +9,8 @@ struct Transaction: Sendable {
     var mail: MailCommand
     /// Who spoke at MAIL; AUTH and STARTTLS cannot come within a transaction.
     let clientIdentity: ClientIdentity
+    /// By the client's rights at MAIL.
+    let clientDirection: MailDirection
     var recipients: [Recipient] = []
     /// That of the sender if the client may relay, and otherwise that of the recipients.
     var tenant: String?
@@ -32,9 +35,8 @@ struct Transaction: Sendable {
     /// Set if the recipient is an address that the node serves itself.
     var responder: (any MailResponder)?
 
-    init(_ mail: MailCommand, clientIdentity: ClientIdentity) {
-        self.mail = mail
-        self.clientIdentity = clientIdentity
+    init(_ mail: MailCommand, clientIdentity: ClientIdentity, clientDirection: MailDirection) {
+        (self.mail, self.clientIdentity, self.clientDirection) = (mail, clientIdentity, clientDirection)
     }
 
     mutating func add(_ command: RecipientCommand, as mailbox: Mailbox) {

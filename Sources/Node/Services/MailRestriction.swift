@@ -4,7 +4,7 @@ package import QueueEngine
 /// `Dispatcher.carryOut`.
 ///
 /// Mail that a person releases from quarantine or recovers does not pass it.
-package protocol MailRestriction: Sendable {
+package protocol MailRestriction: AnyObject, Sendable {
     /// Reads the stored state, before the node accepts mail.
     func load() async
     /// The mail of the last run is in the schedule now.

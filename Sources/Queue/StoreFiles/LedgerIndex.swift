@@ -56,7 +56,7 @@ package struct LedgerIndex {
             grams.read(line)
             var reader = OctetReader(key)
             guard grams.isSearchable, let id = Self.id(&reader) else { return }
-            // A key is big-endian.
+            // A key is big-endian. `QueueID(octets:)` would make this loop three times as slow.
             builder.add(grams, id: QueueID(high: id.high.byteSwapped, low: id.low.byteSwapped), block: block)
         }
         builder.endSegment()

@@ -62,7 +62,7 @@ extension IntakeSession {
 
     func direction(of transaction: Transaction) -> MailDirection {
         // A message that does not prove its provisional right is refused before it is judged.
-        let direction = direction(of: transaction.clientIdentity)
+        let direction = transaction.clientDirection
         return direction == .incoming && transaction.provisional != nil ? .outgoing : direction
     }
 

@@ -10,13 +10,12 @@ import SMTPProtocol
 /// What acceptance fixes about the way out: the pool of source addresses, and the DKIM signatures.
 extension IntakeSession {
     func pool(_ header: HeaderEdit, _ transaction: Transaction) -> PoolChoice.Outcome {
-        guard let choice = policy.pools else { return .pool(nil) }
-        let requested = choice.header.map(header.values) ?? []
-        return choice.pool(
+        let requested = policy.pools?.header.map(header.values) ?? []
+        return policy.pools?.pool(
             for: transaction.clientIdentity, listener: listener,
             sender: policy.relay.rewritten(transaction.mail.reversePath),
             mayRelay: direction(of: transaction) != .incoming,
-            requested: requested.map { String(decoding: $0, as: UTF8.self) })
+            requested: requested.map { String(decoding: $0, as: UTF8.self) }) ?? .pool(nil)
     }
 
     /// A signature vouches for the address in From. So a stranger gets none, and an account or a network only for its

@@ -28,7 +28,9 @@ package struct ClientSession: Sendable {
     /// Not a part of `state`: each look at that would copy it.
     private var transaction: ClientTransaction?
     /// The end of the current message is among the actions, or was sent before.
-    package var isEndSent: Bool { transaction?.isEndSent == true }
+    ///
+    /// For a getter that is not `mutating`, the class that owns the session would copy it.
+    package var isEndSent: Bool { mutating get { transaction?.isEndSent == true } }
     var parser: ReplyParser
     var offer = PeerOffer()
     /// Commands sent whose reply has not come.
