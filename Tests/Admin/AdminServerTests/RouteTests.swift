@@ -1,4 +1,3 @@
-import AdminClient
 import AdminProtocol
 import AdminServer
 import AdminSupport
@@ -6,6 +5,9 @@ import Glibc
 import HTTPClient
 import MailValues
 import Testing
+import TransportSecurity
+
+@testable import AdminClient
 
 private let id = "01JC938NKRKAY0000003FAVFQF"
 private let other = "01JC938NKRKAY0000003FAVFQG"
@@ -259,6 +261,25 @@ struct RouteTests {
             }
         }
         #expect(problem?.code == .badRequest)
+    }
+
+    @Test(
+        "reads a plus in the query as a space, except in a typed address",
+        arguments: [
+            ("two+words", "two words"), ("1%2B1", "1+1"), ("anna+news@example.com", "anna+news@example.com"),
+            ("anna%2Bnews%40example.com", "anna+news@example.com"),
+        ])
+    func plus(sent: String, read: String) async throws {
+        let echo = Get<String>("echo?text", "").answerRaw {
+            .text($0.parameter("text") ?? "", type: "text/plain")
+        }
+        let answer = try await AdminHarness.serving(backend(), operations: [echo]) { client in
+            var call = HTTPCall(
+                "http://chappe\(AdminAPI.root)/echo?text=\(sent)", timeout: nil, answerOctetsLongest: 1000)
+            call.socketPath = client.path
+            return String(decoding: try client.exchange(call).body, as: UTF8.self)
+        }
+        #expect(answer == read)
     }
 
     @Test("passes on why the node cannot")

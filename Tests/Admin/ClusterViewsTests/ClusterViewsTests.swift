@@ -59,6 +59,17 @@ private final class Member: Sendable {
     }
 }
 
+private struct Request: AdminRequest {
+    let caller = Caller(uid: 0, gid: 0, pid: 1)
+    let query: [(name: String, value: String)]
+
+    func parameter(_ name: String) -> String? { query.first { $0.name == name }?.value }
+    func body<Value: Decodable>(_ type: Value.Type, octetsMost: Int) throws -> Value {
+        throw AdminProblem(.badRequest, "there is no body")
+    }
+    func requireRightToRead() {}
+}
+
 @Suite("Views of all members")
 struct ClusterViewsTests {
     private let cluster = FakeCluster(members: 2)
@@ -103,6 +114,17 @@ struct ClusterViewsTests {
         #expect(try store.unreadableRecords(countMost: 9).map(\.name) == ["traffic"])
         #expect(store.contents.notes.values.count { $0.suffix(note.count).elementsEqual(note) } == 1)
         #expect(store.contents.notes[Array("traffic".utf8)] != note)
+    }
+
+    @Test("a search with a misspelt parameter is refused, and does not select all mail")
+    func unknownParameter() async throws {
+        let member = Member(FakeCluster(members: 1))
+        let search = try #require(member.views.operations.first { $0.route.path == "messages" })
+        _ = try await search.answer(Request(query: [("sender", "anna@from.example")]))
+        let problem = await #expect(throws: AdminProblem.self) {
+            try await search.answer(Request(query: [("sendr", "anna@from.example")]))
+        }
+        #expect(problem?.code == .badRequest)
     }
 
     @Test("a node stores its statistics when it stops")
