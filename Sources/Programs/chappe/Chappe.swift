@@ -48,6 +48,25 @@ struct Chappe: ParsableCommand {
 
     static func main() {
         InspectionWorker.runIfRequested()
-        main(nil)
+        root(for: Array(CommandLine.arguments.dropFirst())).main(nil)
+    }
+
+    /// The parser reads every command below its root. So the root has only the command that the arguments name.
+    static func root(for arguments: [String]) -> any ParsableCommand.Type {
+        func narrowed<Command: ParsableCommand>(_: Command.Type) -> any ParsableCommand.Type {
+            Only<Command>.self
+        }
+        guard let name = arguments.first,
+            let command = configuration.subcommands.first(where: { $0.configuration.commandName == name })
+        else { return Self.self }
+        return narrowed(command)
+    }
+
+    private struct Only<Command: ParsableCommand>: ParsableCommand {
+        static var configuration: CommandConfiguration {
+            var configuration = Chappe.configuration
+            configuration.subcommands = [Command.self]
+            return configuration
+        }
     }
 }

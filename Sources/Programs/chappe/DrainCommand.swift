@@ -8,7 +8,8 @@ struct DrainCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Stop accepting new SMTP sessions on a node. Delivery continues.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")
@@ -27,7 +28,8 @@ struct UndrainCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "undrain", abstract: "Accept new sessions on a drained node again.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")

@@ -24,7 +24,8 @@ struct FindCommand: ReportingCommand {
     @Option(help: "Only messages before that.") var olderThan: Span?
     @Flag(help: "Only refusals.") var refused = false
     @Option(help: "List at most this many; 0 lists all.") var limit = 50
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         var query = MessageQuery()

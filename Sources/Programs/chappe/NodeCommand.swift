@@ -80,18 +80,10 @@ struct NodeOptions: ParsableArguments {
 }
 
 /// A command that talks to a node and prints its answer as a table or as JSON.
+///
+/// Each command declares both option groups. A debug build would check a group of groups many times over.
 protocol ReportingCommand: NodeCommand {
-    var common: ReportingOptions { get }
-}
-
-extension ReportingCommand {
-    var node: NodeOptions { common.node }
-    var form: OutputOptions { common.form }
-}
-
-struct ReportingOptions: ParsableArguments {
-    @OptionGroup var node: NodeOptions
-    @OptionGroup var form: OutputOptions
+    var form: OutputOptions { get }
 }
 
 extension NodeStatus.Health {

@@ -8,7 +8,8 @@ struct StatusCommand: ReportingCommand {
         commandName: "status", abstract: "Show the state of the cluster and of this node.",
         discussion: "Exits 0 if healthy, 1 if degraded, 2 if critical.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let status = try client.quick.get(Routes.status)

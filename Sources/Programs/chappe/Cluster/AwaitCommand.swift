@@ -32,7 +32,8 @@ struct AwaitCommand: ReportingCommand {
         }
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "Condition to wait for: healthy, or version=V.") var goal: Goal
     @Option(name: .long, help: "Maximum time to wait: 30s, 10m. With 0, the command checks once.")
     var timeout = Span(seconds: 600)

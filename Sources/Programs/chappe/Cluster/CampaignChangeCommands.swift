@@ -20,7 +20,8 @@ struct CampaignAddCommand: ReportingCommand {
             this needs the operator's key.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @Argument(help: "One or more fingerprints, as `chappe explain -o wide` shows them.")
     var fingerprint: [String] = []
@@ -152,7 +153,8 @@ struct CampaignRevokeCommand: ReportingCommand {
             operator's key.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @Argument(help: "One or more fingerprints or unique prefixes.")
     var fingerprint: [String] = []
@@ -218,7 +220,8 @@ struct CampaignDropCommand: ReportingCommand {
             "Their senders are not notified, and `chappe dropped recover` undoes it. Without this command, they are delivered when the campaign ends."
     )
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
     @Option(help: "Reason, recorded in the event log.") var reason: String
 

@@ -37,7 +37,8 @@ struct CampaignListCommand: ReportingCommand {
             campaigns.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.campaigns)
@@ -55,7 +56,8 @@ struct CampaignShowCommand: ReportingCommand {
         commandName: "show",
         abstract: "Show which members reported a campaign, and the operator's orders about it.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "Fingerprint, or a unique prefix of it.") var fingerprint: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

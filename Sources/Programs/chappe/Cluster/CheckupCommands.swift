@@ -12,7 +12,8 @@ struct CanStopCommand: ReportingCommand {
             2.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try CheckupPage.tell(client.get(Routes.canStop), nothing: "the node can stop", form, on: screen)
@@ -25,7 +26,8 @@ struct DoctorCommand: ReportingCommand {
         commandName: "doctor", abstract: "Check the node and the cluster, and print how to fix each problem.",
         discussion: "Exits 0 if there is no problem, 1 if something is degraded, 2 if something is critical.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         try CheckupPage.tell(client.get(Routes.doctor), nothing: "nothing is wrong", form, on: screen)

@@ -18,7 +18,8 @@ struct CoordinatorCommand: ParsableCommand {
             commandName: "ls", abstract: "Show the coordinators, and whether their etcd works.",
             discussion: "Exits 1 if one of them has a problem.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try client.get(Routes.coordinators)
@@ -35,7 +36,8 @@ struct CoordinatorCommand: ParsableCommand {
             abstract: "Run a member of etcd on this node.",
             discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try CoordinatorList.add(client, on: screen)
@@ -49,7 +51,8 @@ struct CoordinatorCommand: ParsableCommand {
             abstract: "Take this node out of etcd, and delete its etcd data.",
             discussion: "Waits up to a minute. If it then exits with 1, the node keeps trying.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Flag(help: "Stop at once, even if etcd then has no quorum or no member.") var force = false
         // Other commands have this option. Without it here, the parser would suggest --force.
         @Option(name: .customLong("node"), help: .private) var other: String?
@@ -80,7 +83,8 @@ struct CoordinatorCommand: ParsableCommand {
                 join it. It does not know what was sent before, so a rate can be exceeded once.
                 """)
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Flag(help: "Reset even if etcd answers or a member is down.") var force = false
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

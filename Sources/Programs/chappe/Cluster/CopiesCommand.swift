@@ -9,7 +9,8 @@ struct CopiesCommand: ReportingCommand {
         commandName: "copies", abstract: "Show how much of each member's mail has a second copy.",
         discussion: "`chappe doctor` also compares the ids of all messages. See runbooks/copies.md.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let report = try client.get(Routes.copies)
@@ -33,7 +34,8 @@ struct LostCommand: ReportingCommand {
         commandName: "lost", abstract: "List the mail of a lost member that had no second copy.",
         discussion: "The list is the last one that the member has sent. It omits mail with `copies: local`.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "The name of the member.") var member: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -65,7 +67,8 @@ struct RestartCommand: ReportingCommand {
             "Running sessions finish, and new clients wait. `systemctl restart chappe` and SIGUSR2 do the same."
     )
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let before = try client.get(Routes.status).startedAt

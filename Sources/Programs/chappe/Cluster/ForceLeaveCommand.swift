@@ -18,7 +18,8 @@ struct ForceLeaveCommand: ReportingCommand {
             operator's key.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Name or id prefix of the member.") var member: String

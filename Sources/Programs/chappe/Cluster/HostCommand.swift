@@ -66,7 +66,8 @@ struct HostListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List what is blocked, by whom, and until when.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.blocks)
@@ -107,7 +108,8 @@ struct HostBlockCommand: ReportingCommand {
             """
     )
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 
@@ -165,7 +167,8 @@ struct HostReleaseCommand: ReportingCommand {
             """
     )
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var who: BlockSubjectOptions
 

@@ -51,7 +51,8 @@ struct HostTopCommand: ReportingCommand {
         commandName: "top",
         abstract: "Show what our own hosts and accounts sent in the last hour, restricted ones first.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Option(help: "List at most this many.") var limit = 30
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -94,7 +95,8 @@ struct HostShowCommand: ReportingCommand {
         commandName: "show",
         abstract: "Report what one of our own hosts or accounts sent, and what was stopped where.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var who: InsideSenderOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -113,7 +115,8 @@ struct HostIsolateCommand: ReportingCommand {
             "Hold the queued mail of one of our own hosts or accounts, and defer its new mail, on all nodes.",
         discussion: "It can still write to the postmaster. `chappe host release` ends the isolation.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var who: InsideSenderOptions
     @Option(help: "Reason, recorded in the event log.") var reason: String
 
@@ -131,7 +134,8 @@ struct HostLiftCommand: ReportingCommand {
         abstract: "Lift the limits of one of our own hosts or accounts, for example before a newsletter.",
         discussion: "Viruses, spam traps and mail that the filter stops still count.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var who: InsideSenderOptions
     @Option(name: .customLong("for"), help: "How long: 4h, 2d. 0 ends a lift.") var lifetime = Span(
         seconds: 86_400)

@@ -15,7 +15,8 @@ struct InitCommand: ReportingCommand {
             `chappe operator add`: only an authorized key can replace a lost one.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @OptionGroup var identity: MemberOptions
     @OptionGroup var etcd: CoordinatorOption

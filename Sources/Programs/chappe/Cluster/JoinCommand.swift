@@ -10,7 +10,8 @@ struct JoinCommand: ReportingCommand {
         commandName: "join",
         abstract: "Add this node to a cluster, with the line that `chappe join-cmd` printed.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var identity: MemberOptions
     @OptionGroup var etcd: CoordinatorOption
 

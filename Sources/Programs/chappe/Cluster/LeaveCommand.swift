@@ -15,7 +15,8 @@ struct LeaveCommand: ReportingCommand {
             again, unless it was given with --node. A second call only shows the progress.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var other: OtherMemberOptions
 
     @Option(name: .long, help: "Reason, recorded in the event log.")

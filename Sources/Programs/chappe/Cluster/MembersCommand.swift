@@ -14,7 +14,8 @@ struct MembersCommand: ReportingCommand {
             messages accepted per minute.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     @Flag(
         name: [.customShort("w"), .long],

@@ -27,7 +27,8 @@ struct OperatorListCommand: ReportingCommand {
         commandName: "list", abstract: "List the authorized and the removed keys.",
         aliases: ["ls"])
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let list = try client.get(Routes.operators)
@@ -79,7 +80,8 @@ struct OperatorAddCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Authorize another operator's key.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Public key to add, as printed by `chappe operator key`: 64 hexadecimal digits.")
@@ -100,7 +102,8 @@ struct OperatorRemoveCommand: ReportingCommand {
         discussion:
             "Orders that were signed with the key stay valid, and members that it admitted stay members.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "The key, as `chappe operator list` shows it.") var removed: PublicKey
@@ -120,7 +123,8 @@ struct OperatorReplaceCommand: ReportingCommand {
         commandName: "replace", abstract: "Replace an operator's key with a new one.",
         discussion: "Run it with any authorized key: the old one, or another one if the old one is lost.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
 
     @Argument(help: "Key to remove, as shown by `chappe operator list`.") var old: PublicKey

@@ -19,7 +19,8 @@ struct ReputationShowCommand: ReportingCommand {
             Counters decay with a half-life of one day.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     @Argument(
         help: ArgumentHelp(

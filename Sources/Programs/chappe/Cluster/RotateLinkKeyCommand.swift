@@ -12,7 +12,8 @@ struct RotateLinkKeyCommand: ReportingCommand {
             from this node may stop working; run `chappe join-cmd` again.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let answer = try client.send(NoBody(), to: Routes.linkKey)

@@ -16,7 +16,8 @@ struct CustomersCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the delegation, and how far each member is.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let status = try client.get(Routes.customerStatus)
@@ -47,7 +48,8 @@ struct CustomersCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the last changes, with their authors and reasons.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Option(name: .long, help: "Number of changes, up to 1000.") var limit = 50
         @Option(name: .long, help: "Only changes with a lower number.") var before: UInt64?
 
@@ -76,7 +78,8 @@ struct CustomersCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Count the mail of each tenant by day (UTC).")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Option(name: .long, help: "Only this tenant.") var tenant: String?
         @Option(name: .long, help: "First day, such as 2026-01-01. Default: the first of this month.")
         var from: String?

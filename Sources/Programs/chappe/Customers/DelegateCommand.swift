@@ -18,7 +18,8 @@ struct DelegateCommand: ReportingCommand {
             The order replaces the previous delegation, and keeps its kinds and its end unless you give others.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var key: OperatorKeyOptions
     @Option(name: .long, help: "The writer. Default: this node.") var writer: String?
     @Option(name: .customLong("member"), help: "A further delegate. May be repeated. Default: all members.")

@@ -51,7 +51,8 @@ struct ObjectAddCommand<Name: KindName>: KindCommand {
             commandName: "add", abstract: "Add one \(Name.kind.rawValue).", discussion: Name.kind.help)
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var options: ObjectOptions
     @Argument(help: Name.kind.nameHelp) var name: String
     @Argument(help: "FIELD=VALUE") var fields: [String] = []
@@ -66,7 +67,8 @@ struct ObjectSetCommand<Name: KindName>: KindCommand {
             discussion: Name.kind.help)
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var options: ObjectOptions
     @Argument(help: Name.kind.nameHelp) var name: String
     @Argument(help: "FIELD=VALUE. For a list, also FIELD+=VALUE and FIELD-=VALUE.") var fields: [String]
@@ -79,7 +81,8 @@ struct ObjectRemoveCommand<Name: KindName>: KindCommand {
         CommandConfiguration(commandName: "rm", abstract: "Remove one \(Name.kind.rawValue).")
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var options: ObjectOptions
     @Argument(help: Name.kind.nameHelp) var name: String
     @Flag(name: .long, help: Name.kind.hasParts ? "Also remove the objects that belong to it." : .private)
@@ -93,7 +96,8 @@ struct ObjectListCommand<Name: KindName>: KindCommand {
         CommandConfiguration(commandName: "ls", abstract: "List the \(Name.kind.outline.path).")
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var options: ObjectOptions
     @Argument(help: "Only names that contain this text.") var match: String?
 
@@ -105,7 +109,8 @@ struct ObjectShowCommand<Name: KindName>: KindCommand {
         CommandConfiguration(commandName: "show", abstract: "Show one \(Name.kind.rawValue) of the cluster.")
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var options: ObjectOptions
     @Argument(help: Name.kind.nameHelp) var name: String
 

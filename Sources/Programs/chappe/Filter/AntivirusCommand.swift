@@ -19,7 +19,8 @@ struct AntivirusCommand: ParsableCommand {
             abstract: "Show the virus scanners of all nodes and the age of their databases.",
             discussion: "Exits with 1 if there is a problem, and with 2 if it stops mail.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let status = try client.get(Routes.antivirus)
@@ -61,7 +62,8 @@ struct AntivirusCommand: ParsableCommand {
             discussion:
                 "Needs filter.viruses.update.directory. Public mirrors ban clients that download too often.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let update = try client.longRunning.send(NoBody(), to: Routes.updateAntivirus)
@@ -80,7 +82,8 @@ struct AntivirusCommand: ParsableCommand {
             discussion:
                 "Released mail is not scanned again. To list it first: chappe quarantine ls --signature NAME")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var order: AddEntryOptions
         @Argument(help: "Exact name of the signature, as `chappe explain` prints it.") var signature: String
         @Flag(name: .long, help: "Do not release any mail.") var keepQuarantined = false
@@ -118,7 +121,8 @@ struct AntivirusCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Use an ignored signature again on all nodes.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var order: LiftEntryOptions
         @Argument(help: "Names, as `chappe av status` lists them.") var signatures: [String]
 

@@ -47,7 +47,8 @@ struct LearnCommand: ParsableCommand {
     struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List the lessons, newest first.")
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Option(help: "List at most this many; 0 lists all.") var limit = 100
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -21,7 +21,8 @@ struct ListsListCommand: ReportingCommand {
             the terms of use.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let overview = try client.get(Routes.lists)
@@ -58,7 +59,8 @@ struct ListsCheckCommand: ReportingCommand {
         commandName: "check", abstract: "Look up a host, domain, mail address or file hash in all lists.",
         discussion: "Exits with 1 if a block list contains the subject, or if a list could not be checked.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     @Argument(help: "An IP address, a domain, a mail address, or the SHA-256 of a file.") var subject: String
 

@@ -13,7 +13,8 @@ struct QuarantineCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List quarantined messages, newest first.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var selection: QuarantineSelection
         @Option(name: .long, help: "List at most this many messages; 0 lists all.") var limit = 100
 
@@ -28,7 +29,8 @@ struct QuarantineCommand: ParsableCommand {
     struct Show: ReportingCommand {
         static let configuration = CommandConfiguration(abstract: "Show why a message is in quarantine.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "Id of the message, or its beginning.") var id: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

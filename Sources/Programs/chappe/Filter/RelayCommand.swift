@@ -20,7 +20,8 @@ struct RelayListCommand: ReportingCommand {
             "STATE is for this node. `reported` means that another node blocks the host and this one does not."
     )
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let overview = try client.get(Routes.relays)
@@ -48,7 +49,8 @@ struct RelayReportCommand: ReportingCommand {
         commandName: "report", abstract: "Print the evidence against a host, as a letter to its operator.",
         discussion: "The report names no recipient and no spam trap.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     @Argument(help: "The IP address of the host.") var host: String
 

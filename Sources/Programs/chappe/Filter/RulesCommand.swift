@@ -21,7 +21,8 @@ struct RulesListCommand: ReportingCommand {
 
     @Argument(help: "Only names that begin with this.") var prefix: String?
     @OptionGroup var source: FilterSource
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         var listing = try running(client, on: screen) ?? source.filter(offline: true, on: screen).listing
@@ -68,7 +69,8 @@ struct RulesTopCommand: ReportingCommand {
 
     @Option(help: "Sort by hits, or by good messages that got points from the finding.") var by = Order.hits
     @Option(help: "List at most this many; 0 lists all.") var limit = 30
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     private struct Row: Encodable {
         var name: String

@@ -85,7 +85,8 @@ private struct ListSenders<Parent: SenderEntryCommand>: ReportingCommand {
         CommandConfiguration(commandName: "ls", abstract: "List the entries, with their reasons and expiry.")
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
         let rows = try client.entries(in: .senderEntries).filter { SenderEntry($0.text)?.kind == Parent.kind }
@@ -104,7 +105,8 @@ private struct AddSenders<Parent: SenderEntryCommand>: ReportingCommand {
                 """)
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var who: SenderOptions
     @OptionGroup var order: AddEntryOptions
 
@@ -145,7 +147,8 @@ private struct RemoveSenders<Parent: SenderEntryCommand>: ReportingCommand {
         CommandConfiguration(commandName: "rm", abstract: "Remove entries on all nodes.", aliases: ["remove"])
     }
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var who: SenderOptions
     @OptionGroup var order: LiftEntryOptions
 

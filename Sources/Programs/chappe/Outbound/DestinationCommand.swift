@@ -18,7 +18,8 @@ struct DestinationCommand: ParsableCommand {
                 "READY counts the deliveries that are due. Mail that waits for over a minute is in `chappe queue ls`."
         )
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let overview = try client.get(Routes.destinations)
@@ -45,7 +46,8 @@ struct DestinationCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the limits at one provider, and the replies that have lowered them.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -82,7 +84,8 @@ struct DestinationCommand: ParsableCommand {
             discussion:
                 "After a change of members, it also lets this node use its new share of the rates at once.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "A provider from `chappe dest ls`.") var provider: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

@@ -18,7 +18,8 @@ struct SourceCommand: ParsableCommand {
             commandName: "ls", abstract: "Show each source address with its node, pools and state.",
             discussion: "The counts are recipients since 00:00 UTC, from all nodes.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let overview = try client.get(Routes.sources)
@@ -33,7 +34,8 @@ struct SourceCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show where an address is or was listed, who blocks it, and what it has sent.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "An address from `chappe ip ls`.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -49,7 +51,8 @@ struct SourceCommand: ParsableCommand {
             abstract: "Look up an address in the watched lists now, and check its reverse DNS name.",
             discussion: "Exits with 1 if there is a problem, or if a check gave no result.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "Any IP address; it need not be configured yet.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -66,7 +69,8 @@ struct SourceCommand: ParsableCommand {
             abstract:
                 "Stop sending from an address on all nodes. Its mail moves to the pool's other addresses.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var order: AddEntryOptions
         @Argument(help: "Addresses from `chappe ip ls`.") var addresses: [IPAddress]
         @Option(
@@ -105,7 +109,8 @@ struct SourceCommand: ParsableCommand {
             discussion:
                 "An address that is listed, or that a provider blocks, returns by itself when that ends.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var order: LiftEntryOptions
         @Argument(help: "An address from `chappe ip ls`.") var address: IPAddress
         @Option(name: [.long, .customLong("dest")], help: "End only the suspension for this provider.")

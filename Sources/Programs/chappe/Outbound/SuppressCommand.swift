@@ -19,7 +19,8 @@ struct SuppressCommand: ParsableCommand {
             commandName: "ls",
             abstract: "List suppressed addresses. To export them, use --all with -q or -o jsonl.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: .addresses("address")) var pattern = "*"
         @Option(help: "Only entries with this reason.") var reason: Cause?
         @Flag(help: "Show all entries instead of \(AdminAPI.pageLimitDefault).") var all = false
@@ -59,7 +60,8 @@ struct SuppressCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show why an address is suppressed. Exits with 1 if it is not.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "A mail address.") var address: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -79,7 +81,8 @@ struct SuppressCommand: ParsableCommand {
     struct Add: ReportingCommand {
         static let configuration = CommandConfiguration(abstract: "Suppress addresses on all nodes.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var addresses: SuppressedAddresses
         @Option(help: "Reason, stored with each entry.") var reason: String
         @Option(name: .customLong("for"), help: "How long the entries apply: 2h, 7d. Default: until removed.")
@@ -96,7 +99,8 @@ struct SuppressCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Allow mail to addresses again, on all nodes.", aliases: ["rm"])
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var addresses: SuppressedAddresses
         @Option(help: "Reason, recorded in the event log.") var reason = "removed by an operator"
 

@@ -19,7 +19,8 @@ struct TLSCommand: ParsableCommand {
                 host is skipped or a policy cannot be downloaded, and with 2 if no host is left.
                 """)
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "A recipient domain or address.") var domain: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
@@ -51,7 +52,8 @@ struct TLSCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "Show the MTA-STS policies that this node has cached.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let list = try client.get(Routes.tlsPolicies)
@@ -76,7 +78,8 @@ struct TLSCommand: ParsableCommand {
                 "The node sends each report by itself between 00:00 and 04:00 UTC. `-o json` shows the whole text."
         )
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Argument(help: "Only the reports for this domain.") var domain: String?
         @Flag(help: "Send them now. Later sessions begin a new report.") var send = false
 

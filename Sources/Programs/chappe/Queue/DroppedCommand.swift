@@ -68,7 +68,8 @@ struct DroppedCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List the dropped messages of all nodes, newest first.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var selection: Selection
         @Option(help: "List at most this many messages; 0 lists all.") var limit = 100
 

@@ -8,7 +8,8 @@ struct QueueListCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List queued messages, oldest first.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var filter: FilterOptions
 
     @Option(name: .long, help: "Maximum number of messages to list; 0 lists all.")

@@ -11,7 +11,8 @@ struct QueueSummaryCommand: ReportingCommand {
         commandName: "summary",
         abstract: "Count the queued messages by domain, sender, state or last reply.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @OptionGroup var filter: FilterOptions
 
     @Option(name: .customLong("by"), help: "What to group the messages by.")

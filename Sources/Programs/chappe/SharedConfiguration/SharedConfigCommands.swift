@@ -12,7 +12,8 @@ extension ConfigCommand {
                 on each node. See runbooks/configuration.md.
                 """)
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var options: SwitchOptions
         @Option(name: .long, help: "Switch only this member, to try the configuration.") var canary: String?
         @Argument(help: "Path of the configuration file.") var file = "/etc/chappe/chappe.yaml"
@@ -29,7 +30,8 @@ extension ConfigCommand {
         static let configuration = CommandConfiguration(
             abstract: "Return all members to the previous configuration, or end the trial on a canary.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @OptionGroup var options: SwitchOptions
         @Argument(help: "A version from `chappe config history`, or `own` for each node's own file.")
         var version: String?
@@ -60,7 +62,8 @@ extension ConfigCommand {
         static let configuration = CommandConfiguration(
             abstract: "List who has applied which configuration, when and why.")
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let state = try client.get(Routes.configurationState)
@@ -93,7 +96,8 @@ extension ConfigCommand {
                 but not of new rules, allow entries or the thresholds of customers.
                 """)
 
-        @OptionGroup var common: ReportingOptions
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var form: OutputOptions
         @Option(name: .long, help: "Show what the file would have done to the mail of this time, such as 1d.")
         var replay: Span?
         @Argument(help: "Path of the configuration file.") var file = "/etc/chappe/chappe.yaml"

@@ -21,7 +21,8 @@ struct StoreBackupCommand: ReportingCommand {
             "The node writes the backup. Under systemd, choose a path below /var/lib/chappe, not /tmp or /var/tmp. "
             + "A node that starts from the backup holds all messages until you release them.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "Absolute path of the backup directory. It must not exist yet.") var directory: String
 
     func validate() throws {
@@ -43,7 +44,8 @@ struct StoreUpgradeCommand: ReportingCommand {
         commandName: "upgrade",
         abstract: "Upgrade the store to the newest format, which older versions cannot read.")
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Flag(name: [.customShort("y"), .long], help: "Do not ask for confirmation.") var yes = false
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {

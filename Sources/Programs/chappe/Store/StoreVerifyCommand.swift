@@ -13,7 +13,8 @@ struct StoreVerifyCommand: ReportingCommand {
             reads the store itself, and the node must be stopped. Nothing is changed.
             """)
 
-    @OptionGroup var common: ReportingOptions
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var form: OutputOptions
     @Argument(help: "Store directory of a stopped node.") var directory: String?
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
