@@ -115,7 +115,7 @@ enum Threads {
 enum Waiting {
     /// Long enough for a machine that does other things too.
     private static let limitSeconds = 60
-    /// Many conditions start a process, so the pauses grow to this.
+    /// Many conditions start a process, so the pauses grow to this, and are at least as long as a check.
     private static let pauseMillisecondsLongest: Int32 = 250
 
     /// Looks again and again until it is so.
@@ -123,8 +123,9 @@ enum Waiting {
         let begun = time(nil)
         var pause: Int32 = 5
         repeat {
+            let start = ContinuousClock.now
             if try condition() { return }
-            poll(nil, 0, pause)
+            poll(nil, 0, max(pause, Int32(min(1000, (.now - start) / .milliseconds(1)))))
             pause = min(2 * pause, pauseMillisecondsLongest)
         } while time(nil) - begun < limitSeconds
         throw Failure("waited in vain: \(what())")

@@ -2,7 +2,8 @@ import Testing
 
 @Suite("Floors")
 struct FloorTests {
-    private let sources = Checkout.files(in: "Sources", suffixes: [".swift"])
+    private var sources: [String] { Self.files }
+    private static let files = Checkout.files(in: "Sources", suffixes: [".swift"])
 
     @Test("no file imports a target of its own floor or of a higher one")
     func importsLeanDown() {

@@ -2,7 +2,8 @@ import Testing
 
 @Suite("Tidiness")
 struct TidinessTests {
-    private let all =
+    private var all: [String] { Self.files }
+    private static let files =
         Checkout.files(in: "Sources", suffixes: [".swift", ".md", ".h", ".modulemap", ".proto"])
         + Checkout.files(in: "Tests", suffixes: [".swift", ".smtp", ".md"])
         + Checkout.files(in: "ops", suffixes: [""]) + Checkout.files(in: "cluster", suffixes: [""])
