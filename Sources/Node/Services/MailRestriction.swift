@@ -11,7 +11,7 @@ package protocol MailRestriction: AnyObject, Sendable {
     func queueLoaded()
     /// After a start, a join or a freeze of a node with other members. No delivery begins until it returns.
     func catchUp() async
-    /// At the same occasions, once the node has the operator's orders that it missed. No delivery has begun yet.
+    /// The node has fetched the operator's orders that it missed. No delivery begins until it returns.
     func ordersArrived()
     /// The hold with which intake stores a message. It is called on the event loop.
     func hold(forNew envelope: Envelope) -> Envelope.Hold?

@@ -10,7 +10,7 @@ extension ClusterService {
     /// A stream of orders must not stop delivery for ever.
     private static let catchUpLongest = Duration.seconds(10)
 
-    /// Returns when the orders that this node has missed are stored and applied.
+    /// Returns when the orders that this node has missed are stored and applied, or the members take too long.
     package func catchUp() async {
         guard let member, !member.hasEnded else { return }
         catchUps.lastNumber += 1
