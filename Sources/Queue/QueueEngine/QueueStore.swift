@@ -34,6 +34,9 @@ package struct Envelope: Sendable, Equatable {
     package var labels: Labels?
     /// See `keeper`. Nil if that is the owner whom the labels name.
     package var keptBy: MailOwner?
+    package var mailing = Mailing()
+    /// How often the message has moved to another node to reach a source address.
+    package var moveCount: UInt8 = 0
     package var tls = TLSRequirement.standard
     /// If set, each recipient gets its own transaction, with a sender address that names it.
     package var verp: VERPDelimiters?

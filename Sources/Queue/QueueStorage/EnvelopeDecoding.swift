@@ -63,6 +63,10 @@ enum EnvelopeDecoding {
         if !stored.labels.isEmpty { envelope.labels = Envelope.Labels(stored: stored.labels) }
         if stored.hasKeptBy { envelope.keptBy = owner(stored.keptBy) }
         envelope.archivedRecipients = stored.archivedRecipients.map { mailbox($0.localPart, $0.domain) }
+        envelope.mailing = Mailing(
+            label: stored.mailing.isEmpty ? nil : stored.mailing,
+            kind: Mailing.Kind(rawValue: UInt8(clamping: stored.mailingKind)) ?? .undeclared)
+        envelope.moveCount = UInt8(clamping: stored.moveCount)
         envelope.archive = stored.archive.map { mailbox($0.localPart, $0.domain) }
         guard let tls = UInt8(exactly: stored.tls).flatMap(TLSRequirement.init) else {
             throw .malformed("TLS requirement")

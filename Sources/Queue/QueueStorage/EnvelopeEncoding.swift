@@ -51,6 +51,9 @@ extension WireWriter {
         if let labels = envelope.labels { text(42, labels.stored) }
         owner(43, envelope.keptBy)
         for address in envelope.archivedRecipients { mailbox(44, address) }
+        if let label = envelope.mailing.label { text(45, label) }
+        number(46, UInt64(envelope.mailing.kind.rawValue))
+        number(47, UInt64(envelope.moveCount))
     }
 
     private func owner(_ field: Int, _ owner: MailOwner?) {

@@ -19,6 +19,9 @@ import Testing
             "that release has no sender routes, and mail of a removed one takes the usual route",
         "StoredEnvelope.archive = 41": "queued copies are ordinary recipients with NOTIFY=NEVER",
         "StoredEnvelope.archived_recipients = 44": "the copies of that release name no recipients",
+        "StoredEnvelope.mailing = 45": "that release has no orders for a mailing",
+        "StoredEnvelope.mailing_kind = 46": "it only decides which message is sent first",
+        "StoredEnvelope.move_count = 47": "that release moves no mail to a source address",
         "StoredRecipient.repeated_legs = 7": "it only affects counts and what a tenant sees",
         "StoredEnvelope.labels = 42": "they only label events, and that release has no tenants",
         "StoredEnvelope.kept_by = 43":

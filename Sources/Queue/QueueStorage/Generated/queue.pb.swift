@@ -518,6 +518,24 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
     set {_uniqueStorage()._archivedRecipients = newValue}
   }
 
+  /// The label of the mailing. Empty: none.
+  var mailing: String {
+    get {_storage._mailing}
+    set {_uniqueStorage()._mailing = newValue}
+  }
+
+  /// 0 not declared, 1 bulk, 2 transactional.
+  var mailingKind: UInt32 {
+    get {_storage._mailingKind}
+    set {_uniqueStorage()._mailingKind = newValue}
+  }
+
+  /// Moves to another node to reach a source address.
+  var moveCount: UInt32 {
+    get {_storage._moveCount}
+    set {_uniqueStorage()._moveCount = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -963,7 +981,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0\u{1}mailing\0\u{3}mailing_kind\0\u{3}move_count\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -1002,6 +1020,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _labels: String = String()
     var _keptBy: String? = nil
     var _archivedRecipients: [Chappe_Queue_StoredMailbox] = []
+    var _mailing: String = String()
+    var _mailingKind: UInt32 = 0
+    var _moveCount: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1048,6 +1069,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _labels = source._labels
       _keptBy = source._keptBy
       _archivedRecipients = source._archivedRecipients
+      _mailing = source._mailing
+      _mailingKind = source._mailingKind
+      _moveCount = source._moveCount
     }
   }
 
@@ -1102,6 +1126,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 42: try { try decoder.decodeSingularStringField(value: &_storage._labels) }()
         case 43: try { try decoder.decodeSingularStringField(value: &_storage._keptBy) }()
         case 44: try { try decoder.decodeRepeatedMessageField(value: &_storage._archivedRecipients) }()
+        case 45: try { try decoder.decodeSingularStringField(value: &_storage._mailing) }()
+        case 46: try { try decoder.decodeSingularUInt32Field(value: &_storage._mailingKind) }()
+        case 47: try { try decoder.decodeSingularUInt32Field(value: &_storage._moveCount) }()
         default: break
         }
       }
@@ -1222,6 +1249,15 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       if !_storage._archivedRecipients.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._archivedRecipients, fieldNumber: 44)
       }
+      if !_storage._mailing.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._mailing, fieldNumber: 45)
+      }
+      if _storage._mailingKind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._mailingKind, fieldNumber: 46)
+      }
+      if _storage._moveCount != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._moveCount, fieldNumber: 47)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1267,6 +1303,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._labels != rhs_storage._labels {return false}
         if _storage._keptBy != rhs_storage._keptBy {return false}
         if _storage._archivedRecipients != rhs_storage._archivedRecipients {return false}
+        if _storage._mailing != rhs_storage._mailing {return false}
+        if _storage._mailingKind != rhs_storage._mailingKind {return false}
+        if _storage._moveCount != rhs_storage._moveCount {return false}
         return true
       }
       if !storagesAreEqual {return false}
