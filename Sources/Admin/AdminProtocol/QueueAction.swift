@@ -19,6 +19,8 @@ package struct QueueChangeRequest: Codable, Hashable, Sendable {
     package var reason: String
     /// Count, and change nothing.
     package var dryRun: Bool
+    /// Act on all members, and not only on this node.
+    package var allNodes: Bool?
 
     package init(filter: QueueFilter, reason: String, dryRun: Bool = false) {
         self.filter = filter
@@ -45,6 +47,12 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     package var offered: Int?
     /// Members whose copies lack the change, so that they would send the mail if this node died. Nil if there are none.
     package var holdersBehind: [String]?
+    /// Without `allNodes`: the members whose mail was left as it is. Nil outside a cluster.
+    package var otherNodes: [String]?
+    /// With `allNodes`: the members that have answered.
+    package var nodes: [String]?
+    /// With `allNodes`: the reason for each member that has not. Nil if there are none.
+    package var unanswered: [String: String]?
     /// Some of them, at most a hundred.
     package var ids: [String]
 
@@ -63,12 +71,27 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
     }
 }
 
+extension QueueChangeAnswer {
+    package mutating func add(_ other: QueueChangeAnswer) {
+        matched += other.matched
+        if let more = other.offered { offered = (offered ?? 0) + more }
+        changed += other.changed
+        if let more = other.inapplicable { inapplicable = (inapplicable ?? 0) + more }
+        if let more = other.stillHeld { stillHeld = (stillHeld ?? 0) + more }
+        holdersBehind = other.holdersBehind ?? holdersBehind
+        (otherNodes, nodes) = (other.otherNodes ?? otherNodes, other.nodes ?? nodes)
+        if let more = other.unanswered { unanswered = more.merging(unanswered ?? [:]) { $1 } }
+        ids += other.ids
+    }
+}
+
 extension QueueChangeRequest {
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         self.init(
             filter: try fields.value(.filter, or: QueueFilter()), reason: try fields.value(.reason, or: ""),
             dryRun: try fields.value(.dryRun, or: false))
+        allNodes = try fields.decodeIfPresent(Bool.self, forKey: .allNodes)
         schema = try fields.value(.schema, or: AdminAPI.schema)
     }
 }

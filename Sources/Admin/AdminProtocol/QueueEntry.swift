@@ -83,6 +83,8 @@ package struct QueueEntry: Codable, Hashable, Sendable {
     package var obstacleHost: String?
     /// The owner whose verdict applies, if the message has several.
     package var keptBy: String?
+    /// The tenants that send, forward or receive it. Nil if there are none, and in a tenant's view.
+    package var tenants: [String]?
     package var recipients: [Recipient]
 
     package init(

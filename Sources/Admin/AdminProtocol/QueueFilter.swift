@@ -22,6 +22,8 @@ package struct QueueFilter: Hashable, Sendable {
     package var reply: String?
     /// The owner of the hold that the next release removes, or its part before the colon.
     package var heldBy: String?
+    /// A tenant that sends, forwards or receives the message.
+    package var tenant: String?
     /// Every message is meant. Without it an empty filter means none, in changes.
     package var all = false
 
@@ -32,7 +34,7 @@ package struct QueueFilter: Hashable, Sendable {
 
 extension QueueFilter {
     package enum Name: String, CaseIterable, Sendable {
-        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, heldBy, all
+        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, heldBy, tenant, all
     }
 
     /// In the order of `Name`, those that are given.
@@ -41,7 +43,7 @@ extension QueueFilter {
             (.id, id), (.sender, sender), (.recipient, recipient), (.domain, domain),
             (.olderThan, olderThan?.description), (.youngerThan, youngerThan?.description),
             (.state, state?.rawValue),
-            (.reply, reply), (.heldBy, heldBy), (.all, all ? "true" : nil),
+            (.reply, reply), (.heldBy, heldBy), (.tenant, tenant), (.all, all ? "true" : nil),
         ]
         return values.compactMap { name, value in value.map { (name.rawValue, $0) } }
     }
@@ -76,6 +78,7 @@ extension QueueFilter {
             guard state != nil else { throw Self.bad(name, value, "use one of: \(states)") }
         case .reply: reply = value
         case .heldBy: heldBy = value
+        case .tenant: tenant = value
         case .all:
             all = value == "true"
             guard all else { throw Self.bad(name, value, "the only valid value is true") }
@@ -109,6 +112,7 @@ extension QueueFilter {
     package func matches(_ entry: QueueEntry, now: Timestamp) -> Bool {
         if let id, !entry.id.hasPrefix(id) { return false }
         if let state, entry.state != state { return false }
+        if let tenant, entry.tenants?.contains(tenant) != true { return false }
         if let heldBy, entry.hold?.by != heldBy, entry.hold?.by.hasPrefix(heldBy + ":") != true {
             return false
         }

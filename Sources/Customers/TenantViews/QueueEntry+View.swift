@@ -8,6 +8,7 @@ extension QueueEntry {
     /// - Parameter soleTenant: The tenant of the message, which counts if the entry has no paths.
     package func view(for tenant: String, soleTenant: String?) -> QueueEntry? {
         var view = self
+        view.tenants = nil
         view.recipients.removeAll { $0.isArchiveCopy == true }
         if recipients.contains(where: { $0.isArchiveCopy == true && $0.state == .waiting }) {
             (view.obstacle, view.obstacleHost) = (nil, nil)

@@ -13,13 +13,15 @@ package struct DroppedSelection: Codable, Sendable, Equatable {
     package var member: String?
     /// Text in the author or the reason of the drop.
     package var reason: String?
+    package var tenant: String?
     /// A change needs this if there is no other condition.
     package var all: Bool?
 
     package init() {}
 
     package var isEmpty: Bool {
-        (ids ?? []).isEmpty && [sender, recipient, member, reason].allSatisfy { $0 == nil } && all != true
+        (ids ?? []).isEmpty && [sender, recipient, member, reason, tenant].allSatisfy { $0 == nil }
+            && all != true
     }
 
     func matches(_ id: QueueID) -> Bool {
@@ -28,6 +30,7 @@ package struct DroppedSelection: Codable, Sendable, Equatable {
     }
 
     func matches(_ envelope: Envelope) -> Bool {
+        if let tenant, !envelope.owners.contains(.tenant(tenant)) { return false }
         if let member, envelope.droppingMember != member { return false }
         if let reason, !AddressPattern("*\(reason)*").matches(envelope.drop?.reason ?? "") { return false }
         if let sender, !AddressPattern(sender).matches(envelope.reversePath.description) { return false }

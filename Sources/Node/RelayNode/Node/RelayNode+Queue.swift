@@ -1,6 +1,8 @@
 package import AdminProtocol
 import Campaigns
+import ClusterInterface
 import ClusterNode
+import ClusterSharing
 import ClusterViews
 import Delivery
 import FilterKnowledge
@@ -58,7 +60,11 @@ extension RelayNode {
     package func change(
         _ action: QueueAction, _ request: QueueChangeRequest, by caller: Caller
     ) async throws(AdminProblem) -> QueueChangeAnswer {
-        try await change(action, request, by: caller, member: nil)
+        guard request.allNodes != true else { return try await changeOnAllNodes(action, request, by: caller) }
+        var answer = try await change(action, request, by: caller, member: nil)
+        let others = cluster.sharing.otherMembers.map(\.name).sorted()
+        answer.otherNodes = others.isEmpty ? nil : others
+        return answer
     }
 
     /// - Parameter member: the other member that asked, if it was not this node's operator.
@@ -209,6 +215,9 @@ extension QueueEntry {
             recipients: envelope.recipients.map(Recipient.init))
         if holds.count > 1 { otherHolds = Array(holds.dropFirst()) }
         if envelope.changesOwner { keptBy = envelope.keeper.eventName }
+        let names =
+            envelope.changesOwner ? envelope.owners.compactMap(\.tenant) : envelope.tenant.map { [$0] } ?? []
+        tenants = names.isEmpty ? nil : names
         for (index, recipient) in envelope.recipients.enumerated() {
             if envelope.isArchiveCopy(index) {
                 recipients[index].isArchiveCopy = true

@@ -161,6 +161,7 @@ extension RelayNode {
     }
 
     func answerViewCalls() {
+        answerQueueCalls()
         cluster.sharing.answer(Self.queueCall, to: QueueRequest.self) { [weak self] wanted -> [QueueEntry] in
             guard let self else { return [] }
             let now = WallClock.now()

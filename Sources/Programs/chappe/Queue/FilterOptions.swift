@@ -44,6 +44,9 @@ struct FilterOptions: ParsableArguments {
     )
     var heldBy: String?
 
+    @Option(name: .long, help: "Select the mail that this tenant sends, forwards or receives.")
+    var tenant: String?
+
     @Flag(name: .long, help: "Select all messages.")
     var all = false
 
@@ -65,7 +68,7 @@ struct FilterOptions: ParsableArguments {
             let pairs: [(String, String?)] = [
                 ("sender", sender), ("recipient", recipient), ("domain", domain), ("olderThan", olderThan),
                 ("youngerThan", youngerThan), ("state", state), ("reply", reply), ("heldBy", heldBy),
-                ("all", all ? "true" : nil),
+                ("tenant", tenant), ("all", all ? "true" : nil),
             ]
             do throws(AdminProblem) {
                 let common = try QueueFilter(

@@ -17,6 +17,9 @@ struct ChangeOptions: ParsableArguments {
     @Option(name: .long, help: "Reason, recorded in the event log. Required for hold, bounce and delete.")
     var reason: String?
 
+    @Flag(name: .long, help: "Act on all members of the cluster, and not only on this node.")
+    var allNodes = false
+
     @Flag(name: .long, help: "Only count the selected messages; change nothing.")
     var dryRun = false
 
@@ -46,7 +49,7 @@ extension QueueChangeCommand {
         let isWhole = sound.count == filters.count
         if change.dryRun || planned.matched == 0 {
             try tell(planned, on: screen)
-            return planned.matched == 0 || !isWhole ? .partial : .ok
+            return planned.matched == 0 || planned.unanswered != nil || !isWhole ? .partial : .ok
         }
         if planned.matched > Self.unaskedMost, !change.yes {
             try screen.requireConfirmation(
@@ -54,7 +57,8 @@ extension QueueChangeCommand {
         }
         let (done, failures) = try send(sound, client, on: screen)
         try tell(done, on: screen)
-        return done.changed < done.matched || failures > 0 || !isWhole ? .partial : .ok
+        return done.changed < done.matched || failures > 0 || done.unanswered != nil || !isWhole
+            ? .partial : .ok
     }
 
     /// Counts the matches. An id prefix that matches no message or several is skipped; the other ids are
@@ -104,13 +108,27 @@ extension QueueChangeCommand {
     private func send(
         _ filter: QueueFilter, dryRun: Bool, _ client: AdminClient
     ) throws -> QueueChangeAnswer {
-        let request = QueueChangeRequest(
+        var request = QueueChangeRequest(
             filter: filter, reason: change.reason ?? Self.usualReason ?? "", dryRun: dryRun)
-        return try client.longRunning.send(request, to: Routes.queueChange(Self.action))
+        request.allNodes = change.allNodes ? true : nil
+        let answer = try client.longRunning.send(request, to: Routes.queueChange(Self.action))
+        guard !change.allNodes || answer.nodes != nil else {
+            throw Complaint("the running node does not know --all-nodes: restart it", .refused)
+        }
+        return answer
     }
 
     private func tell(_ answer: QueueChangeAnswer, on screen: Screen) throws {
         try screen.answer(change.form, answer, brief: answer.ids, page: [Self.sentence(answer)])
+        for (name, reason) in (answer.unanswered ?? [:]).sorted(by: { $0.key < $1.key }) {
+            screen.warn(
+                Table.harmless("chappe: no result from \(name) (\(reason)); run the command again later"))
+        }
+        if let others = answer.otherNodes, change.filter.ids.isEmpty || answer.matched == 0 {
+            screen.warn(
+                "chappe: this applies to this node only; add --all-nodes for \(others.joined(separator: ", ")) too"
+            )
+        }
         guard let names = answer.holdersBehind else { return }
         screen.warn(
             "chappe: warning: the copies at \(names.joined(separator: ", ")) do not have this change yet; "
@@ -146,18 +164,6 @@ extension QueueChangeCommand {
         let unfit = min(answer.inapplicable ?? 0, rest)
         guard unfit > 0, let state = answer.action.skipReason(unfit) else { return moving }
         return unfit == rest ? state : "\(state); \(moving)"
-    }
-}
-
-extension QueueChangeAnswer {
-    fileprivate mutating func add(_ other: QueueChangeAnswer) {
-        matched += other.matched
-        if let more = other.offered { offered = (offered ?? 0) + more }
-        changed += other.changed
-        if let more = other.inapplicable { inapplicable = (inapplicable ?? 0) + more }
-        if let more = other.stillHeld { stillHeld = (stillHeld ?? 0) + more }
-        holdersBehind = other.holdersBehind ?? holdersBehind
-        ids += other.ids
     }
 }
 

@@ -1,0 +1,71 @@
+import AdminProtocol
+import ClusterInterface
+import ClusterNode
+import ClusterSharing
+import Delivery
+import HostSystem
+import MailValues
+import Quarantine
+import QueueEngine
+
+/// A queue action on all members.
+extension RelayNode {
+    private struct Change: Codable, Sendable {
+        var action: QueueAction
+        var request: QueueChangeRequest
+        var by: String
+    }
+
+    private static let call = "queue/change"
+    /// A member needs about four minutes for a million messages.
+    private static let timeout = Duration.seconds(600)
+    private static let bouncedAtOnce = 256
+
+    func changeOnAllNodes(
+        _ action: QueueAction, _ request: QueueChangeRequest, by caller: Caller
+    ) async throws(AdminProblem) -> QueueChangeAnswer {
+        let (sharing, change) = (
+            cluster.sharing, Change(action: action, request: request, by: caller.recordName)
+        )
+        var sum = QueueChangeAnswer(action: action, dryRun: request.dryRun, matched: 0, changed: 0, ids: [])
+        let all = await sharing.askAll(Self.call, change, for: QueueChangeAnswer.self, timeout: Self.timeout)
+        for (_, answer) in all.answers { sum.add(answer) }
+        sum.ids = Array(sum.ids.prefix(100))
+        (sum.nodes, sum.unanswered) = (
+            all.answers.map(\.member), all.unanswered.isEmpty ? nil : all.unanswered
+        )
+        return sum
+    }
+
+    func answerQueueCalls() {
+        cluster.sharing.answerCaller(Self.call, to: Change.self) {
+            [weak self] change, member -> QueueChangeAnswer in
+            guard let self, !change.request.filter.isEmpty else {
+                throw CallFailure("no message is selected")
+            }
+            let (caller, request) = (Caller(login: change.by, tenant: nil), change.request)
+            let other = member.id == cluster.sharing.ownMember.id ? nil : member.name
+            guard change.action == .bounce, !request.dryRun, let other else {
+                return try await self.change(change.action, request, by: caller, member: other)
+            }
+            return try await bounce(
+                request.filter, DropAuthor(by: caller.recordName, reason: request.reason, member: other))
+        }
+    }
+
+    /// A bounce that another member asks for keeps each message as dropped mail.
+    private func bounce(_ filter: QueueFilter, _ author: DropAuthor) async throws -> QueueChangeAnswer {
+        var answer = QueueChangeAnswer(action: .bounce, dryRun: false, matched: 0, changed: 0, ids: [])
+        let begun = WallClock.now()
+        var cursor: String?
+        repeat {
+            let page = try await queuePage(filter, limit: Self.bouncedAtOnce, cursor: cursor)
+            // The reports of these bounces may match too.
+            let ids = page.entries.filter { $0.acceptedAt.timestamp < begun }.compactMap { QueueID($0.id) }
+            answer.matched += ids.count
+            for id in ids where try await dropped.bounce(id, author) { answer.changed += 1 }
+            cursor = ids.isEmpty ? nil : page.next
+        } while cursor != nil
+        return answer
+    }
+}
