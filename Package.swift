@@ -472,6 +472,7 @@ let services: [Target] = [
             "ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "TransportSecurity", "Pacing",
             "QueueEngine",
             "Delivery", "Threads", "SmallFiles", "HTTPClient", "ClusterSharing", "EtcdService",
+            "SourceAddresses",
             "Timers", "Services",
         ]),
     // Blocks, reputation and campaigns that all members know

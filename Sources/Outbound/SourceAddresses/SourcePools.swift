@@ -43,6 +43,25 @@ package struct SourcePools: Sendable, Equatable {
     package init() {}
 
     package subscript(name: String) -> Pool? { pools[name] ?? pools[Self.defaultName] }
+
+    package enum Change: Sendable {
+        case same
+        /// The pool has further addresses, or other weights.
+        case widened
+        /// It has lost an address, or one connects differently, such as with a corrected password for its proxy.
+        case replaced
+    }
+
+    package func change(of name: String, since old: SourcePools) -> Change {
+        guard let new = self[name], let before = old[name] else {
+            return self[name] == old[name] ? .same : .replaced
+        }
+        guard before.weights.keys.allSatisfy({ new.weights[$0] != nil && sources[$0] == old.sources[$0] })
+        else {
+            return .replaced
+        }
+        return new == before ? .same : .widened
+    }
 }
 
 extension [IPAddress] {

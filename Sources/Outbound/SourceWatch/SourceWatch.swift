@@ -16,6 +16,7 @@ package final class SourceWatch: Service, MailRestriction {
     struct State {
         var settings = SourceSettings()
         var own = SourcePools()
+        var members = MemberSources()
         var index: [[UInt8]: (list: DNSList, subject: ListSubject)] = [:]
         var watchers: [String: Watcher] = [:]
         var conditions: [IPAddress: SourceCondition] = [:]
@@ -86,6 +87,13 @@ package final class SourceWatch: Service, MailRestriction {
         }
         if state.withLock({ $0.isPrepared }) { refresh() }
         changes.request()
+    }
+
+    package func adopt(_ members: MemberSources) { state.withLock { $0.members = members } }
+
+    /// Whether some address belongs to one node, so that mail may have to move.
+    package var hasNodeAddresses: Bool {
+        state.withLock { $0.settings.addresses.values.contains { $0.node != nil } }
     }
 
     /// The stored orders are known now, so delivery gets its first conditions.

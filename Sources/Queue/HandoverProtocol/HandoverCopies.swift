@@ -25,6 +25,9 @@ package protocol HandoverCopies: Sendable {
     /// † A copy that remained would be delivered again if the owner died. It throws without a write if a take-over has
     /// come first.
     func commit(_ changes: [QueueChange], replacingCopies ids: [QueueID], of owner: NodeID) async throws
+
+    /// Calls `completion` when the holders of these messages have stored them, or have failed.
+    func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void)
 }
 
 /// The parts of an offer that a holder reads from its copy.

@@ -29,6 +29,8 @@ package protocol CopyHost: AnyObject, Sendable {
     var takeOverTerms: TakeOverTerms { get }
     func newID() -> QueueID
     func policy(for envelope: Envelope) -> CopyPolicy
+    /// The member to which a new message will probably move for its source address.
+    func likelyMember(for envelope: Envelope) -> NodeID?
     /// Adds the holds that apply on this node to a message that it takes over.
     func restrict(_ envelope: inout Envelope)
     func schedule(_ envelope: Envelope, content: [[UInt8]])
@@ -96,6 +98,8 @@ enum Verdict: Sendable, Equatable {
 }
 
 extension CopyHost {
+    package func likelyMember(for envelope: Envelope) -> NodeID? { nil }
+
     func verdict(on wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async -> Verdict {
         do { return try await decide(wish, about: other, usesEtcd: usesEtcd) ? .takenOver : .void } catch {
             if case .alone = error, !usesEtcd { return .alone }

@@ -34,4 +34,8 @@ extension CopyService: HandoverCopies {
     ) async throws {
         try await holder.commit(changes, replacingCopies: ids, of: owner)
     }
+
+    package func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void) {
+        store.awaitCopies(of: ids, completion: completion)
+    }
 }

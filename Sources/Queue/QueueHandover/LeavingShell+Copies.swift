@@ -1,3 +1,4 @@
+import Delivery
 import HandoverProtocol
 import MailValues
 import QueueEngine
@@ -81,12 +82,15 @@ extension LeavingShell {
     nonisolated func replaceCopies() async {
         guard let copies = seams.copies else { return }
         for await commit in adoptionCommits.stream where !Task.isCancelled {
-            var result = Result<Void, StoreError>.success(())
-            do {
-                try await copies.commit(
-                    commit.changes, replacingCopies: commit.adoptions.map(\.receipt.id), of: commit.owner)
-            } catch { result = .failure(.sick(detail: "\(error)")) }
-            inbox.put(.written(.adoptions(commit.adoptions), result))
+            let (ids, write) = (commit.adoptions.map(\.receipt.id), LeavingWrite.adoptions(commit.adoptions))
+            do { try await copies.commit(commit.changes, replacingCopies: ids, of: commit.owner) } catch {
+                inbox.put(.written(write, .failure(.sick(detail: "\(error)"))))
+                continue
+            }
+            // † A member that stays deletes its message at the answer, so the new copy must exist by then.
+            copies.awaitCopies(of: dispatcher.isStaying(commit.owner) ? ids : []) { [inbox] in
+                inbox.put(.written(write, .success(())))
+            }
         }
     }
 }

@@ -34,6 +34,9 @@ extension LeavingShell {
         guard store.intakeRefusal == nil else { return answer(adoption, .full) }
         var adoption = adoption
         for hold in seams.holds(adoption.envelope) { adoption.envelope.add(hold) }
+        if dispatcher.isStaying(adoption.leavingNode), adoption.envelope.moveCount < .max {
+            adoption.envelope.moveCount += 1
+        }
         adopting.insert(id)
         adoptionOctets += adoption.envelope.sizeOctets
         adoptions.append(adoption)

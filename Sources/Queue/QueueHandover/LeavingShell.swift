@@ -205,7 +205,7 @@ package actor LeavingShell {
         while !Task.isCancelled {
             inbox.put(.event(.tick))
             // A node that stays needs few ticks, because incoming frames wake the loop.
-            let pause = progress.phase == .staying && !dispatcher.hasShares ? tick * 4 : tick
+            let pause = progress.phase == .staying && !dispatcher.movesMail ? tick * 4 : tick
             await SharedTimer.pause(about: pause)
         }
     }
@@ -237,10 +237,11 @@ package actor LeavingShell {
         publish()
     }
 
-    /// Moves mail that this node has no share of the limits for.
+    /// Moves mail to the member with its source address, or with a share of its limits.
     private func passUnshared() {
         guard dispatcher.hasUnsharedMail, case let receivers = machine.leavingNode.passReceivers(now: now),
-            let batch = dispatcher.unsharedMail(for: receivers, countMost: limits.windowMessages)
+            let batch = dispatcher.unsharedMail(
+                for: receivers, countMost: limits.windowMessages, octetsMost: limits.windowOctets)
         else { return }
         let due = seams.wallTime()
         handle(

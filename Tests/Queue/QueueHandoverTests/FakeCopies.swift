@@ -32,6 +32,8 @@ struct FakeCopies: HandoverCopies {
         message(id)?.content.dropFirst(Int(number)).first
     }
 
+    func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void) { completion() }
+
     func commit(_ changes: [QueueChange], replacingCopies ids: [QueueID], of owner: NodeID) async throws {
         try await localStore.commit(changes)
         all.byID.withLock { for id in ids where $0[id]?.holder == node { $0[id] = nil } }

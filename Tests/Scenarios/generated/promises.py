@@ -75,6 +75,8 @@ class Promises:
                 self.uncopied.setdefault(node, []).append(sent)
             elif sent.code >= 500:
                 self.report("refused", f"{node} answers {sent.code} {sent.text} for anna@{domain}")
+        if (sent := node.send("bob@remote.example", "anna@demo.example", source=HOST)).accepted:
+            self.uncopied.setdefault(node, []).append(sent)
 
     # After each step
 
@@ -116,7 +118,10 @@ class Promises:
         """Mail without a copy counts too, unless its disk was lost."""
         notices = b"".join(message.content for message in self.world.remote.messages if b"Action: failed" in message.content)
         owed = itertools.chain(self.copied, *self.uncopied.values())
-        return [sent for sent in self.world.mailboxes.missing(owed) if sent.message_id.encode() not in notices]
+        return [sent for sent in self.missing(owed) if sent.message_id.encode() not in notices]
+
+    def missing(self, all_sent):
+        return self.world.remote.missing(self.world.mailboxes.missing(all_sent))
 
     def lost(self, members):
         if not self.undelivered():

@@ -6,10 +6,13 @@ import shutil
 import subprocess
 import time
 
+import spaces
+
 from .promises import TENANT, configuration_at, holds_soon
 
 SLOW_SYNC, SLOW_SECONDS = 1.2, 20
 LEAVE_SECONDS = 40
+MACHINES_MOST = 20
 
 
 class Steps:
@@ -24,6 +27,9 @@ class Steps:
         self.is_exposed = True
         self.applied = 0
         self.first = world.node("coordinator: etcd" if etcd else "", start=False)
+        # mx2 has no source address, so all its outgoing mail moves.
+        owners = {f"{spaces.MAIL}.{number}": {"node": f"mx{number}.demo.example"} for number in (1, *range(3, MACHINES_MOST))}
+        self.first.configure({"outbound": {"addresses": owners, "pools": {"default": {"addresses": list(owners)}}}})
 
     @property
     def running(self):
@@ -123,7 +129,10 @@ class Steps:
     # Members
 
     def join(self, at, node=None):
-        node = node or self.world.machine().start(ready=False)
+        if not node:
+            node = self.world.machine()
+            node.configure(f"hostname: {node.name}.demo.example")
+            node.start(ready=False)
         if self.promises.domains:
             self.promises.send(node)
         if line := at.run("join-cmd").stdout.split()[1:]:

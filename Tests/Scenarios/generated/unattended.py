@@ -92,7 +92,7 @@ class UnattendedSteps(Steps):
         busy = [node for node in self.working if not (status := node.get("status")) or status["queue"]["messages"]]
         for node in busy:
             node.retry()
-        return busy + [sent.id for sent in self.world.mailboxes.missing(self.promises.copied)]
+        return busy + [sent.id for sent in self.promises.missing(self.promises.copied)]
 
 
 class UnattendedRun(Run):

@@ -72,13 +72,13 @@ extension PlanReader {
     }
 
     private func warn(about pools: SourcePools) {
-        for (name, pool) in pools.pools.sorted(by: { $0.key < $1.key })
-        where !pool.weights.keys.contains(where: \.isV4) {
+        for (name, pool) in configuration.sources.pools.sorted(by: { $0.key < $1.key })
+        where pools.pools[name] != nil && !pool.weights.keys.contains(where: \.isV4) {
             note(
                 .warning, "outbound.pools.\(name)",
                 pool.weights.isEmpty
-                    ? "no address of this pool has `node: \(configuration.hostname)`, so its mail would wait on this node"
-                    : "has no IPv4 address on this node, so its mail to hosts without IPv6 would wait")
+                    ? "has no address, so its mail would wait"
+                    : "has no IPv4 address, so its mail to hosts without IPv6 would wait")
         }
         guard pools.pools[SourcePools.defaultName] == nil else { return }
         for case let address? in [configuration.delivery.sourceV4, configuration.delivery.sourceV6]

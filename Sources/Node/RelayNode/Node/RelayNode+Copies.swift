@@ -109,6 +109,8 @@ extension RelayNode: CopyHost {
             ?? copyPolicies.withLock { $0.byListener[envelope.origin.listener] ?? $0.usual }
     }
 
+    package func likelyMember(for envelope: Envelope) -> NodeID? { dispatcher.likelyMember(for: envelope) }
+
     package func restrict(_ envelope: inout Envelope) {
         for hold in services.restrictions.compactMap({ $0.hold(forAdopted: envelope) }) { envelope.add(hold) }
     }

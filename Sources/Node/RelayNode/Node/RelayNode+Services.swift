@@ -39,6 +39,7 @@ extension RelayNode {
         services.add(ClockService(context, store: store), stops: .afterDelivery)
         services.add(views(context), stops: .afterDelivery)
         services.add(coordinator, stops: .afterDelivery)
+        addMovingServices(sourceWatch)
         services.add(campaignWatch, stops: .afterFilter)
         services.add(bounces, stops: .afterDelivery) { [bounces] in
             bounces.adopt($0.bounces, isOwnDomain: $0.delivery.isOwnDomain)

@@ -218,11 +218,19 @@ extension DispatchState {
     mutating func suspend(
         _ domain: DomainIndex, until: Timestamp, now: Timestamp, _ effects: inout Effects
     ) {
+        _ = suspendBatch(domain, until: until, now: now, &effects)
+    }
+
+    /// As `suspend`. Returns the messages of the suspended entries.
+    mutating func suspendBatch(
+        _ domain: DomainIndex, until: Timestamp, now: Timestamp, _ effects: inout Effects
+    ) -> [QueueID] {
+        var ids: [QueueID] = []
         let spread = max((until - now) / 5, .seconds(1))
         let unsharedKey = keyWithoutShare(domain)
         if unsharedKey != nil { unshared.domains.insert(domain) }
         for _ in 0..<Self.suspensionBatch {
-            guard let slot = scheduler.take(from: domain) else { return }
+            guard let slot = scheduler.take(from: domain) else { return ids }
             if scheduler.isOverdue(slot, now: now) {
                 settle(slot, .overdue, now: now, &effects)
                 continue
@@ -233,9 +241,11 @@ extension DispatchState {
                 until + spread * Double.random(in: 0...1, using: &random), scheduler.deadline(slot))
             scheduler.putOff(slot, until: due, failures: scheduler.failures(slot), restsWithSite: true)
             counters.suspended += 1
-            if let unsharedKey { unshared.add(scheduler.id(slot), unsharedKey, now: now) }
+            ids.append(scheduler.id(slot))
+            if let unsharedKey { unshared.add(scheduler.id(slot), .share(unsharedKey), now: now) }
         }
         if scheduler.readyCount(of: domain) > 0 { wakeLater(domain) }
+        return ids
     }
 
     private mutating func settleAll(

@@ -274,7 +274,7 @@ extension DispatchState {
         tenants.adopt(settings.pace)
         for domain in paceWaits.domains.keys.sorted(by: { $0.rawValue < $1.rawValue }) { wakeLater(domain) }
         (paceWaits.sites, paceWaits.domains, paceWaits.next) = ([:], [:], nil)
-        unshared = UnsharedMail()
+        unshared.forgetShares()
         for worker in workers.places where workers.holds(worker) { retire(worker, &effects) }
     }
 

@@ -57,16 +57,20 @@ extension DispatchState {
         _ effects: inout Effects
     ) {
         let place = Int(domain.rawValue)
+        guard domains[place].unplaced.isEmpty || placeNewMail(domain, destination, now: now) else {
+            return wakeLater(domain)
+        }
         let rotation = sources.rotation(of: poolNumber(domain), to: destination.target)
         guard !rotation.addresses.isEmpty else {
             obstacles[domain] = noAddress(for: domain, destination)
-            return suspend(domain, until: now + settings.limits.siteRestLongest, now: now, &effects)
+            let until = now + settings.limits.siteRestLongest
+            return suspendOrMove(domain, destination, until: until, now: now, &effects)
         }
         let missing = scheduler.readyCount(of: domain) - domains[place].ticketCount
         for _ in 0..<max(0, min(missing, Self.ticketBatch)) {
             guard let site = nextSite(for: domain, destination, rotation, now: now) else {
                 let until = restEnd(destination, rotation, now: now) ?? now
-                return suspend(domain, until: until, now: now, &effects)
+                return suspendOrMove(domain, destination, until: until, now: now, &effects)
             }
             if sites[site].tickets[domain] == nil { sites[site].queue.append(domain) }
             sites[site].tickets[domain, default: 0] += 1
@@ -89,6 +93,10 @@ extension DispatchState {
             if let slot { return work(slot, takingFresh: true) }
         }
         return nil
+    }
+
+    mutating func revokePoolTickets() {
+        for site in sites.places where sites.holds(site) && sites[site].isPooled { revokeTickets(of: site) }
     }
 
     /// The next ticks deal them again.

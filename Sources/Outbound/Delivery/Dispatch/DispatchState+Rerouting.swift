@@ -11,6 +11,8 @@ extension DispatchState {
     /// Applies new settings. A domain whose route or source address changed leaves its site at once, so that
     /// no further entry uses the old site or waits for it.
     ///
+    /// A new limit or a further address only affects mail that waits for one. Deferred mail keeps its time.
+    ///
     /// - Returns: Those domains, for `retryDeferred`.
     mutating func adopt(
         _ settings: DeliverySettings, now: Timestamp, _ effects: inout Effects
@@ -28,41 +30,44 @@ extension DispatchState {
             settings.pools.sources[address] != before.pools.sources[address]
         }
         if settings.pace != before.pace { adoptPace(&effects) }
-        let affectsAll = settings.connectsDifferently(than: before)
-        guard affectsAll || settings.mayRouteElsewhere(than: before) else { return [] }
-        var rerouted: Set<DomainIndex> = []
-        // For example, the password of a proxy was corrected.
-        let areSourcesChanged = before.pools.sources.contains {
-            settings.pools.sources[$0.key] ?? $0.value != $0.value
-        }
-        var isPoolChanged: [PoolID: Bool] = [:]
+        let (affectsAll, isPaceChanged) = (
+            settings.connectsDifferently(than: before), settings.pace != before.pace
+        )
+        guard affectsAll || isPaceChanged || settings.mayRouteElsewhere(than: before) else { return [] }
+        var (rerouted, widened, resumed) = (Set<DomainIndex>(), Set<DomainIndex>(), Set<DomainIndex>())
+        var poolChanges: [PoolID: SourcePools.Change] = [:]
         for place in domains.indices {
             let index = DomainIndex(rawValue: UInt32(place))
             let pool = scheduler.pool(index)
-            if isPoolChanged[pool] == nil {
-                let name = sources.name(of: Int(pool.rawValue))
-                isPoolChanged[pool] =
-                    settings.pools[name] != before.pools[name]
-                    || settings.pools[name] != nil && areSourcesChanged
+            if poolChanges[pool] == nil {
+                poolChanges[pool] = settings.pools.change(
+                    of: sources.name(of: Int(pool.rawValue)), since: before.pools)
             }
-            let tenant = tenants.name(of: scheduler.tenant(index))
+            let change =
+                settings.staysInside(scheduler.domain(index), route: scheduler.route(index))
+                ? nil : poolChanges[pool]
             let regroups =
                 settings.routesAddressesElsewhere(scheduler.domain(index), than: before)
                 || settings.hasProof(scheduler.domain(index)) && !before.hasProof(scheduler.domain(index))
             if regroups { scheduler.retire(index) }
-            if affectsAll || regroups || isPoolChanged[pool] == true
-                || settings.pace.tenantRates[tenant] != before.pace.tenantRates[tenant]
+            if affectsAll || regroups || change == .replaced
                 || settings.routesElsewhere(scheduler.domain(index), scheduler.route(index), than: before)
             {
                 rerouted.insert(index)
+            } else if change == .widened {
+                widened.insert(index)
+            } else if isPaceChanged {
+                resumed.insert(index)
             }
         }
-        for site in sites.places where sites.holds(site) && sites[site].isPooled {
+        for site in sites.places where !rerouted.isEmpty && sites.holds(site) && sites[site].isPooled {
             sites[site].concurrency.endRest(now: now)
         }
-        leavePools(rerouted)
-        leaveSites(rerouted, now: now)
+        leavePools(rerouted.union(widened))
+        leaveSites(rerouted.union(widened), now: now)
         requeuePendingOutcomes(of: rerouted)
+        resumeSuspended(of: resumed.union(widened))
+        if settings.pools != before.pools { reviewMoves() }
         return rerouted
     }
 
@@ -99,6 +104,24 @@ extension DispatchState {
         scheduler.retryDeferred(start..<end, of: rerouted) { ready.append($0) }
         for domain in ready { wakeLater(domain) }
         return end < scheduler.slotEnd ? end : nil
+    }
+
+    /// Lets the next ticks make the suspended entries ready. If the cause remains, they are suspended again.
+    mutating func resumeSuspended(of domains: Set<DomainIndex>) {
+        if !domains.isEmpty { resuming = (resuming.domains.union(domains), 0) }
+    }
+
+    /// Returns whether more slots remain.
+    mutating func continueResuming() -> Bool {
+        guard !resuming.domains.isEmpty else { return false }
+        let end = min(resuming.slot + Self.scanBatch, scheduler.slotEnd)
+        var ready: [DomainIndex] = []
+        scheduler.retryDeferred(min(resuming.slot, end)..<end, of: resuming.domains, onlySuspended: true) {
+            ready.append($0)
+        }
+        for domain in ready { wakeLater(domain) }
+        resuming = end < scheduler.slotEnd ? (resuming.domains, end) : ([], 0)
+        return !resuming.domains.isEmpty
     }
 
     /// As `leaveSite` for many domains, with one pass over each site's queue.
@@ -165,17 +188,15 @@ extension DispatchState {
 extension DeliverySettings {
     /// Whether a setting changed that affects the connections for every domain.
     fileprivate func connectsDifferently(than other: DeliverySettings) -> Bool {
-        var pace = pace
-        pace.tenantRates = other.pace.tenantRates
-        return hostName != other.hostName || helloName != other.helloName || ownNames != other.ownNames
+        hostName != other.hostName || helloName != other.helloName || ownNames != other.ownNames
             || ownAddresses != other.ownAddresses || sourceV4 != other.sourceV4 || sourceV6 != other.sourceV6
-            || addressFamilies != other.addressFamilies || port != other.port || pace != other.pace
+            || addressFamilies != other.addressFamilies || port != other.port
     }
 
     /// Whether a setting changed that may affect single domains.
     fileprivate func mayRouteElsewhere(than other: DeliverySettings) -> Bool {
         routes != other.routes || credentials != other.credentials || pools != other.pools
-            || security != other.security || pace.tenantRates != other.pace.tenantRates
+            || security != other.security
     }
 
     fileprivate func routesAddressesElsewhere(_ domain: Domain, than other: DeliverySettings) -> Bool {

@@ -4,13 +4,22 @@ import Pacing
 import QueueEngine
 import SourceAddresses
 
-/// The messages that wait because this node has no share of their limits. The handover moves them to other members.
+/// The messages that the handover moves to other members, for a share of their limits or for a source address.
 struct UnsharedMail: Sendable {
     /// A message stays at least this long on a node that can deliver none of it. Members whose settings or DNS answers
     /// differ would otherwise move it back and forth without a pause.
     static let stayShortest = Duration.seconds(20)
     /// Mail counts as stuck if no holder was available for this long.
     static let stuckAfter = Duration.seconds(30)
+
+    enum Key: Hashable, Sendable {
+        /// For any member with a share of these limits.
+        case share(PaceKey)
+        /// For the member with the address. New mail has its own queue, so that it does not wait behind a backlog.
+        case member(NodeID, isNew: Bool)
+
+        var share: PaceKey? { if case .share(let key) = self { key } else { nil } }
+    }
 
     struct Queue: Sendable {
         /// Some of them may have left the schedule.
@@ -20,14 +29,14 @@ struct UnsharedMail: Sendable {
     }
 
     /// They take turns.
-    var keys: Deque<PaceKey> = []
-    var queues: [PaceKey: Queue] = [:]
+    var keys: Deque<Key> = []
+    var queues: [Key: Queue] = [:]
     var domains: Set<DomainIndex> = []
     /// Messages from other members, with their number of entries when they arrived.
     var adopted: [QueueID: (entryCount: Int, until: Timestamp)] = [:]
 
     /// A message for several providers is listed for each, so that it can go to any available holder.
-    mutating func add(_ id: QueueID, _ key: PaceKey, now: Timestamp) {
+    mutating func add(_ id: QueueID, _ key: Key, now: Timestamp) {
         if queues[key] == nil {
             keys.append(key)
             queues[key] = Queue(holderSeenAt: now)
@@ -35,9 +44,17 @@ struct UnsharedMail: Sendable {
         if queues[key]?.listed.insert(id).inserted == true { queues[key]?.ids.append(id) }
     }
 
-    mutating func forget(provider: String) {
-        keys.removeAll { $0.provider == provider }
-        queues = queues.filter { $0.key.provider != provider }
+    mutating func forget(provider: String) { forget { $0.share?.provider == provider } }
+    mutating func forgetMembers() { forget { $0.share == nil } }
+
+    mutating func forgetShares() {
+        forget { $0.share != nil }
+        domains = []
+    }
+
+    private mutating func forget(where isMeant: (Key) -> Bool) {
+        keys.removeAll(where: isMeant)
+        queues = queues.filter { !isMeant($0.key) }
     }
 }
 
@@ -54,7 +71,7 @@ extension DispatchState {
         let before = pacer
         guard pacer.adopt(shares), pacer.isActive else { return [] }
         freeConnections(now: now, &effects)
-        defer { unshared = UnsharedMail(adopted: unshared.adopted) }
+        defer { unshared.forgetShares() }
         // Their mail may wait for a used-up rate, and can now move to another member.
         let after = pacer
         let lost = after.keys.filter { after.lacksShare($0) && !before.lacksShare($0) }.map(\.provider)
@@ -71,21 +88,31 @@ extension DispatchState {
 
     /// Messages for one of the receivers. They stay listed until they have left the schedule.
     mutating func unsharedMail(
-        for receivers: Set<NodeID>, countMost: Int, now: Timestamp
+        for receivers: Set<NodeID>, countMost: Int, octetsMost: Int = .max, now: Timestamp
     ) -> Dispatcher.UnsharedBatch? {
         var batch: Dispatcher.UnsharedBatch?
-        var budget = Self.unsharedScanMost
-        for _ in unshared.keys.indices where budget > 0 && batch?.messages.count ?? 0 < countMost {
+        var (budget, octets) = (Self.unsharedScanMost, octetsMost)
+        var served: UnsharedMail.Key?
+        defer {
+            // Otherwise a round that ends where it began would always serve the same member.
+            if let served, let index = unshared.keys.firstIndex(of: served) {
+                unshared.keys.append(contentsOf: Array(unshared.keys[...index]))
+                unshared.keys.removeFirst(index + 1)
+            }
+        }
+        for _ in unshared.keys.indices
+        where budget > 0 && octets > 0 && batch?.messages.count ?? 0 < countMost {
             guard let key = unshared.keys.popFirst() else { break }
-            let holders = pacer.holders(of: key).filter(receivers.contains)
+            let holders = members(for: key).filter(receivers.contains)
             if !holders.isEmpty { unshared.queues[key]?.holderSeenAt = now }
             budget -= 1
             if let receiver = batch?.receiver ?? holders.randomElement(using: &random),
                 holders.contains(receiver)
             {
                 let room = countMost - (batch?.messages.count ?? 0)
-                let found = movable(key, countMost: room, budget: &budget, now: now)
+                let found = movable(key, countMost: room, budget: &budget, octets: &octets, now: now)
                 if !found.isEmpty {
+                    served = served ?? key
                     batch = .init(receiver: receiver, messages: (batch?.messages ?? []) + found)
                 }
             }
@@ -98,12 +125,20 @@ extension DispatchState {
         return batch
     }
 
+    private func members(for key: UnsharedMail.Key) -> [NodeID] {
+        switch key {
+        case .share(let key): Array(pacer.holders(of: key))
+        case .member(let member, _): [member]
+        }
+    }
+
     /// A message moves as a whole, so it stays while this node can deliver it to some other domain.
     private mutating func movable(
-        _ key: PaceKey, countMost: Int, budget: inout Int, now: Timestamp
+        _ key: UnsharedMail.Key, countMost: Int, budget: inout Int, octets: inout Int, now: Timestamp
     ) -> [(id: QueueID, octets: Int)] {
         var found: [(id: QueueID, octets: Int)] = []
-        for _ in 0..<min(budget, unshared.queues[key]?.ids.count ?? 0) where found.count < countMost {
+        for _ in 0..<min(budget, unshared.queues[key]?.ids.count ?? 0)
+        where found.count < countMost && octets > 0 {
             guard let id = unshared.queues[key]?.ids.popFirst() else { break }
             budget -= 1
             let entries = scheduler.slots(of: id).map(scheduler.view)
@@ -114,8 +149,10 @@ extension DispatchState {
             unshared.queues[key]?.ids.append(id)
             let mustStay =
                 unshared.adopted[id].map { $0.until > now && $0.entryCount == entries.count } ?? false
-            if !mustStay, entries.allSatisfy({ $0.place == .waiting }) {
+            if !mustStay, moving.stays[id]?.until ?? now <= now, entries.allSatisfy({ $0.place == .waiting })
+            {
                 found.append((id, first.sizeOctets))
+                octets -= first.sizeOctets
             }
         }
         return found
@@ -124,7 +161,8 @@ extension DispatchState {
     /// The limits whose mail no holder takes. Messages that were deleted meanwhile do not count.
     func stuckKeys(now: Timestamp) -> [PaceKey] {
         var keys: [PaceKey] = []
-        for (key, queue) in unshared.queues where now - queue.holderSeenAt >= UnsharedMail.stuckAfter {
+        for case (.share(let key), let queue) in unshared.queues
+        where now - queue.holderSeenAt >= UnsharedMail.stuckAfter {
             for id in queue.ids.suffix(Self.unsharedScanMost) where scheduler.knows(id) {
                 keys.append(key)
                 break
@@ -150,7 +188,8 @@ extension DispatchState {
         pacer.useGrants()
         guard pacer.isActive else { return [] }
         freeConnections(now: now, &effects)
-        return exchange(&unshared, with: UnsharedMail(adopted: unshared.adopted)).domains
+        defer { unshared.forgetShares() }
+        return unshared.domains
     }
 
     /// - Returns: The domains for `retryDeferred`: those that may wait for a grant.

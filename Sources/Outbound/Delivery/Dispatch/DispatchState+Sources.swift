@@ -10,7 +10,8 @@ extension DispatchState {
     ) -> Set<DomainIndex> {
         let starved = obstacles.keys.filter { isStarved($0) }
         guard let lost = sources.adopt(conditions) else { return [] }
-        for site in sites.places where sites.holds(site) && sites[site].isPooled { revokeTickets(of: site) }
+        revokePoolTickets()
+        reviewMoves()
         retireUnusable(&effects)
         var moved = Set(starved.filter { !isStarved($0) })
         for domain in moved { obstacles[domain] = nil }

@@ -35,6 +35,7 @@ extension DispatchState {
             return false
         }
         let isCorrecting = correctDueTimes(ahead: ahead)
+        let isResuming = continueResuming()
         var isMore = false
         if mayDeliver {
             var ready: [DomainIndex] = []
@@ -66,7 +67,7 @@ extension DispatchState {
         openWaiting(now: now, &effects)
         startLookUps(now: now, &effects)
         if scheduler.idleDomainCount > Self.idleDomainLimit { forgetIdle() }
-        return isMore || isCorrecting
+        return isMore || isCorrecting || isResuming
     }
 
     // MARK: Timeouts

@@ -38,6 +38,9 @@ struct DispatchState: ~Copyable, Sendable {
     var tenants: Tenants
     var paceWaits = PaceWaits()
     var unshared = UnsharedMail()
+    var moving = MovingMail()
+    /// The domains whose suspended entries the next ticks make ready, and where that scan continues.
+    var resuming: (domains: Set<DomainIndex>, slot: Int) = ([], 0)
     /// The stored counts are in `pacer`.
     var hasLoadedPace = false
     /// Why the mail of a pool cannot go to a domain, as of its last attempt.
@@ -131,6 +134,9 @@ struct DispatchState: ~Copyable, Sendable {
         var ready: [DomainIndex] = []
         admit(envelope, content: content, now: now, ahead: ahead, ready: &ready)
         if envelope.adopted != nil, pacer.hasShares { noteAdoption(of: envelope.id, now: now) }
+        if !sources.members.staying.isEmpty {
+            considerMove(of: envelope, ready: ready, now: now, ahead: ahead)
+        }
         for domain in ready {
             if mayDeliver { wake(domain, near: executorIndex, now: now, &effects) } else { wakeLater(domain) }
         }

@@ -60,6 +60,7 @@ package final class Dispatcher: MessageFeed {
     let state: LockedDispatchState
     let lane = DirectLane()
     private let isPaused = Atomic<Bool>(false)
+    let hasMemberSources = Atomic<Bool>(false)
     private let postponementCount = Atomic(0)
     /// In milliseconds. If the next tick has not come by then, no attempt starts until it has.
     private let nextTickLatest = Atomic<Int64>(.max)

@@ -1,3 +1,4 @@
+import DequeModule
 import MailValues
 
 /// Where the mail of one `DomainIndex` goes, according to the last lookup.
@@ -23,4 +24,6 @@ struct DomainKnowledge: Sendable {
     /// For mail of a pool: the tickets that sites hold for this domain, and its place in the `Rotation`.
     var ticketCount = 0
     var turn: UInt32 = 0
+    /// New messages that get their node once the provider is known.
+    var unplaced: Deque<QueueID> = []
 }

@@ -15,7 +15,9 @@ extension Dispatcher {
     /// Each source address and tenant at each provider with mail or a limit in use. The longest queue comes first.
     package func paceOverview(provider: String?) -> PaceOverview {
         let (now, ahead) = (seams.clock.now, seams.clock.ahead)
-        let (pacer, loads, unshared) = state.withLock { ($0.pacer, $0.paceLoads, $0.unshared.keys) }
+        let (pacer, loads, unshared) = state.withLock {
+            ($0.pacer, $0.paceLoads, $0.unshared.keys.compactMap(\.share))
+        }
         let name = provider.map(SourceTable.Target.name)
         let rows = Set(pacer.keys + loads.keys).union(unshared).filter { name ?? $0.provider == $0.provider }
             .map { key in

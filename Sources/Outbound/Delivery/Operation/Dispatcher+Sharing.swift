@@ -25,7 +25,7 @@ extension Dispatcher {
 
     /// The providers whose mail waits here until the mail of an earlier holder no longer counts.
     package var providersAwaitingEarlierCounts: Set<String> {
-        let (pacer, keys) = state.withLock { ($0.pacer, $0.unshared.keys) }
+        let (pacer, keys) = state.withLock { ($0.pacer, $0.unshared.keys.compactMap(\.share)) }
         return Set(keys.filter(pacer.waitsForEarlierCounts).map(\.provider))
     }
 
@@ -53,11 +53,13 @@ extension Dispatcher {
         retryDeferred(of: change { state, effects in state.adopt(shares, now: now, &effects) })
     }
 
-    /// Messages that this node has no share for, and one of the receivers has.
-    package func unsharedMail(for receivers: Set<NodeID>, countMost: Int) -> UnsharedBatch? {
+    /// Messages for which one of the receivers has the share or the source address.
+    package func unsharedMail(for receivers: Set<NodeID>, countMost: Int, octetsMost: Int) -> UnsharedBatch? {
         guard mayDeliver, !receivers.isEmpty else { return nil }
         let now = seams.clock.now
-        return state.withLock { $0.unsharedMail(for: receivers, countMost: countMost, now: now) }
+        return state.withLock {
+            $0.unsharedMail(for: receivers, countMost: countMost, octetsMost: octetsMost, now: now)
+        }
     }
 
     // MARK: Grants

@@ -27,6 +27,12 @@ extension SourceWatch.State {
             "see `chappe ip ls`; add an address to the pool, or run `chappe ip resume ADDRESS --force`"
         let exhausted = exhaustedPools(for: nil)
         var problems = exhausted.map { name in
+            guard !isServedElsewhere(name, for: nil) else {
+                return NodeStatus.Problem(
+                    .degraded,
+                    "pool \(name) has no clean address on this node, so other members send its mail",
+                    advice: "see `chappe ip ls`")
+            }
             let pool = own.pools[name] ?? SourcePools.Pool()
             let sends =
                 pool.fallback == .leastBad
@@ -41,24 +47,36 @@ extension SourceWatch.State {
                     ? "add its addresses to an interface of this host, or correct `node`" : advice)
         }
         let providers = Set(conditions.values.flatMap { $0.refusedBy.union($0.suspendedFor) })
-        let closed = providers.filter { exhaustedPools(for: $0) != exhausted }.sorted()
+        let closed = providers.filter { provider in
+            exhaustedPools(for: provider).contains {
+                !exhausted.contains($0) && !isServedElsewhere($0, for: provider)
+            }
+        }.sorted()
         if !closed.isEmpty {
             problems.append(
                 .init(
                     .degraded, "a pool has no clean source address on this node for \(brief(closed))",
                     advice: advice))
         }
-        for name in own.pools.filter(\.value.weights.isEmpty).keys.sorted() {
+        for name in own.pools.filter(\.value.weights.isEmpty).keys.sorted()
+        where !isServedElsewhere(name, for: nil) {
             let isAway = settings.pools[name]?.weights.keys.contains(where: settings.isAway) == true
             problems.append(
                 .init(
-                    .degraded, "pool \(name) has no source address on this node, so its mail waits here",
+                    .degraded,
+                    "pool \(name) has no source address on this node and no clean one on a working member, so its mail waits here",
                     advice: isAway
                         ? "its floating address returns by itself once this node is not drained and reaches the other members"
-                        : "set `node` of one of its addresses to this node's `hostname`"
+                        : "see `chappe ip ls`; start, undrain or upgrade a member with one of its addresses, or add an address"
                 ).alerting(.sourceAddress, about: ["pool \(name)"]))
         }
         return problems
+    }
+
+    private func isServedElsewhere(_ pool: String, for provider: String?) -> Bool {
+        let offered = members.pools[pool, default: [:]].values.flatMap(\.weights.keys)
+        let hasV4 = settings.pools[pool]?.weights.keys.contains(where: \.isV4) == true
+        return offered.contains { $0.isV4 == hasV4 && conditions[$0]?.isUsable(for: provider) != false }
     }
 
     fileprivate var addressProblems: [NodeStatus.Problem] {

@@ -67,7 +67,7 @@ package final class CopyingStore: QueueStore {
     package func commit(_ changes: [QueueChange], lane: any Lane, completion: @escaping StoreCompletion) {
         guard let host else { return context.store.commit(changes, lane: lane, completion: completion) }
         var (effect, isFromClient) = (CommitEffect(), true)
-        var isRequired = false
+        var (isRequired, sender) = (false, NodeID?.none)
         let isUsed = state.withLock { $0.isActive || !$0.entries.isEmpty }
         for change in changes {
             switch change {
@@ -75,6 +75,7 @@ package final class CopyingStore: QueueStore {
                 let policy = host.policy(for: message.envelope)
                 if policy != .local, isUsed || policy == .require {
                     effect.accepted.append(message.envelope.id)
+                    if isFromClient { sender = sender ?? host.likelyMember(for: message.envelope) }
                 }
                 isRequired = isRequired || policy == .require
                 continue
@@ -92,7 +93,7 @@ package final class CopyingStore: QueueStore {
             isFromClient = false
         }
         if isFromClient, !effect.accepted.isEmpty {
-            accept(changes, effect.accepted, isRequired: isRequired, lane, completion)
+            accept(changes, effect.accepted, isRequired: isRequired, sender: sender, lane, completion)
         } else if effect.accepted.isEmpty, effect.changed.isEmpty, effect.removed.isEmpty {
             context.store.commit(changes, lane: lane, completion: completion)
         } else {
@@ -103,8 +104,10 @@ package final class CopyingStore: QueueStore {
     // MARK: New mail
 
     /// The local write and the copy run at the same time. A large message is copied from the store, afterwards.
+    ///
+    /// - Parameter sender: The member that will probably send the mail. As its holder, it need not receive it twice.
     private func accept(
-        _ changes: [QueueChange], _ ids: [QueueID], isRequired: Bool, _ lane: any Lane,
+        _ changes: [QueueChange], _ ids: [QueueID], isRequired: Bool, sender: NodeID?, _ lane: any Lane,
         _ completion: @escaping StoreCompletion
     ) {
         let provisional = isRequired ? ProvisionalCommit() : nil
@@ -125,7 +128,8 @@ package final class CopyingStore: QueueStore {
         }
         let (link, names) = state.withLock { state -> (Int?, [QueueChange]) in
             guard state.isActive,
-                let link = state.chooseLink(zone: context.zone ?? "", isStrict: isRequired, now: now)
+                let link = state.goodLink(to: sender, zone: context.zone ?? "", now: now)
+                    ?? state.chooseLink(zone: context.zone ?? "", isStrict: isRequired, now: now)
             else {
                 if isRequired { state.refusedAt = now }
                 return (nil, [])
@@ -233,6 +237,18 @@ package final class CopyingStore: QueueStore {
             for _ in 0..<unsent { waiter.done(isCopied: false) }
             waiter.written(failure: result.failure)
         }
+    }
+
+    func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void) {
+        let waiter = Countdown(copies: ids.count) { _ in completion() }
+        let (unsent, links) = state.withLock { state in
+            let unsynced = ids.filter { state.entries[$0]?.copy != .synced }
+            let jobs = state.hurry(unsynced, waiter)
+            return (jobs.unsent + ids.count - unsynced.count, jobs.links)
+        }
+        for link in links { wake(link) }
+        for _ in 0..<unsent { waiter.done(isCopied: false) }
+        waiter.written(failure: nil)
     }
 
     // MARK: What needs no copy

@@ -75,8 +75,13 @@ extension OwnerState {
         for id in effect.advanced + effect.awaited {
             if let entry = entries[id], entry.copy != .finished { links[entry.link].altered.insert(id) }
         }
-        var (unsent, urgent) = (effect.awaited.count, Set<Int>())
-        for id in effect.awaited where isStored {
+        return isStored ? hurry(effect.awaited, waiter) : (effect.awaited.count, [])
+    }
+
+    /// Sends these messages before others. Returns how many got no job, and the links that have one.
+    mutating func hurry(_ ids: [QueueID], _ waiter: Countdown) -> (unsent: Int, links: Set<Int>) {
+        var (unsent, urgent) = (ids.count, Set<Int>())
+        for id in ids {
             guard let entry = entries[id], entry.isNamed, links[entry.link].term.isRunning,
                 !links[entry.link].term.isFailing
             else { continue }

@@ -130,6 +130,15 @@ struct OwnerState {
         return link
     }
 
+    /// The link to this member, if it is as good a holder as any.
+    func goodLink(to member: NodeID?, zone: String, now: Timestamp) -> Int? {
+        guard let member, let link = link(to: member), !drained.contains(member),
+            case let term = links[link].term,
+            term.takesCopies(at: now), !term.isSlow(at: now), zone.isEmpty || term.zone != zone
+        else { return nil }
+        return link
+    }
+
     private func rank(_ index: Int, _ now: Timestamp) -> (Int, Int, Int) {
         let link = links[index]
         return (drained.contains(link.holder) ? 1 : 0, link.term.isSlow(at: now) ? 1 : 0, link.tally.all)

@@ -317,13 +317,17 @@ package struct Scheduler: Sendable {
 
     /// Makes the deferred and suspended entries of the given domains ready, in a range of slots. Entries that
     /// only wait for their first due time keep waiting.
+    ///
+    /// - Parameter onlySuspended: Entries that wait after a failed attempt keep waiting too.
     package mutating func retryDeferred(
-        _ slots: Range<Int>, of meant: Set<DomainIndex>, _ becameReady: (DomainIndex) -> Void
+        _ slots: Range<Int>, of meant: Set<DomainIndex>, onlySuspended: Bool = false,
+        _ becameReady: (DomainIndex) -> Void
     ) {
         for slot in slots {
             let slot = Slot(slot)
             let record = table[slot]
-            guard record.place == .waiting, record.failures > 0 || record.restsWithSite else { continue }
+            guard record.place == .waiting, record.restsWithSite || record.failures > 0 && !onlySuspended
+            else { continue }
             let domain = DomainIndex(rawValue: record.domain)
             guard meant.contains(domain) else { continue }
             leave(slot)

@@ -139,8 +139,12 @@ final class DispatchDriver {
     }
 
     func move(pool: Int, to address: IPAddress) {
+        reload { $0.pools.pools[String(pool)] = SourcePools.Pool([address: 1]) }
+    }
+
+    func reload(_ change: (inout DeliverySettings) -> Void) {
         var settings = state.settings
-        settings.pools.pools[String(pool)] = SourcePools.Pool([address: 1])
+        change(&settings)
         var rerouted: Set<DomainIndex> = []
         step { rerouted = state.adopt(settings, now: now, &$0) }
         var next: Int? = 0
@@ -151,7 +155,7 @@ final class DispatchDriver {
 
     // MARK: Actions
 
-    private func step(_ body: (inout Effects) -> Void) {
+    func step(_ body: (inout Effects) -> Void) {
         var effects = Effects()
         body(&effects)
         for action in effects.actions { perform(action) }
@@ -217,7 +221,7 @@ final class DispatchDriver {
         step { state.resolved(domain, answer, under: number, now: now, &$0) }
     }
 
-    private func envelope(_ number: Int, to domains: [String], pool: Int) -> Envelope {
+    func envelope(_ number: Int, to domains: [String], pool: Int) -> Envelope {
         var envelope = Envelope(
             id: QueueID(at: Self.start, entropyHigh: 0, entropyLow: UInt64(number)),
             acceptedAt: now + wallAhead, reversePath: .mailbox(mailbox("sender@from.example")),
