@@ -60,6 +60,10 @@ package struct DeliverySettings: Sendable {
     /// The names of the sender route and of the pool for mail that an alias forwards.
     package var routeOfAlias: @Sendable (Mailbox) -> String? = { _ in nil }
     package var poolOfAlias: @Sendable (Mailbox) -> String? = { _ in nil }
+    /// What the orders for tenants and mailings mean. After a change, call `Dispatcher.reviewOrders`.
+    package var order: @Sendable (MailStream) -> StreamOrder = { _ in StreamOrder() }
+    /// The pool that a tenant's message has while its tenant has none. Nil if a rule above the tenant's has chosen it.
+    package var poolBelowTenant: @Sendable (Envelope) -> String? = { _ in nil }
     /// User and password by the name that a route gives.
     package var credentials: [String: DialTarget.Credentials] = [:]
     package var providers = ProviderRules()

@@ -7,12 +7,16 @@ package struct PaceKey: Sendable, Hashable {
         case standard
         case address(IPAddress)
         case tenant(String)
+        /// A sender's domain or a mailing that a reply has blamed, in words. Only rules limit it.
+        case blamed(String)
 
         package init?(_ description: String) {
             if description == "standard" {
                 self = .standard
             } else if description.hasPrefix("tenant ") {
                 self = .tenant(String(description.dropFirst(7)))
+            } else if description.hasPrefix("the ") {
+                self = .blamed(description)
             } else if let address = IPAddress(description) {
                 self = .address(address)
             } else {
@@ -25,8 +29,11 @@ package struct PaceKey: Sendable, Hashable {
             case .standard: "standard"
             case .address(let address): address.description
             case .tenant(let name): "tenant \(name)"
+            case .blamed(let words): words
             }
         }
+
+        package var isBlamed: Bool { if case .blamed = self { true } else { false } }
     }
 
     package let origin: Origin

@@ -29,7 +29,13 @@ package struct PaceLimits: Sendable, Equatable {
 
 /// Stricter limits that apply for a while after a provider has given a certain reply.
 package struct ReplyRule: Sendable, Equatable {
+    /// What a reply objects to. The rule limits only that.
+    package enum Blame: String, Sendable, CaseIterable {
+        case address, domain, link
+    }
+
     package var name: String
+    package var blames = Blame.address
     /// Empty means all providers.
     package var providers: [String] = []
     /// The reply must have one of these codes (`421`, `4.7.28`), unless this is empty.
@@ -125,12 +131,14 @@ package struct PaceSettings: Sendable, Equatable {
             && warmUpAddresses.isEmpty
     }
 
-    func rules(matching reply: Reply, _ key: PaceKey) -> [ReplyRule] {
+    /// The first rule that matches decides whom the reply blames. Rules that blame something else are left out.
+    package func rules(matching reply: Reply, _ key: PaceKey) -> [ReplyRule] {
         guard !rules.isEmpty || !shippedRules.isEmpty else { return [] }
         let text = ReplyRule.searchedText(of: reply)
         func matches(_ rule: ReplyRule) -> Bool { rule.matches(reply, text: text, from: key.provider) }
         let own = rules.filter(matches)
-        return own.isEmpty && !key.isRoute ? shippedRules.filter(matches) : own
+        let all = own.isEmpty && !key.isRoute ? shippedRules.filter(matches) : own
+        return all.filter { $0.blames == all[0].blames }
     }
 
     /// False for a tenant that only takes turns, because the operator has set no pace for it.
@@ -141,6 +149,7 @@ package struct PaceSettings: Sendable, Equatable {
 
     /// For all nodes together.
     func limits(for key: PaceKey) -> PaceLimits {
+        if key.origin.isBlamed { return PaceLimits() }
         if case .tenant(let name) = key.origin {
             let listed = tenants[name]?.rates
             let own = listed?.isEmpty == false ? listed : tenantRates[name] ?? listed
@@ -156,7 +165,7 @@ package struct PaceSettings: Sendable, Equatable {
             switch key.origin {
             case .standard: isPerNode && loginLimits[key.provider] == nil
             case .address(let address): nodeAddresses.contains(address)
-            case .tenant: false
+            case .tenant, .blamed: false
             }
         return !isOwn && limits(for: key).countSmallest != nil
     }

@@ -22,6 +22,8 @@ package struct Pacer: Sendable {
     package private(set) var isActive: Bool
     private(set) var lanes: [PaceKey: PaceLane] = [:]
     private var unstored: Set<PaceKey> = []
+    /// The domains and mailings that a rule limits at some provider, or did until a moment ago.
+    package private(set) var blamed: Set<PaceKey.Origin> = []
     var sharing = Sharing.alone
     var waivedProviders: Set<String> = []
     var grants: [PaceKey: Grant] = [:]
@@ -136,7 +138,7 @@ package struct Pacer: Sendable {
         var lane = lanes.removeValue(forKey: key) ?? PaceLane()
         if lane.warmSince == nil, isInWarmUp(key) { lane.warmSince = now }
         lane.messages.add(at: now.milliseconds, for: rates)
-        if lane.hasLongMemory { unstored.insert(key) }
+        if lane.hasLongMemory, !key.origin.isBlamed { unstored.insert(key) }
         lanes[key] = lane
     }
 
@@ -167,10 +169,10 @@ package struct Pacer: Sendable {
     /// - Returns: The rule, if it was not in force before.
     package mutating func learn(from reply: Reply, _ key: PaceKey, now: Timestamp) -> ReplyRule? {
         let reached = settings.rules(matching: reply, key).filter {
-            lanes[key, default: PaceLane()].countMatch(of: $0, now: now)
+            ($0.blames != .address) == key.origin.isBlamed
+                && lanes[key, default: PaceLane()].countMatch(of: $0, now: now)
         }
         guard let rule = reached.first else { return nil }
-        isActive = true
         return restrict(key, by: rule, after: reply, now: now)
     }
 
@@ -191,9 +193,14 @@ package struct Pacer: Sendable {
         return restrict(key, by: setting.rule, after: unknown, now: now)
     }
 
-    private mutating func restrict(
+    mutating func restrict(
         _ key: PaceKey, by rule: ReplyRule, after reply: Reply, now: Timestamp
     ) -> ReplyRule? {
+        if key.origin.isBlamed {
+            guard blamed.count < Self.blamedMost || blamed.contains(key.origin) else { return nil }
+            blamed.insert(key.origin)
+        }
+        isActive = true
         let others = lanes[key]?.restrictions.filter { $0.until > now } ?? []
         let restriction = PaceLane.Restriction(rule: rule, reply: reply, until: now + rule.duration)
         lanes[key, default: PaceLane()].restrictions = others.filter { $0.rule != rule } + [restriction]
@@ -260,6 +267,9 @@ package struct Pacer: Sendable {
             lanes[key] = nil
             if lane.isStored { unstored.insert(key) } else { unstored.remove(key) }
         }
+        guard !blamed.isEmpty else { return }
+        blamed.formIntersection(
+            lanes.lazy.filter { $1.restrictions.contains { $0.until > now } }.map(\.key.origin))
     }
 
     // MARK: Limits

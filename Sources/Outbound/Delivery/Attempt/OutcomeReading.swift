@@ -69,10 +69,11 @@ struct OutcomeReading: Equatable {
     ///   - indices: the recipients' places in the envelope, in the order of the transaction.
     ///   - isReused: the connection was used or idle before.
     ///   - hasCredentials: the route has us log in, so that "authentication required" is our own fault.
+    ///   - blamingSender: refusals that are about the sender's domain or a link, and not about the host.
     ///   - loginEntry: looks up a refusal and its command in `ReplyCatalogue.logins`.
     init(
         _ outcome: TransactionOutcome, indices: [Int], host: String, isReused: Bool, hasCredentials: Bool,
-        encryption: Encryption = .on, peerReports: Bool,
+        encryption: Encryption = .on, peerReports: Bool, blamingSender: Set<Reply> = [],
         loginEntry: (Reply, String) -> KnownReply? = { _, _ in nil }
     ) {
         precondition(
@@ -94,6 +95,9 @@ struct OutcomeReading: Equatable {
                 results.append(
                     RecipientResult(
                         index: index, kind: .delivered, reply: reply, host: host, peerReports: peerReports))
+            case .refused(let reply, _) where reply.isTransient && blamingSender.contains(reply):
+                // The other hosts would reply the same, and then the site would rest for all senders.
+                results.append(RecipientResult(index: index, kind: .deferred, reply: reply, host: host))
             case .refused(let reply, _) where reply.code == 421:
                 // RFC 5321 §3.8: the host closes. Over an old connection that is how some end it; a new one
                 // may do. At once on a new one, the host is not there for us, and another of its rank may be.

@@ -12,7 +12,7 @@ extension DispatchState {
     mutating func wake(
         _ domain: DomainIndex, near executorIndex: Int? = nil, now: Timestamp, _ effects: inout Effects
     ) {
-        guard !isStopping, scheduler.readyCount(of: domain) > 0 else { return }
+        guard !isStopping, scheduler.readyCount(of: domain) > 0, stop(of: domain) == nil else { return }
         if scheduler.isRetired(domain) || scheduler.route(domain) == DeliverySettings.lateRoute {
             return settleAll(domain, .rerouted, now: now, &effects)
         }
@@ -207,7 +207,7 @@ extension DispatchState {
         }
         if !domains[Int(domain.rawValue)].isQueued {
             domains[Int(domain.rawValue)].isQueued = true
-            sites[site].queue.append(domain)
+            enqueue(domain, at: site)
         }
         assignWork(site, near: executorIndex, now: now, &effects)
     }

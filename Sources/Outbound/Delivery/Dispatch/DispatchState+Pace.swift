@@ -7,7 +7,7 @@ import SourceAddresses
 /// The sites and domains that wait for a limit of the `Pacer`.
 struct PaceWaits: Sendable {
     var sites: [Int: Timestamp] = [:]
-    /// Domains whose tenant has reached its limit.
+    /// Domains whose tenant, sender or mailing has reached its limit.
     var domains: [DomainIndex: Timestamp] = [:]
     /// Sites that wait for their provider's connection limit, oldest first. Some may no longer exist.
     var forConnection: [PaceKey: Deque<Int>] = [:]
@@ -66,12 +66,11 @@ extension DispatchState {
 
     /// For a further transaction of an entry that is in flight. Returns what forbids it, or counts it.
     mutating func takeTransaction(of work: Work, worker: Int, now: Timestamp) -> String? {
+        let (site, domain) = (workers[worker].site, scheduler.domainIndex(work.slot))
+        guard stop(of: domain) == nil else { return "the end of a pause" }
         guard pacer.isActive else { return nil }
-        let site = workers[worker].site
-        for key in [
-            sites[site].paceKey, tenantKey(scheduler.domainIndex(work.slot), sites[site].destination),
-        ] {
-            if let key, let wait = pacer.wait(for: key, now: now) { return wait.text(for: key) }
+        for key in [sites[site].paceKey] + senderKeys(domain, sites[site].destination) {
+            if let wait = pacer.wait(for: key, now: now) { return wait.text(for: key) }
         }
         count(work, at: site, now: now)
         return nil
@@ -88,7 +87,7 @@ extension DispatchState {
 
     private mutating func count(_ work: Work, at site: Int, now: Timestamp) {
         pacer.sent(sites[site].paceKey, now: now)
-        if let key = tenantKey(scheduler.domainIndex(work.slot), sites[site].destination) {
+        for key in senderKeys(scheduler.domainIndex(work.slot), sites[site].destination) {
             pacer.sent(key, now: now)
         }
     }
@@ -100,13 +99,11 @@ extension DispatchState {
             if Self.isLong(wait, now: now) { rest(site, now: now) } else { park(site, until: wait.until) }
             return false
         }
-        while let domain = sites[site].queue.first {
-            let isReady = scheduler.readyCount(of: domain) > 0
-            let wait = tenantKey(domain, sites[site].destination).flatMap { pacer.wait(for: $0, now: now) }
+        while let domain = sites[site].queue.peek() {
+            let isReady = scheduler.readyCount(of: domain) > 0 && isSendable(domain)
+            let wait = senderWait(domain, sites[site].destination, now: now)
             if isReady, wait == nil { return true }
-            sites[site].queue.removeFirst()
-            domains[Int(domain.rawValue)].isQueued = false
-            domains[Int(domain.rawValue)].ticketCount -= sites[site].tickets.removeValue(forKey: domain) ?? 0
+            dequeue(domain, at: site)
             if isReady, let wait { park(domain, wait, now: now) }
         }
         return false
@@ -114,11 +111,11 @@ extension DispatchState {
 
     // MARK: Tenants
 
-    /// Keeps a domain away from its site while its tenant has reached a limit.
+    /// Keeps a domain away from its site while its tenant, sender or mailing has reached a limit.
     mutating func waitsForTenant(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) -> Bool {
-        guard let key = destination(of: domain).flatMap({ tenantKey(domain, $0) }),
-            let wait = pacer.wait(for: key, now: now)
-        else { return false }
+        guard let wait = destination(of: domain).flatMap({ senderWait(domain, $0, now: now) }) else {
+            return false
+        }
         if Self.isLong(wait, now: now) {
             suspend(domain, until: restEnd(of: wait, now: now), now: now, &effects)
         } else {
@@ -130,6 +127,17 @@ extension DispatchState {
     func tenantKey(_ domain: DomainIndex, _ destination: Destination) -> PaceKey? {
         tenants.key(
             of: scheduler.tenant(domain), provider: destination.paceProvider, isRoute: !destination.isFromDNS)
+    }
+
+    /// The limits that follow the mail to every source address.
+    func senderKeys(_ domain: DomainIndex, _ destination: Destination) -> [PaceKey] {
+        (tenantKey(domain, destination).map { [$0] } ?? []) + blamedKeys(domain, destination)
+    }
+
+    private func senderWait(_ domain: DomainIndex, _ destination: Destination, now: Timestamp) -> PaceWait? {
+        senderKeys(domain, destination).compactMap { pacer.wait(for: $0, now: now) }.max {
+            $0.until < $1.until
+        }
     }
 
     func destination(of domain: DomainIndex) -> Destination? {
@@ -260,10 +268,16 @@ extension DispatchState {
         paceWaits.next = [paceWaits.sites.values.min(), paceWaits.domains.values.min()].compactMap { $0 }
             .min()
         // Shuffled, so that the sites of one provider share its rate.
-        for site in dueSites.keys.sorted().shuffled(using: &random) where sites.holds(site) {
+        let shuffled = dueSites.keys.sorted().shuffled(using: &random).filter { sites.holds($0) }
+        let urgent = Set(shuffled.filter { sites[$0].queue.hasUrgentMail })
+        for site in shuffled.filter(urgent.contains) + shuffled.filter({ !urgent.contains($0) })
+        where sites.holds(site) {
             assignWork(site, now: now, &effects)
         }
-        for domain in dueDomains.keys.map(\.rawValue).sorted().shuffled(using: &random) {
+        let woken = dueDomains.keys.map(\.rawValue).sorted().shuffled(using: &random)
+        for domain in woken.sorted(by: {
+            domains[Int($0)].seat.rank.rawValue < domains[Int($1)].seat.rank.rawValue
+        }) {
             wake(DomainIndex(rawValue: domain), now: now, &effects)
         }
     }

@@ -72,7 +72,7 @@ extension DispatchState {
                 let until = restEnd(destination, rotation, now: now) ?? now
                 return suspendOrMove(domain, destination, until: until, now: now, &effects)
             }
-            if sites[site].tickets[domain] == nil { sites[site].queue.append(domain) }
+            if sites[site].tickets[domain] == nil { enqueue(domain, at: site) }
             sites[site].tickets[domain, default: 0] += 1
             domains[place].ticketCount += 1
             assignWork(site, near: executorIndex, now: now, &effects)
@@ -82,14 +82,14 @@ extension DispatchState {
 
     /// The next entry for the site of a pool's address: its domains take turns.
     mutating func takeByTicket(_ site: Int) -> Work? {
-        while let domain = sites[site].queue.popFirst() {
+        while let domain = nextInTurn(at: site) {
             let held = sites[site].tickets[domain] ?? 0
             // If entries were held or deleted meanwhile, their tickets are void.
             let slot = scheduler.take(from: domain)
             let left = slot == nil ? 0 : held - 1
             domains[Int(domain.rawValue)].ticketCount -= held - left
             sites[site].tickets[domain] = left > 0 ? left : nil
-            if left > 0 { sites[site].queue.append(domain) }
+            if left > 0 { enqueue(domain, at: site) }
             if let slot { return work(slot, takingFresh: true) }
         }
         return nil

@@ -36,8 +36,9 @@ extension DispatchState {
         guard !isStopping, mayDeliver, !sites[site].queue.isEmpty, !sites[site].isWaiting,
             case .open = sites[site].concurrency.permission(now: now)
         else { return }
+        dequeueStopped(at: site)
         var ready = -claimed
-        for domain in sites[site].queue {
+        for domain in sites[site].queue where isSendable(domain) {
             ready += min(scheduler.readyCount(of: domain), sites[site].tickets[domain] ?? .max)
             if ready > sites[site].concurrency.ceiling { break }
         }
@@ -130,14 +131,36 @@ extension DispatchState {
         assignWork(site, now: now, &effects)
     }
 
-    /// The next entry for a site: its domains take turns.
+    mutating func enqueue(_ domain: DomainIndex, at site: Int) {
+        sites[site].queue.append(domain, domains[Int(domain.rawValue)].seat)
+    }
+
+    /// Takes the domain that has the next turn out of the site's queue, with its tickets.
+    mutating func dequeue(_ domain: DomainIndex, at site: Int) {
+        sites[site].queue.removeFirst()
+        domains[Int(domain.rawValue)].isQueued = false
+        domains[Int(domain.rawValue)].ticketCount -= sites[site].tickets.removeValue(forKey: domain) ?? 0
+    }
+
+    /// Removes the domain that has the next turn.
+    mutating func nextInTurn(at site: Int) -> DomainIndex? {
+        dequeueStopped(at: site)
+        return sites[site].queue.popFirst()
+    }
+
+    /// A stopped domain leaves the queue when its turn comes, so that an order need not visit any site.
+    private mutating func dequeueStopped(at site: Int) {
+        while let domain = sites[site].queue.peek(), !isSendable(domain) { dequeue(domain, at: site) }
+    }
+
+    /// The next entry for a site.
     mutating func take(_ site: Int) -> Work? {
         sites[site].stalledSince = nil
         if sites[site].isPooled { return takeByTicket(site) }
-        while let domain = sites[site].queue.popFirst() {
+        while let domain = nextInTurn(at: site) {
             if let slot = scheduler.take(from: domain) {
                 if scheduler.readyCount(of: domain) > 0 {
-                    sites[site].queue.append(domain)
+                    enqueue(domain, at: site)
                 } else {
                     domains[Int(domain.rawValue)].isQueued = false
                 }

@@ -31,7 +31,7 @@ extension DispatchState {
             }
             let since = sites[site].stalledSince ?? now
             sites[site].stalledSince = since
-            if now - since >= patience { stalled.formUnion(sites[site].queue) }
+            if now - since >= patience { stalled.formUnion(sites[site].queue.filter { isSendable($0) }) }
         }
         return stalled
     }

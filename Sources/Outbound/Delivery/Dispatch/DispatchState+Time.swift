@@ -55,6 +55,7 @@ extension DispatchState {
             // Resume sites that waited for the store or for a limit.
             if isRound {
                 expireAtStalledSites(now: now, &effects)
+                startCancelling(&effects)
                 for site in sites.places where sites.holds(site) {
                     if !sites[site].queue.isEmpty {
                         assignWork(site, now: now, &effects)
@@ -153,7 +154,9 @@ extension DispatchState {
     }
 
     /// No job is running, and no outcome is being stored.
-    var hasNothingRunning: Bool { workers.count == 0 && settlerCount == 0 && lookUps.isEmpty }
+    var hasNothingRunning: Bool {
+        workers.count == 0 && settlerCount == 0 && lookUps.isEmpty && cancellations.nextSlot == nil
+    }
 
     private mutating func forgetIdle() {
         var forgotten: [DomainIndex] = []

@@ -95,6 +95,7 @@ struct DispatchState: ~Copyable, Sendable {
     var dropped: [QueueID: Timestamp] = [:]
 
     var heldForReview = HeldForReview()
+    var cancellations = Cancellations()
 
     /// Everything that the store held at the start is scheduled.
     var isRebuilt = false
@@ -193,7 +194,7 @@ struct DispatchState: ~Copyable, Sendable {
             guard let first else { return }
             terms.route = settings.routeName(envelope.route, for: recipients[0], of: envelope)
             let slot = add(
-                envelope, terms, recipients[0].mailbox.domain, first, now: now, ahead: ahead, ready: &ready)
+                envelope, terms, recipients[0], first, now: now, ahead: ahead, ready: &ready)
             keep(envelope, content, slots: [slot])
             return
         }
@@ -203,17 +204,21 @@ struct DispatchState: ~Copyable, Sendable {
             for index in entry.recipients { start.join(recipients[index].progress) }
             let own = self.terms(terms, of: entry)
             return add(
-                envelope, own, entry.domain, start ?? EntryStart(), now: now, ahead: ahead, ready: &ready)
+                envelope, own, recipients[entry.recipients[0]], start ?? EntryStart(), now: now, ahead: ahead,
+                ready: &ready)
         }
         keep(envelope, content, slots: slots)
     }
 
     private mutating func add(
-        _ envelope: Envelope, _ terms: Scheduler.Terms, _ domain: Domain, _ start: EntryStart, now: Timestamp,
+        _ envelope: Envelope, _ terms: Scheduler.Terms, _ recipient: Recipient, _ start: EntryStart,
+        now: Timestamp,
         ahead: Duration, ready: inout [DomainIndex]
     ) -> Slot {
         let storedDue = start.due(notBefore: envelope.notBefore)
         var (start, terms) = (start, terms)
+        let domain = recipient.mailbox.domain
+        setStream(in: &terms, for: recipient, of: envelope)
         if terms.tenant != 0, settings.staysInside(domain, route: terms.route) { terms.tenant = 0 }
         start.earliest = retryDue(start.earliest, now: now + ahead)
         let added = scheduler.add(
@@ -221,7 +226,7 @@ struct DispatchState: ~Copyable, Sendable {
             due: start.due(notBefore: envelope.notBefore(now: now + ahead)).map { $0 - ahead },
             failures: start.failures, now: now)
         if let storedDue { keepIfImplausible(storedDue, of: added.slot, now: now, ahead: ahead) }
-        while domains.count <= Int(added.domain.rawValue) { domains.append(DomainKnowledge()) }
+        noteEntry(of: added.domain)
         if added.isReady { ready.append(added.domain) }
         return added.slot
     }
@@ -234,6 +239,7 @@ struct DispatchState: ~Copyable, Sendable {
         let message = FreshMessage(envelope: envelope, content: content)
         for slot in slots {
             let index = scheduler.domainIndex(slot)
+            guard isSendable(index) else { continue }
             if !isReachable(index) && fresh.octets > fresh.octetLimit / 4 { continue }
             fresh.insert(message, for: slot, entryCount: slots.count)
         }

@@ -8,7 +8,12 @@ import Telemetry
 extension Dispatcher {
     /// Delivers one entry. If the host fails temporarily, tries the next hosts of the site.
     func deliver(_ work: Work, _ session: inout SiteSession) async {
-        guard let envelope = load(work, worker: session.worker) else { return }
+        guard var envelope = load(work, worker: session.worker) else { return }
+        if envelope.labels != nil || envelope.mailing.label != nil,
+            let pool = state.withLock({ $0.orderedPool(of: work.slot) })
+        {
+            envelope.pool = pool == PoolChoice.defaultName ? nil : pool
+        }
         if envelope.labels != nil || work.fresh == nil,
             state.withLock({ $0.settings.isWithheld })(envelope, work.domain)
         {
@@ -174,11 +179,13 @@ extension Dispatcher {
             if !outcome.connectionUsable { leave(&session) }
             return nil
         }
-        learn(
-            from: outcome.recipients.compactMap {
-                if case .refused(let reply, _) = $0 { reply } else { nil }
-            },
-            in: session)
+        let refusals = outcome.recipients.compactMap {
+            if case .refused(let reply, _) = $0 { reply } else { nil }
+        }
+        learn(from: refusals, in: session)
+        let blaming = blame(
+            for: refusals, MailStream(for: envelope.recipients[batch[0]], of: envelope), work,
+            at: session.destination)
         if session.paceKey != nil { noteRecipients(outcome.recipients, of: work, at: session.destination) }
         if let code = peer.startTLSRefusal {
             session.encryption = .failed(detail: "the host answers STARTTLS with \(code)")
@@ -187,7 +194,7 @@ extension Dispatcher {
         let reading = OutcomeReading(
             outcome, indices: batch, host: session.hostText, isReused: isKept,
             hasCredentials: session.destination.credentials != nil, encryption: session.encryption,
-            peerReports: peer.dsn,
+            peerReports: peer.dsn, blamingSender: blaming,
             loginEntry: { loginEntry(for: $0, to: $1, of: work, at: destination) })
         results += reading.results
         reportRefusals(in: outcome, reading, of: envelope, batch: batch)

@@ -59,6 +59,8 @@ package final class Dispatcher: MessageFeed {
     let seams: DeliverySeams
     let state: LockedDispatchState
     let lane = DirectLane()
+    /// Gets the records for the `adoptBlame` of the other nodes.
+    package let shareBlame = Hook<[UInt8], Void> { _ in }
     private let isPaused = Atomic<Bool>(false)
     let hasMemberSources = Atomic<Bool>(false)
     private let postponementCount = Atomic(0)
@@ -150,6 +152,7 @@ package final class Dispatcher: MessageFeed {
     package func apply(_ settings: DeliverySettings) {
         let now = seams.clock.now
         retryDeferred(of: change { state, effects in state.adopt(settings, now: now, &effects) })
+        reviewOrders(of: nil)
     }
 
     /// The routes of these domains have changed, although the settings are the same.
@@ -200,6 +203,7 @@ package final class Dispatcher: MessageFeed {
         case .resolve(let index, let domain): await resolve(index, domain)
         case .serve(let worker): await serve(worker, at: executorIndex)
         case .settle: await settlePendingOutcomes()
+        case .cancel: await dropCancelled()
         }
     }
 

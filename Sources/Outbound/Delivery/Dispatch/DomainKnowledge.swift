@@ -20,6 +20,7 @@ struct DomainKnowledge: Sendable {
     var isInWakeQueue = false
     /// The domain is in its site's queue.
     var isQueued = false
+    var seat = TurnQueue.Seat()
     var lookUpFailures = 0
     /// For mail of a pool: the tickets that sites hold for this domain, and its place in the `Rotation`.
     var ticketCount = 0

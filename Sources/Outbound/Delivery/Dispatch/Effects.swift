@@ -33,4 +33,6 @@ enum Job: Sendable, Equatable {
     case serve(worker: Int)
     /// Record pending outcomes until none is left.
     case settle
+    /// Drop the messages of cancelled streams.
+    case cancel
 }

@@ -78,10 +78,11 @@ extension DispatchState {
         var ready: [DomainIndex] = []
         for var entry in settings.entries(for: envelope.waitingIndices(of: work), of: envelope) {
             if work.recipients != nil { entry.coversDomain = false }
-            let own = terms(shared, of: entry)
+            var own = terms(shared, of: entry)
+            setStream(in: &own, for: envelope.recipients[entry.recipients[0]], of: envelope)
             let added = scheduler.add(
                 work.id, terms: own, domain: entry.domain, due: nil, failures: work.failures, now: now)
-            while domains.count <= Int(added.domain.rawValue) { domains.append(DomainKnowledge()) }
+            noteEntry(of: added.domain)
             if added.isReady { ready.append(added.domain) }
         }
         scheduler.finish(work.slot)

@@ -1,4 +1,3 @@
-import DequeModule
 import MailValues
 import Pacing
 import QueueEngine
@@ -10,8 +9,8 @@ struct Site: Sendable {
     var destination: Destination
     let source: SourceAddress
     var concurrency: SiteConcurrency
-    /// Domains with ready entries, each once; they take turns.
-    var queue: Deque<DomainIndex> = []
+    /// Domains with ready entries, each once.
+    var queue = TurnQueue()
     /// For an address of a pool: how many ready entries of each domain in `queue` this site may take.
     var tickets: [DomainIndex: Int] = [:]
     /// Idle workers. The most recently used one is reused first.

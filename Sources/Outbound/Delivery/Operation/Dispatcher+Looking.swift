@@ -93,7 +93,7 @@ extension Dispatcher {
             let slots = state.scheduler.slots(of: envelope.id)
             let resting = slots.first { state.scheduler.view($0).place == .waiting }
             let due = slots.first { state.scheduler.view($0).place == .ready }
-            var obstacle = resting.flatMap { state.lastFailure(of: $0) }
+            var obstacle = state.orderObstacle(of: envelope) ?? resting.flatMap { state.lastFailure(of: $0) }
             if obstacle == nil, let slot = due ?? resting {
                 obstacle = state.paceObstacle(of: slot, now: now, ahead: ahead)
             }

@@ -61,6 +61,37 @@ extension Dispatcher {
         }
     }
 
+    /// Applies the rules that blame the sender's domain or a link, and returns the refusals that they match.
+    func blame(
+        for replies: [Reply], _ stream: @autoclosure () -> MailStream, _ work: Work,
+        at destination: Destination
+    ) -> Set<Reply> {
+        guard !replies.isEmpty else { return [] }
+        let pace = state.withLock { $0.settings.pace }
+        var (seen, blaming) = (Set<Reply>(), Set<Reply>())
+        for reply in replies where seen.count < Self.repliesMost && seen.insert(reply).inserted {
+            guard let blame = pace.rules(matching: reply, destination.paceKey(from: .standard)).first?.blames,
+                blame != .address
+            else { continue }
+            blaming.insert(reply)
+            let (key, now) = (destination.paceKey(of: stream().origin(blamedFor: blame)), seams.clock.now)
+            let (begun, record) = state.withLock { $0.blame(key, for: reply, to: work, now: now) }
+            if let begun { log(begun, key, after: reply) }
+            if let record { shareBlame(record) }
+        }
+        return blaming
+    }
+
+    /// Applies the rules that other nodes have put in force for a sender's domain or a mailing.
+    package func adoptBlame(_ records: [[UInt8]]) {
+        let now = seams.clock.now
+        for record in records {
+            guard let begun = state.withLock({ $0.pacer.adoptBlame(record, now: now) }) else { continue }
+            state.withLock { $0.separateBlamed(begun.key) }
+            log(begun.rule, begun.key, after: begun.reply)
+        }
+    }
+
     /// Counts the recipients of a tenant that the provider does not know.
     func noteRecipients(
         _ outcomes: [TransactionOutcome.RecipientOutcome], of work: Work, at destination: Destination
@@ -152,9 +183,9 @@ extension DispatchState {
         let limits = sourceAddresses(of: domain, destination).map {
             pacer.obstacle(for: destination.paceKey(from: $0), now: now, ahead: ahead)
         }
-        let ofTenant = tenantKey(domain, destination).flatMap {
+        let ofTenant = senderKeys(domain, destination).compactMap {
             pacer.obstacle(for: $0, now: now, ahead: ahead)
-        }
+        }.last
         guard let text = ofTenant ?? (limits.contains(nil) ? nil : limits.first ?? nil) else { return nil }
         return HostFailure(
             reply: Reply(451, .congestion, "Waiting for \(text)"), host: nil, isLocalReply: true)
@@ -164,10 +195,10 @@ extension DispatchState {
         var loads: [PaceKey: (connections: Int, ready: Int)] = [:]
         for site in sites.places where sites.holds(site) {
             var ready = 0
-            for domain in sites[site].queue {
+            for domain in sites[site].queue where isSendable(domain) {
                 let count = min(scheduler.readyCount(of: domain), sites[site].tickets[domain] ?? .max)
                 ready += count
-                if let key = tenantKey(domain, sites[site].destination) {
+                for key in senderKeys(domain, sites[site].destination) {
                     loads[key, default: (0, 0)].ready += count
                 }
             }
@@ -176,10 +207,10 @@ extension DispatchState {
             loads[sites[site].paceKey]?.ready += ready
         }
         for domain in paceWaits.domains.keys {
-            guard let destination = destination(of: domain), let key = tenantKey(domain, destination) else {
-                continue
+            guard isSendable(domain), let destination = destination(of: domain) else { continue }
+            for key in senderKeys(domain, destination) {
+                loads[key, default: (0, 0)].ready += scheduler.readyCount(of: domain)
             }
-            loads[key, default: (0, 0)].ready += scheduler.readyCount(of: domain)
         }
         return loads
     }

@@ -1,6 +1,6 @@
 import MailValues
 
-/// The number of a domain with its pool, TLS requirement and tenant in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
+/// The number of a domain with its pool, TLS requirement, tenant and stream in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
 package struct DomainIndex: Hashable, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -12,7 +12,7 @@ struct ReadyList: Sendable {
     var last: Slot = noSlot
 }
 
-/// The entries for one destination domain that have the same pool, TLS requirement, tenant and sender route.
+/// The entries for one destination domain that have the same pool, TLS requirement, tenant, sender route and stream.
 struct DomainRecord: Sendable {
     var domain: Domain
     /// Urgent, ordinary and patient mail (RFC 6710 §3 has nineteen priorities; three lists keep every step
@@ -60,17 +60,21 @@ struct DomainTable: Sendable {
         let place: Int
         let tenant: UInt16
         let route: String?
+        let stream: Int?
 
-        var isPlain: Bool { tenant == 0 && route == nil }
+        var isPlain: Bool { tenant == 0 && route == nil && stream == nil }
     }
 
     private(set) var records: ContiguousArray<DomainRecord> = []
     /// One dictionary per pool and TLS requirement, so that a lookup hashes only the name.
     private var numbers: [[Domain: UInt32]] = []
-    /// Instead of `numbers`, for mail that has a tenant or a sender route.
+    /// Instead of `numbers`, for mail that has a tenant, a sender route or a stream.
     private var tenantNumbers: [TenantKey: UInt32] = [:]
     /// The sender routes by record. Few records have one, and a record fills a cache line.
     private(set) var routes: [UInt32: String] = [:]
+    var streams = StreamTable()
+    /// The number of each record's stream.
+    private var streamNumbers: ContiguousArray<UInt32?> = []
     private var free: [UInt32] = []
     /// Domains without any entry; kept for a while, because the next message comes soon.
     private(set) var idleCount = 0
@@ -89,10 +93,15 @@ struct DomainTable: Sendable {
         return place < numbers.count ? numbers[place][domain] : nil
     }
 
+    func stream(of index: UInt32) -> Int? { streamNumbers[Int(index)].map(Int.init) }
+
     mutating func intern(
-        _ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16, route: String?
+        _ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16, route: String?,
+        stream: MailStream?
     ) -> UInt32 {
-        let key = TenantKey(domain: domain, place: Self.place(pool, tls), tenant: tenant, route: route)
+        let stream = stream.map { streams.number(of: $0) }
+        let key = TenantKey(
+            domain: domain, place: Self.place(pool, tls), tenant: tenant, route: route, stream: stream)
         if let known = key.isPlain ? self.number(of: domain, pool: pool, tls: tls) : tenantNumbers[key] {
             return known
         }
@@ -103,8 +112,11 @@ struct DomainTable: Sendable {
         } else {
             number = UInt32(records.count)
             records.append(DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant))
+            streamNumbers.append(nil)
         }
         routes[number] = route
+        streamNumbers[Int(number)] = stream.map(UInt32.init)
+        if let stream { streams.attach(DomainIndex(rawValue: number), to: stream) }
         set(number, for: key)
         idleCount += 1
         return number
@@ -117,13 +129,18 @@ struct DomainTable: Sendable {
     }
 
     mutating func entryAdded(_ index: UInt32) {
-        if records[Int(index)].entryCount == 0 { idleCount -= 1 }
+        if records[Int(index)].entryCount == 0 { countBusy(index, by: 1) }
         records[Int(index)].entryCount += 1
     }
 
     mutating func entryRemoved(_ index: UInt32) {
         records[Int(index)].entryCount -= 1
-        if records[Int(index)].entryCount == 0 { idleCount += 1 }
+        if records[Int(index)].entryCount == 0 { countBusy(index, by: -1) }
+    }
+
+    private mutating func countBusy(_ index: UInt32, by step: Int) {
+        idleCount -= step
+        if let stream = stream(of: index) { streams.countBusyDomain(of: stream, by: step) }
     }
 
     mutating func retire(_ index: UInt32) {
@@ -133,7 +150,9 @@ struct DomainTable: Sendable {
         let place = Self.place(record.pool, record.tls)
         set(
             nil,
-            for: TenantKey(domain: record.domain, place: place, tenant: record.tenant, route: routes[index]))
+            for: TenantKey(
+                domain: record.domain, place: place, tenant: record.tenant, route: routes[index],
+                stream: stream(of: index)))
     }
 
     /// Forgets the domains that have no entry and for which `mayForget` agrees.
@@ -143,6 +162,8 @@ struct DomainTable: Sendable {
             guard mayForget(DomainIndex(rawValue: number)) else { continue }
             retire(number)
             routes[number] = nil
+            if let stream = stream(of: number) { streams.detach(DomainIndex(rawValue: number), from: stream) }
+            streamNumbers[index] = nil
             records[index] = DomainRecord(domain: Domain(""), pool: .standard)
             records[index].isUsed = false
             free.append(number)

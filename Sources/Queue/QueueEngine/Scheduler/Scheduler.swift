@@ -1,6 +1,6 @@
 package import MailValues
 
-/// The in-memory schedule of all queue entries, by due time and by (domain, pool, TLS requirement, tenant).
+/// The in-memory schedule of all queue entries, by due time and by (domain, pool, TLS requirement, tenant, stream).
 ///
 /// It holds no sites or hosts. They are looked up when an entry is due, so startup needs no DNS. An entry is
 /// waiting, ready, in flight or held. A message id is added only once, so that new mail can arrive while the
@@ -50,6 +50,7 @@ package struct Scheduler: Sendable {
         /// The indices of one entry's recipients. Nil means all in its domain.
         package var recipients: [Int]?
         package var share: QueueShare?
+        package var stream: MailStream?
 
         package init(
             deadline: Timestamp, noticeAt: Timestamp? = nil, sizeOctets: Int, priority: Int8 = 0,
@@ -78,7 +79,8 @@ package struct Scheduler: Sendable {
         _ id: QueueID, terms: Terms, domain: Domain, due: Timestamp?, failures: Int = 0, now: Timestamp
     ) -> (slot: Slot, domain: DomainIndex, isReady: Bool) {
         let number = domains.intern(
-            domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant, route: terms.route)
+            domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant, route: terms.route,
+            stream: terms.stream)
         var record = EntryRecord()
         record.idHigh = id.high
         record.idLow = id.low
@@ -218,7 +220,10 @@ package struct Scheduler: Sendable {
     package func id(_ slot: Slot) -> QueueID { table[slot].id }
     package func domainIndex(_ slot: Slot) -> DomainIndex { DomainIndex(rawValue: table[slot].domain) }
     package func domain(_ index: DomainIndex) -> Domain { domains[index.rawValue].domain }
-    package func pool(_ index: DomainIndex) -> PoolID { domains[index.rawValue].pool }
+    /// The pool that an order has moved the entries to, or else their own.
+    package func pool(_ index: DomainIndex) -> PoolID {
+        stream(index).flatMap { domains.streams[$0].pool } ?? domains[index.rawValue].pool
+    }
     package func tls(_ index: DomainIndex) -> TLSRequirement { domains[index.rawValue].tls }
     package func route(_ index: DomainIndex) -> String? { domains.routes[index.rawValue] }
     package func tenant(_ index: DomainIndex) -> UInt16 { domains[index.rawValue].tenant }
@@ -345,6 +350,34 @@ package struct Scheduler: Sendable {
             enterFlight(slot)
         }
         return slots
+    }
+
+    // MARK: Streams
+
+    package var streams: StreamTable { _read { yield domains.streams } }
+
+    /// The number in `streams`.
+    package func stream(_ index: DomainIndex) -> Int? { domains.stream(of: index.rawValue) }
+
+    package mutating func setOrder(_ order: StreamOrder, pool: PoolID?, ofStream number: Int) {
+        domains.streams[number].order = order
+        domains.streams[number].pool = pool
+    }
+
+    /// The messages with an entry of these streams that is not in flight, and the slot at which to go on.
+    package func messages(
+        in slots: Range<Int>, ofStreams meant: Set<Int>, countMost: Int
+    ) -> (ids: Set<QueueID>, next: Int) {
+        var ids: Set<QueueID> = []
+        for slot in slots {
+            guard ids.count < countMost else { return (ids, slot) }
+            let record = table[Slot(slot)]
+            guard record.place != .free, record.place != .inFlight,
+                let stream = domains.stream(of: record.domain), meant.contains(stream)
+            else { continue }
+            ids.insert(record.id)
+        }
+        return (ids, slots.upperBound)
     }
 
     // MARK: Clock corrections

@@ -170,6 +170,7 @@ final class DispatchDriver {
         case .start(.settle):
             settlerCount += 1
             log.append("start settling")
+        case .start(.cancel): log.append("start cancelling")
         case .deliver(let work, let worker):
             #expect(connections[worker]?.phase == .waiting)
             send(work, worker)
