@@ -14,6 +14,7 @@ struct PageRightsTests {
 
     private static let objects = [
         "tenants", "source-addresses", "domains", "accounts", "keys", "tokens", "sender-entries", "webhooks",
+        "mailings",
     ]
 
     /// `*` stands for one part of the path.

@@ -546,7 +546,9 @@ filter:
 #  acme:
 #    title: Acme Ltd
 #    suspended: false
+#    paused: false
 #    pool: default
+#    pools: [default]
 #    copies: require
 #    max-domains: 10
 #    max-accounts: 100
@@ -955,10 +957,12 @@ pace:
 
   # Stricter limits for a source address after a provider's refusal. A rule matches if the reply has one of its `codes`
   # and contains one of its `texts`; the first match applies. With a `threshold`, a rule begins only after so many
-  # matches. During a pause, a pool uses its other addresses.
+  # matches. During a pause, a pool uses its other addresses. With `blames: domain` or `link`, it limits the sender's
+  # domain or the mailing instead, on all nodes.
   #rules:
   #  too-fast: {providers: [google], codes: [4.7.28], connections: 1, rates: [1/s], for: 30m}
   #  complaints: {texts: [user complaints], threshold: 5/h, pause: true, for: 2h}
+  #  bad-domain: {texts: [domain reputation], blames: domain, rates: [10/m]}
 
   # Slow down after the replies in /usr/share/chappe/replies.yaml, unless one of `rules` matches.
   shipped-rules: true

@@ -227,9 +227,24 @@ smarthosts:
   high-volume: {hosts: [smtp-hve.office365.com, smtp-relay.gmail.com]}
 
 # Replies that mean "slow down". They have the form of `pace.rules`, so a text also matches a part of a word.
-# They apply only to MX hosts, and only to replies about the client: a limit of one mailbox must not delay the others.
+# They apply only to MX hosts, and not to replies about one mailbox, whose limit must not delay the others.
 # None of them pauses, and a single reply begins none.
+#   blames:   address (the default), domain (the sender's) or link. Only that is slowed. The first entry that matches decides.
 pace:
+  google-domain:
+    codes: [4.7.28, 4.7.0]
+    texts: [your dkim domain, your spf domain, reputation of the sending domain]
+    blames: domain
+    threshold: 3/10m
+    rates: [20/m]
+    for: 15m
+  google-link:
+    codes: [4.7.28, 4.7.0]
+    texts: [your url domain, the links within]
+    blames: link
+    threshold: 3/10m
+    rates: [20/m]
+    for: 15m
   google-rate:
     codes: [4.7.28]
     threshold: 3/10m

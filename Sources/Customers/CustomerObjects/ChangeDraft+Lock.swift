@@ -49,7 +49,7 @@ extension ObjectKind {
         case .account: fields.flag("disabled") ? 0 : Int64.max
         case .key: fields.text("use") ?? "signs" == "signs" ? Int64.max : 0
         case .token: fields.text("expires").flatMap(Moment.init)?.timestamp.milliseconds ?? Int64.max
-        case .tenant, .source, .domain, .entry, .webhook: nil
+        case .tenant, .source, .domain, .entry, .webhook, .mailing: nil
         }
     }
 }

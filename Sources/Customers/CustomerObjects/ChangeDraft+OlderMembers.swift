@@ -6,6 +6,8 @@ extension ObjectRecord {
         .domain: DomainField.names(with: .new),
         .source: ["floating", "via", "credentials", "warmUp"],
         .entry: ["expires"],
+        .tenant: ["paused"],
+        .mailing: ["paused", "cancelled", "pool"],
     ]
 
     /// Whether the previous release would misread this object.

@@ -178,6 +178,7 @@ package struct ChangeDraft {
         case .token: index = try checkToken(change, &fields)
         case .entry: try checkEntry(&fields)
         case .webhook: _ = try Webhook(change.key.name, fields)
+        case .mailing: try checkMailing(change, &fields, old)
         }
         if tenant != nil { try checkLock(change, &fields, old) }
         if old == nil, change.kind != .tenant { try checkRoom(for: change, of: tenant) }

@@ -49,6 +49,8 @@ extension CustomerDirectory {
         tenant(of: domain).flatMap { record(.tenant, $0) }.map { $0.createdAt > time } ?? false
     }
 
+    package func hasOwnPool(_ domain: Domain) -> Bool { item(of: domain)?.domain.rules.pool != nil }
+
     /// That of the domain, or else that of its tenant.
     package func pool(of domain: Domain) -> String? {
         item(of: domain)?.domain.rules.pool ?? tenant(of: domain).flatMap(terms(ofTenant:))?.pool

@@ -60,7 +60,7 @@ extension ObjectKind {
             switch self {
             case .account: "use `chappe account add` or `rm` with --file, or the setting `accounts`"
             case .key: "use `chappe dkim rotate`, or rename or delete the file"
-            case .tenant, .source, .domain, .token, .entry, .webhook: "change it there"
+            case .tenant, .source, .domain, .token, .entry, .webhook, .mailing: "change it there"
             }
         return edit
             + ", and run `chappe reload`; a shared configuration needs `chappe config pull` and `apply`"

@@ -99,7 +99,7 @@ package struct PreparedChange: Sendable {
         case .webhook where fields["secret"] == nil:
             newSecret = Webhook.secretMark + String(decoding: Base64.encode(Self.random()), as: UTF8.self)
             defaults["secret"] = [newSecret ?? ""]
-        case .tenant, .source, .domain, .entry, .webhook: break
+        case .tenant, .source, .domain, .entry, .webhook, .mailing: break
         }
     }
 
@@ -110,7 +110,7 @@ package struct PreparedChange: Sendable {
             case .key: change.body.fields["record"] == nil ? [] : ["privateKey"]
             case .token: ["secret", "digest"]
             case .webhook: ["secret"]
-            case .tenant, .source, .domain, .account, .entry: []
+            case .tenant, .source, .domain, .account, .entry, .mailing: []
             }
         guard let first = names.first, names.allSatisfy({ fields[$0] == nil && old[$0] == nil }) else {
             return

@@ -2,13 +2,13 @@ package import AdminProtocol
 
 /// The kinds of customer objects.
 package enum ObjectKind: String, Codable, Sendable, CaseIterable {
-    case tenant, source, domain, account, key, token, entry, webhook
+    case tenant, source, domain, account, key, token, entry, webhook, mailing
 
     /// An object refers only to those of earlier kinds. A tenant names a pool, which its source addresses create.
     package static let importOrder: [ObjectKind] = [.source] + allCases.filter { $0 != .source }
 
     /// Whether each tenant has its own names.
-    package var isScoped: Bool { self == .token || self == .entry || self == .webhook }
+    package var isScoped: Bool { self == .token || self == .entry || self == .webhook || self == .mailing }
 
     /// Whether other objects can stand in the way of its removal.
     package var hasParts: Bool { self == .tenant || self == .domain }
@@ -17,7 +17,7 @@ package enum ObjectKind: String, Codable, Sendable, CaseIterable {
     var countMost: Int? {
         switch self {
         case .tenant, .source, .domain, .account, .key: nil
-        case .token: 1000
+        case .token, .mailing: 1000
         case .entry: 10_000
         case .webhook: 10
         }
@@ -35,6 +35,7 @@ package enum ObjectKind: String, Codable, Sendable, CaseIterable {
         case .token: Self.tokenOutline
         case .entry: Self.entryOutline
         case .webhook: Self.webhookOutline
+        case .mailing: Self.mailingOutline
         }
     }
 }

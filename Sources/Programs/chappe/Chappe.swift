@@ -41,7 +41,7 @@ struct Chappe: ParsableCommand {
             OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self,
             ObjectCommand<Kinds.Tenant>.self, ObjectCommand<Kinds.Domain>.self, ObjectCommand<Kinds.Key>.self,
             ObjectCommand<Kinds.Token>.self, ObjectCommand<Kinds.Entry>.self,
-            ObjectCommand<Kinds.Webhook>.self,
+            ObjectCommand<Kinds.Webhook>.self, ObjectCommand<Kinds.Mailing>.self,
             ObjectCommand<Kinds.Source>.self, CustomersCommand.self, DelegateCommand.self, StoreCommand.self,
             SelftestCommand.self, ImportCommand.self,
             MetricsCommand.self, OpenAPICommand.self, VersionCommand.self, VerdictCommand.self,

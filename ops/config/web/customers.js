@@ -4,7 +4,7 @@ import {action, choice, field, get, link, panel, searchForm, send, tenantField, 
 import {usage} from './usage.js';
 
 const titles = {
-  ...!user.tenant && {tenant: 'Tenants'}, domain: 'Domains', account: 'Accounts', key: 'DKIM keys', entry: 'Allow and block', webhook: 'Webhooks', token: 'Tokens',
+  ...!user.tenant && {tenant: 'Tenants'}, domain: 'Domains', account: 'Accounts', key: 'DKIM keys', entry: 'Allow and block', mailing: 'Mailings', webhook: 'Webhooks', token: 'Tokens',
   ...!user.tenant && {source: 'Source addresses', usage: 'Usage'}, changes: 'Changes',
 };
 const nouns = {key: 'DKIM key', source: 'source address'};

@@ -6,8 +6,16 @@ extension ObjectKind {
         naming: "lower-case letters, digits, dots and hyphens",
         [
             .init("title", .text, "The customer's full name.", .provider),
-            .init("suspended", .flag, "It cannot send or log in. It still receives mail.", .provider),
-            .init("pool", .text, "The pool of source addresses for its domains.", .provider),
+            .init(
+                "suspended", .flag,
+                "It cannot send or log in, and its queued mail waits. It still receives mail.", .provider),
+            .init("paused", .flag, "The mail that it sends is accepted, and waits in the queue.", .provider),
+            .init(
+                "pool", .text, "The pool of source addresses for its domains, also for queued mail.",
+                .provider),
+            .init(
+                "pools", .list, "Pools that it may choose for a mailing, while its `pool` is one of them.",
+                .provider),
             .init(
                 "copies", .text, "Whether its mail needs a second node. Default: as the listener's.",
                 choices: ["prefer", "require", "local"], .provider),

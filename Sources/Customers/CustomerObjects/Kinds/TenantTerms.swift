@@ -1,9 +1,12 @@
 package import Pacing
+import RoutingPolicy
 
 /// What the fields of a tenant mean.
 package struct TenantTerms: Sendable {
     let isSuspended: Bool
+    let isPaused: Bool
     let pool: String?
+    private let pools: [String]
     let copies: String?
     let domainsMost: Int?
     let accountsMost: Int?
@@ -14,6 +17,7 @@ package struct TenantTerms: Sendable {
 
     package init(_ fields: ObjectRecord.Fields) {
         (isSuspended, pool, copies) = (fields.flag("suspended"), fields.text("pool"), fields.text("copies"))
+        (isPaused, pools) = (fields.flag("paused"), fields.list("pools"))
         (domainsMost, accountsMost) = (fields.number("maxDomains"), fields.number("maxAccounts"))
         recipientsPerDayMost = fields.number("maxRecipientsPerDay")
         queuedMessagesMost = fields.number("maxQueuedMessages")
@@ -26,6 +30,11 @@ package struct TenantTerms: Sendable {
                 ))
         }
         if queuedMessagesMost == 0 { problems.append(FieldProblem("maxQueuedMessages", "must be 1 or more")) }
+    }
+
+    /// A tenant that the provider has moved to another pool cannot move its mail back.
+    func mayChoose(_ name: String?) -> Bool {
+        [name, pool].allSatisfy { pools.contains($0 ?? PoolChoice.defaultName) }
     }
 }
 

@@ -37,13 +37,15 @@ extension PaceSettings {
                 """
                 Stricter limits for a source address after a provider's refusal. A rule matches if the reply has one of \
                 its `codes` and contains one of its `texts`; the first match applies. With a `threshold`, a rule \
-                begins only after so many matches. During a pause, a pool uses its other addresses.
+                begins only after so many matches. During a pause, a pool uses its other addresses. \
+                With `blames: domain` or `link`, it limits the sender's domain or the mailing instead, on all nodes.
                 """, .example(),
                 showing: [
                     .yaml(
                         "too-fast: {providers: [google], codes: [4.7.28], connections: 1, rates: [1/s], for: 30m}"
                     ),
                     .yaml("complaints: {texts: [user complaints], threshold: 5/h, pause: true, for: 2h}"),
+                    .yaml("bad-domain: {texts: [domain reputation], blames: domain, rates: [10/m]}"),
                 ]
             ) { section, name, configuration in
                 let table = section.section(name)
@@ -157,6 +159,10 @@ extension PaceSettings {
         }
         rule.threshold = section.value(
             "threshold", SettingKind<Rate>("matches in a period of 1s to 31d, such as 5/h") { Rate($0) })
+        rule.blames =
+            section.value(
+                "blames", SettingKind<ReplyRule.Blame>("address, domain or link") { .init(rawValue: $0) })
+            ?? rule.blames
         rule.pauses = section.value("pause", .flag) ?? false
         rule.limits = limits(in: section)
         rule.duration = section.value("for", .duration(from: "1s", to: "7d")) ?? rule.duration
@@ -166,6 +172,11 @@ extension PaceSettings {
         if rule.phrases.contains("") || (rule.codes.isEmpty && rule.phrases.isEmpty) {
             section.error(
                 "texts", "is missing, so the rule would match every refusal; give `texts` or `codes`")
+        }
+        if rule.blames != .address, rule.limits != PaceLimits(rates: rule.limits.rates) {
+            section.error(
+                "blames",
+                "allows no limit for connections, because all senders share them; give `rates` or `pause`")
         }
         if !rule.pauses, rule.limits.isEmpty {
             section.error(

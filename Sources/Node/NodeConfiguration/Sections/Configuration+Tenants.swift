@@ -8,7 +8,8 @@ extension Configuration {
             "Customers, with the fields of `chappe tenant add`; see runbooks/customers.md.", .example(),
             showing: [
                 .yaml("acme:"), .yaml("  title: Acme Ltd"), .yaml("  suspended: false"),
-                .yaml("  pool: default"), .yaml("  copies: require"),
+                .yaml("  paused: false"), .yaml("  pool: default"), .yaml("  pools: [default]"),
+                .yaml("  copies: require"),
                 .yaml("  max-domains: 10"), .yaml("  max-accounts: 100"),
                 .yaml("  max-recipients-per-day: 5000"), .yaml("  max-queued-messages: 10000"),
                 .yaml("  rates: [5/s]"),

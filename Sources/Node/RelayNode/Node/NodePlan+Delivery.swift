@@ -1,3 +1,4 @@
+import CustomerObjects
 import DNSRecords
 import Delivery
 import Intake
@@ -36,6 +37,11 @@ extension NodePlan {
         settings.addressRewriting = configuration.relay.rewriting
         settings.routeOfAlias = { [relay = intake.relay] in relay.senderRoute(ofAddress: $0) }
         settings.poolOfAlias = { [pools = intake.pools] in pools?.pool(of: $0.domain) }
+        settings.order = configuration.directory.inForce.order(for:)
+        settings.poolBelowTenant = {
+            [pools = intake.pools ?? PoolChoice(), directory = configuration.directory] in
+            pools.poolBelowTenant(of: $0, hasOwnPool: directory.hasOwnPool)
+        }
         settings.security = outbound.security
         (settings.replies, settings.pace) = (outbound.replies.catalogue, pace)
         settings.providers = ProviderRules(
@@ -53,5 +59,24 @@ extension NodePlan {
         case .asItIs: .asItIs
         case .bounce: .bounce
         }
+    }
+}
+
+extension PoolChoice {
+    /// Nil if a rule that comes before the tenant's may have chosen the message's pool.
+    fileprivate func poolBelowTenant(of envelope: Envelope, hasOwnPool: (Domain) -> Bool) -> String? {
+        let origin = envelope.origin
+        let mayUseHeader =
+            origin.account.map(headerAccounts.contains) == true
+            || origin.client.map(headerNetworks.contains) == true
+        guard header == nil || !mayUseHeader, origin.account.flatMap({ accounts[$0] }) == nil else {
+            return nil
+        }
+        if let domain = envelope.reversePath.mailbox?.domain,
+            senderDomains.value(for: domain) != nil || hasOwnPool(domain)
+        {
+            return nil
+        }
+        return listeners[origin.listener] ?? Self.defaultName
     }
 }

@@ -37,6 +37,8 @@ extension RelayNode {
     private static let standingCall = "node/standing"
     /// If no member answers in this time, the node goes on with what it has.
     private static let answerPatience = Duration.seconds(5)
+    /// Delivery waits this long for the changes of customers.
+    private static let pausePatience = Duration.seconds(2)
     /// An order that a member only claims must not stop the mail for ever.
     private static let orderPatience = Duration.seconds(30)
     /// Changes that are on their way anyway arrive in this time.
@@ -128,6 +130,14 @@ extension RelayNode {
                 $0.isConfirmed = $0.isConfirmed || isConfirmed || isMember && others.isEmpty
             }
             updateKnowledgeGap()
+        }
+    }
+
+    /// A tenant or a mailing may have been paused while this node was away.
+    @Sendable func fetchPauses() async {
+        guard standing.delegation > 0 else { return }
+        _ = await Timeout.run(within: Self.pausePatience) { [self] in
+            await fetchCustomers(of: standings().compactMapValues { $0 })
         }
     }
 

@@ -52,6 +52,7 @@ extension RelayNode {
     }
 
     func customersChanged(_ changes: [CustomerDirectory.Change]) {
+        reviewOrders(after: changes)
         adoptRecipientSources(of: changes)
         var (rerouted, removed, hasNew) = (Set<Domain>(), [String](), false)
         for (old, new) in changes {
@@ -75,5 +76,14 @@ extension RelayNode {
         }
         if changesDelivery { adoptSourceObjects() }
         if customers.comparison.state.withLock({ $0.gap != nil }) { customers.comparison.wakeup.request() }
+    }
+
+    private func reviewOrders(after changes: [CustomerDirectory.Change]) {
+        let ordering = changes.compactMap { $0.new ?? $0.old }.filter {
+            $0.kind == .tenant || $0.kind == .mailing
+        }
+        guard !ordering.isEmpty else { return }
+        let labelling = changes.compactMap { $0.old == nil ? $0.new : nil }.filter(\.namesLabel)
+        dispatcher.reviewOrders(of: Set(ordering.map(\.tenant)), labelling: Set(labelling.map(\.tenant)))
     }
 }

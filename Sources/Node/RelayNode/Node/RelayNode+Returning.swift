@@ -37,7 +37,8 @@ extension RelayNode {
             if !cluster.sharing.livingOthers.isEmpty { await cluster.catchUp() }
             for restriction in services.restrictions { restriction.ordersArrived() }
         }
-        // Only intake waits for the configuration and the customers.
-        return [holders, orders, customers.catchingUp.request] + services.restrictions.map { $0.catchUp }
+        // Only intake waits for the configuration, and longer for the customers.
+        return [holders, orders, customers.catchingUp.request, fetchPauses]
+            + services.restrictions.map { $0.catchUp }
     }
 }

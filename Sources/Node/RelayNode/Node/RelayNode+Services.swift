@@ -72,6 +72,7 @@ extension RelayNode {
         agreement.add(to: context.metrics)
         agreement.addVoterGauge(to: context.metrics)
         addFloatingAddresses(context)
+        shareBlame(in: context.cluster)
         services.add(tlsService, stops: .afterDelivery) { [tlsPolicies] in
             tlsPolicies.adopt($0.delivery.security, isDialable: $0.delivery.isDialable)
         }

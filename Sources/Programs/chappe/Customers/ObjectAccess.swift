@@ -19,6 +19,7 @@ extension OriginChoice: ExpressibleByArgument {}
 /// What the commands for all kinds of objects do.
 struct ObjectAccess {
     private static let cellLongest = 50
+    private static let absent = ObjectBody(["version": .number(0)])
 
     let kind: ObjectKind
     let options: ObjectOptions
@@ -41,8 +42,7 @@ struct ObjectAccess {
                 "this entry is an order; to change it, run `chappe allow add` or `chappe block add` again")
         }
         let edits = try arguments.map { try ObjectEdit($0, kind.outline) }
-        var body =
-            try isNew ? ObjectBody(["version": .number(0)]) : client.get(kind.reading, name, query: query())
+        var body = try isNew ? Self.absent : present(name)
         for attempt in 1... {
             if let tenant = options.tenant { body.fields["tenant"] = .text(tenant) }
             body.fields.merge(more) { $1 }
@@ -78,6 +78,18 @@ struct ObjectAccess {
             form, body, brief: [body.text("secret") ?? body.text("record")].compactMap { $0 },
             page: page.map(Table.harmless))
         return .ok
+    }
+
+    /// A mailing exists as soon as mail has its label, so `set` needs no `add`.
+    private func present(_ name: String) throws -> ObjectBody {
+        do throws(AdminClient.Failure) {
+            return try client.get(kind.reading, name, query: query())
+        } catch {
+            guard kind == .mailing, case .problem(let problem) = error, problem.code == .notFound else {
+                throw error
+            }
+            return Self.absent
+        }
     }
 
     private static func proofLines(_ body: ObjectBody) -> [String] {

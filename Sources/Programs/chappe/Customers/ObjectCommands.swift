@@ -15,6 +15,7 @@ enum Kinds {
     enum Token: KindName { static let kind = ObjectKind.token }
     enum Entry: KindName { static let kind = ObjectKind.entry }
     enum Webhook: KindName { static let kind = ObjectKind.webhook }
+    enum Mailing: KindName { static let kind = ObjectKind.mailing }
 }
 
 /// `chappe domain …`, and the same for the other kinds.

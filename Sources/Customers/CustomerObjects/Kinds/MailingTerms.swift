@@ -1,0 +1,59 @@
+package import QueueEngine
+
+/// What the fields of a mailing mean.
+struct MailingTerms: Sendable {
+    /// The name that stands for all mail of a tenant.
+    static let all = "*"
+
+    let isPaused: Bool
+    let isCancelled: Bool
+    let pool: String?
+    let isLocked: Bool
+
+    init(_ fields: ObjectRecord.Fields) {
+        (isPaused, isCancelled) = (fields.flag("paused"), fields.flag("cancelled"))
+        (pool, isLocked) = (fields.text("pool"), fields.flag("locked"))
+    }
+
+    /// Whether it stops or moves mail that `other` does not.
+    func adds(to other: MailingTerms) -> Bool {
+        isPaused && !other.isPaused || isCancelled && !other.isCancelled || pool != nil && pool != other.pool
+    }
+}
+
+extension CustomerDirectory {
+    /// What the tenants of a stream and their mailings say about it.
+    package func order(for stream: MailStream) -> StreamOrder {
+        let tenant = stream.tenant.flatMap(terms(ofTenant:))
+        let labels = [stream.label, stream.tenant.map { _ in MailingTerms.all }].compactMap { $0 }
+        let mailings = labels.compactMap { label in
+            item(.init(.mailing, label, tenant: stream.tenant)).map {
+                (label: label == MailingTerms.all ? nil : label, terms: $0.value { MailingTerms($0.fields) })
+            }
+        }
+        var order = StreamOrder()
+        order.namesLabel = mailings.contains { $0.label != nil }
+        order.stop =
+            mailings.first { $0.terms.isCancelled }.map { .cancelled(tenant: stream.tenant, label: $0.label) }
+            ?? stop(ofTenant: stream.tenant) ?? stop(ofTenant: stream.forwarder)
+            ?? mailings.first { $0.terms.isPaused }.map { .paused(tenant: stream.tenant, label: $0.label) }
+        guard stream.poolOrigin != .alias else { return order }
+        let moving = mailings.map(\.terms).filter { $0.pool != nil }
+        let chosen =
+            moving.first(where: \.isLocked)
+            ?? moving.first { stream.tenant == nil || tenant?.mayChoose($0.pool) == true }
+        order.pool = chosen?.pool ?? (stream.poolOrigin == .tenant ? tenant?.pool : nil)
+        return order
+    }
+
+    private func stop(ofTenant name: String?) -> StreamOrder.Stop? {
+        guard let name, let terms = terms(ofTenant: name) else { return nil }
+        return terms.isSuspended
+            ? .suspended(tenant: name) : terms.isPaused ? .paused(tenant: name, label: nil) : nil
+    }
+}
+
+extension ObjectRecord {
+    /// Whether it is an order for one label.
+    package var namesLabel: Bool { kind == .mailing && name != MailingTerms.all }
+}

@@ -1,0 +1,90 @@
+import AdminProtocol
+import CustomerSupport
+import QueueEngine
+import Testing
+
+@testable import CustomerObjects
+
+@Suite("Orders for tenants and mailings")
+struct MailingTests {
+    private var site = CustomerFixture()
+
+    init() { site.configured.pools = ["good", "fast", "penalty"] }
+
+    private func order(
+        _ label: String?, of tenant: String? = "acme", _ origin: MailStream.PoolOrigin = .tenant
+    ) -> StreamOrder {
+        var stream = MailStream(tenant: tenant, label: label)
+        stream.poolOrigin = origin
+        return site.directory.order(for: stream)
+    }
+
+    private func asTenant(
+        _ name: String, _ fields: CustomerFixture.Fields = [:], removes: Bool = false
+    ) -> AdminProblem.Code? {
+        site.set(.mailing, name, fields, by: CustomerFixture.acme, isRemoval: removes)
+    }
+
+    @Test("a tenant pauses, cancels and resumes its own mail, and no other")
+    func own() {
+        #expect(asTenant("Spring sale", ["paused": true]) == nil)
+        #expect(order("Spring sale").stop == .paused(tenant: "acme", label: "Spring sale"))
+        #expect(
+            [order(nil), order("Spring sale", of: "beta"), order("Spring sale", of: nil)].allSatisfy {
+                $0.stop == nil
+            })
+        #expect(asTenant("*", ["cancelled": true]) == nil)
+        #expect(order(nil).stop == .cancelled(tenant: "acme", label: nil))
+        #expect(asTenant("*", removes: true) == nil && asTenant("Spring sale") == nil)
+        #expect(order("Spring sale").stop == nil)
+        #expect(asTenant("x", ["tenant": "beta", "paused": true]) == .forbidden)
+        #expect(site.set(.mailing, "*", ["paused": true]) == .badRequest)
+        #expect(asTenant(String(repeating: "x", count: Mailing.labelOctetsLongest + 1)) == .badRequest)
+    }
+
+    @Test("a tenant cannot undo the provider's order, but can cancel the mailing")
+    func lock() {
+        site.set(.mailing, "spring", ["tenant": "acme", "paused": true])
+        #expect(asTenant("spring") == .forbidden && asTenant("spring", removes: true) == .forbidden)
+        #expect(asTenant("spring", ["paused": true, "cancelled": true]) == nil)
+        site.set(.mailing, "spring", ["tenant": "acme"])
+        #expect(asTenant("spring", removes: true) == nil)
+        #expect(site.set(.tenant, "acme", ["paused": true]) == nil)
+        #expect(site.set(.tenant, "acme", by: CustomerFixture.acme) == .forbidden)
+        #expect(asTenant("*") == nil && order("spring").stop == .paused(tenant: "acme", label: nil))
+    }
+
+    @Test(
+        "a tenant chooses only among its pools, and cannot leave the pool that the provider has moved it to")
+    func pools() {
+        #expect(asTenant("spring", ["pool": "fast"]) == .forbidden)
+        site.set(.tenant, "acme", ["pool": "good", "pools": ["good", "fast"]])
+        #expect(
+            asTenant("spring", ["pool": "penalty"]) == .forbidden
+                && asTenant("spring", ["pool": "fast"]) == nil)
+        #expect(
+            [
+                order("spring"), order("spring", of: "acme", .alias), order(nil),
+                order(nil, of: "acme", .sender),
+            ].map(\.pool) == ["fast", nil, "good", nil])
+        site.set(.tenant, "acme", ["pool": "penalty", "pools": ["good", "fast"]])
+        #expect(order("spring").pool == "penalty")
+        site.set(.tenant, "acme", ["pool": "good", "pools": ["good", "fast"]])
+        site.set(.mailing, "*", ["tenant": "acme", "pool": "penalty"])
+        #expect(
+            order("spring", of: "acme", .sender).pool == "penalty"
+                && asTenant("*", ["pool": "fast"]) == .forbidden)
+    }
+
+    @Test(
+        "a suspension stops a tenant's forwards, and orders keep the previous release from opening the store")
+    func forwards() {
+        var stream = MailStream()
+        stream.forwarder = "acme"
+        site.set(.tenant, "acme", ["suspended": true, "paused": true])
+        site.set(.mailing, "spring", ["paused": true])
+        #expect(site.directory.order(for: stream).stop == .suspended(tenant: "acme"))
+        #expect(site.directory.record(.tenant, "acme")?.hasNewFields == true)
+        #expect(site.directory.record(.mailing, "spring")?.hasNewFields == true)
+    }
+}
