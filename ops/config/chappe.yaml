@@ -908,12 +908,14 @@ delivery:
 # Pools of source addresses; see runbooks/source-addresses.md. Mail for `relay.domains` and LMTP deliveries use no pool.
 outbound:
   # The source addresses of all nodes. `node` is the `hostname` of the node that uses the address; without it, every
-  # node does. `via` names a proxy on the host that has the address. The fields are those of `chappe source add`.
+  # node does. `via` names a proxy on the host that has the address. Behind NAT, list the public address, and give the
+  # private one in `local`. The fields are those of `chappe source add`.
   #addresses:
   #  192.0.2.10: {node: mx.example.org, hello-name: out1.example.org, floating: false}
   #  192.0.2.11: {via: "socks5://10.0.0.9:1080", credentials: partner}
   #  192.0.2.12: {via: "proxy-v2://10.0.0.9:2526"}
   #  192.0.2.13: {pool: bulk, weight: 2, warm-up: true}
+  #  192.0.2.14: {node: mx.example.org, local: 10.0.5.1}
 
   # The program that binds an address with `floating: true`. It gets `add` or `remove`, and the address.
   #bind-command: /usr/local/bin/chappe-bind

@@ -4,7 +4,7 @@ extension ObjectRecord {
     /// Release 0.3.0 skips these fields, and would then refuse mail, or send it another way.
     fileprivate static let newFields: [ObjectKind: [String]] = [
         .domain: DomainField.names(with: .new),
-        .source: ["floating", "via", "credentials", "warmUp"],
+        .source: ["floating", "via", "credentials", "warmUp", "local"],
         .entry: ["expires"],
         .tenant: ["paused"],
         .mailing: ["paused", "cancelled", "pool"],

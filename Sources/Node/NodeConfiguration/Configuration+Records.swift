@@ -21,7 +21,7 @@ extension Configuration {
         }
         if case .mx = relay.routes.defaultRoute {} else { records.sendsDirectly = false }
         let helloName = (delivery.helloName ?? hostname).name
-        let pooled = sources.addresses.filter { $1.node ?? hostname == hostname }
+        let pooled = sources.addresses.filter { $1.node ?? hostname == hostname && !$0.isPrivate }
             .map { ($0, $1.source.helloName ?? helloName) }.sorted { $0.0.description < $1.0.description }
         let fixed = [delivery.sourceV4, delivery.sourceV6].compactMap { $0 }.filter(\.isPubliclyDialable)
         records.sources = pooled + fixed.map { ($0, helloName) }

@@ -10,6 +10,8 @@ package struct SourcePools: Sendable, Equatable {
         /// Nil means the node's own EHLO name.
         package var helloName: String?
         package var proxy: OutboundProxy?
+        /// Behind NAT: the address that connections are bound to. Everything else uses the public one.
+        package var local: IPAddress?
 
         package init(helloName: String? = nil, proxy: OutboundProxy? = nil) {
             self.helloName = helloName

@@ -1,4 +1,5 @@
 package import BlockLists
+import DNSRecords
 package import MailValues
 package import SourceAddresses
 
@@ -42,6 +43,18 @@ package struct SourceSettings: Sendable, Equatable {
     /// The node of each floating address.
     package var floating: [IPAddress: Domain] { addresses.compactMapValues { $0.isFloating ? $0.node : nil } }
 
+    /// The addresses of a node that no other host on the Internet can see. The operator must name their public form.
+    package func privateAddresses(on node: Domain) -> [IPAddress] {
+        pools(on: node).sources.keys.filter(\.isPrivate).inOrder
+    }
+
+    /// Groups of a node's addresses that have the same local address, so that NAT cannot tell them apart.
+    package func addressesWithSameLocal(on node: Domain) -> [[IPAddress]] {
+        let direct = pools(on: node).sources.filter { $1.proxy == nil }
+        return Dictionary(grouping: Array(direct.keys).inOrder) { direct[$0]?.local ?? $0 }.values
+            .filter { $0.count > 1 }.sorted { $0[0].description < $1[0].description }
+    }
+
     private static let elsewhere = Domain("elsewhere.invalid")
 
     /// Whether this node's own floating address is not here. Call it after `assignFloating`.
@@ -73,4 +86,9 @@ package struct SourceSettings: Sendable, Equatable {
         let hosts = Array(addresses.keys).inOrder.map(ListSubject.host)
         return (hosts + domains.compactMap { ListSubject(domain: $0.name) }).filter(list.covers)
     }
+}
+
+extension IPAddress {
+    /// It reaches the Internet only through NAT.
+    package var isPrivate: Bool { specialPurpose == .privateUse || specialPurpose == .sharedSpace }
 }

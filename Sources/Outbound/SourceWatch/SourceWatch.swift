@@ -177,7 +177,7 @@ package final class SourceWatch: Service, MailRestriction {
     /// Also looks which addresses the host has.
     private func shareCounts(_ state: inout State, now: Timestamp) {
         let own = context.cluster.ownMember.id
-        state.missing = Set(state.own.sources.filter { $1.proxy == nil && !hasAddress($0) }.keys)
+        state.missing = Set(state.own.sources.filter { $1.proxy == nil && !hasAddress($1.local ?? $0) }.keys)
         for address in state.own.sources.keys {
             let value = context.cluster.values(key: UseRecord.sent(.init()).key(for: address), in: .sourceUse)
                 .first { $0.origin == own }

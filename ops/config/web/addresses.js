@@ -17,7 +17,7 @@ function sources(overview) {
   const blocked = refusal => Date.parse(refusal.until) > Date.now() && line(badge(refusal.provider, 'warn'), ' until ', time(refusal.until), ': ', text(refusal.reply));
   return [
     table([
-      ['Address', row => text(row.address)], ['Pools', row => text(Object.keys(row.pools).join(', '))], ['Node', row => text(row.node ?? 'all')],
+      ['Address', row => [text(row.address), row.local && line('local: ', text(row.local))]], ['Pools', row => text(Object.keys(row.pools).join(', '))], ['Node', row => text(row.node ?? 'all')],
       ['State', row => badge(row.state === 'returning' ? `returning ${row.percent}%` : row.state, {active: 'good', listed: 'bad'}[row.state] ?? 'warn')],
       ['Listed or blocked', row => [row.listings.map(listed), row.refusals.map(blocked), row.orders.map(order => line(text(`${order.text}: ${order.reason}`))),
         row.missingOn.length > 0 && line('Not on an interface of ', text(row.missingOn.join(', ')))]],

@@ -7,7 +7,8 @@ extension ChangeDraft {
         {
             throw AdminProblem(.badRequest, "`\(name)` must be a host name")
         }
-        if let problem = SourceTerms(fields).problems(logins: configured.proxyLogins).first {
+        let address = IPAddress(change.key.name)
+        if let problem = SourceTerms(fields).problems(of: address, logins: configured.proxyLogins).first {
             throw problem.refusal
         }
         guard change.tenant == nil else { throw AdminProblem(.badRequest, "a source address has no tenant") }

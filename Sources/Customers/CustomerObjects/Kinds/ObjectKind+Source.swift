@@ -9,6 +9,9 @@ extension ObjectKind {
             .init("pool", .text, "Default: the pool `default`."),
             .init("weight", .number, "Its share of the pool's mail. Default: 1."),
             .init("helloName", .text, "The name in EHLO."),
+            .init(
+                "local", .text,
+                "Behind NAT: the address on the node's interface. The name is then the public address."),
             .init("floating", .flag, "Another member uses it while its `node` is away."),
             .init(
                 "via", .text,

@@ -12,7 +12,10 @@ package struct SourceTerms: Sendable {
     package let proxy: OutboundProxy?
     /// The name in `credentials` of the login at the proxy.
     package let login: String?
+    /// The address on the interface, if NAT translates it.
+    package let local: IPAddress?
     private let via: String?
+    private let localText: String?
 
     package init(_ fields: ObjectRecord.Fields) {
         (node, helloName) = (fields.text("node").map { Domain($0) }, fields.text("helloName"))
@@ -20,12 +23,14 @@ package struct SourceTerms: Sendable {
         (isFloating, isInWarmUp) = (fields.flag("floating"), fields.flag("warmUp"))
         (via, login) = (fields.text("via"), fields.text("credentials"))
         proxy = via.flatMap(Self.proxy)
+        localText = fields.text("local")
+        local = localText.flatMap { IPAddress($0) }
     }
 
     /// They do not repeat `via`, which may contain a password.
     ///
     /// - Parameter logins: The entries of `credentials` that have a password.
-    package func problems(logins: Set<String>) -> [FieldProblem] {
+    package func problems(of address: IPAddress?, logins: Set<String>) -> [FieldProblem] {
         var all: [FieldProblem] = []
         func require(_ holds: Bool, _ field: String, _ text: String) {
             if !holds { all.append(FieldProblem(field, text)) }
@@ -36,6 +41,14 @@ package struct SourceTerms: Sendable {
                 ? "must not have a password; put the login into the section `credentials`, and name it in `credentials` here"
                 : "expects a proxy such as socks5://10.0.0.9:1080 or proxy-v2://10.0.0.9:2526")
         require(!isFloating || node != nil && via == nil, "floating", "needs `node`, and no `via`")
+        require(
+            localText == nil || local?.isV4 == address?.isV4, "local",
+            "must be an IP address of the same version as the public one")
+        require(
+            local == nil || proxy?.kind != .socks5, "local", "has no effect with a SOCKS5 proxy; remove it")
+        require(
+            local?.octets.contains { $0 != 0 } != false || !isFloating && via == nil, "local",
+            "must name one address, because of `floating` or `via`")
         require(pool.flatMap(ObjectName.word) == pool, "pool", "must be a name in lower case")
         require(
             (1...ChangeDraft.weightHighest).contains(weight), "weight",

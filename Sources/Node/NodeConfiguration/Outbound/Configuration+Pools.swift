@@ -34,7 +34,7 @@ extension Configuration {
         fields["node"] = section.value("node", .domain).map { [$0.name] }
         fields["helloName"] = section.value("hello-name", .domain).map { [($0.aLabel ?? $0).name] }
         let logins = Set(credentials.filter { $0.value.oauth == nil }.keys)
-        section.report(SourceTerms(fields).problems(logins: logins), of: .source)
+        section.report(SourceTerms(fields).problems(of: address, logins: logins), of: .source)
         section.finish()
         addSource(address, fields, origin: section.origin)
     }

@@ -23,8 +23,8 @@ package struct OutboundConfiguration: Sendable {
                 custom: "addresses",
                 """
                 The source addresses of all nodes. `node` is the `hostname` of the node that uses the address; without \
-                it, every node does. `via` names a proxy on the host that has the address. The fields are those of \
-                `chappe source add`.
+                it, every node does. `via` names a proxy on the host that has the address. Behind NAT, list the public \
+                address, and give the private one in `local`. The fields are those of `chappe source add`.
                 """, .example(),
                 showing: [
                     .yaml(
@@ -32,6 +32,7 @@ package struct OutboundConfiguration: Sendable {
                     .yaml("192.0.2.11: {via: \"socks5://10.0.0.9:1080\", credentials: partner}"),
                     .yaml("192.0.2.12: {via: \"proxy-v2://10.0.0.9:2526\"}"),
                     .yaml("192.0.2.13: {pool: bulk, weight: 2, warm-up: true}"),
+                    .yaml("192.0.2.14: {node: mx.example.org, local: 10.0.5.1}"),
                 ]
             ) { $2.readAddresses($0, $1) }
             Setting<Configuration>(

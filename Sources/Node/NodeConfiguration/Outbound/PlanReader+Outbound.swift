@@ -82,7 +82,7 @@ extension PlanReader {
         }
         guard pools.pools[SourcePools.defaultName] == nil else { return }
         for case let address? in [configuration.delivery.sourceV4, configuration.delivery.sourceV6]
-        where pools.sources[address] != nil {
+        where pools.sources.contains(where: { $1.local ?? $0 == address }) {
             note(
                 .warning, "outbound.pools",
                 "mail without a pool would leave from \(address) even while it is listed; define the pool `default`"

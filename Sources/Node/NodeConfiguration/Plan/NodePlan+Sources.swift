@@ -22,7 +22,7 @@ extension SourceSettings.Address {
     init(_ terms: SourceTerms) {
         self.init()
         (node, isFloating) = (terms.node, terms.isFloating)
-        (source.helloName, source.proxy) = (terms.helloName, terms.proxy)
+        (source.helloName, source.proxy, source.local) = (terms.helloName, terms.proxy, terms.local)
     }
 }
 

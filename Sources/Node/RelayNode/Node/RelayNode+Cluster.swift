@@ -130,7 +130,7 @@ extension RelayNode: ClusterBackend {
             )
         }
         let others = await AlertService.findings(ofOthersIn: cluster.sharing)
-        let domains = await proofs + aliases + dns
+        let domains = await proofs + aliases + dns + inForce.withLock { $0.plan.configuration }.natFindings
         return await Checkup(findings + others + routes + domains + cluster.examine() + copyFindings())
     }
 

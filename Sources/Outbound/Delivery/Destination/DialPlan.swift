@@ -28,7 +28,7 @@ struct DialPlan: Sendable {
                     var local = address.isV4 ? settings.sourceV4 : settings.sourceV6
                     if case .fixed(let fixed) = source {
                         guard fixed.isV4 == address.isV4 else { continue }
-                        local = fixed
+                        local = pooled?.local ?? fixed
                     }
                     targets.append(
                         DialTarget(

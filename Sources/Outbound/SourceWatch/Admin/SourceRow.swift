@@ -46,6 +46,8 @@ package struct SourceRow: Codable, Sendable {
     package let node: String?
     package let helloName: String?
     package let via: String?
+    /// Behind NAT: the address on the node's interface.
+    package let local: String?
     /// Weights by the name of the pool.
     package let pools: [String: Int]
     package let state: State

@@ -81,6 +81,9 @@ extension SourceWatch {
         func line(_ result: SourceCheck.Line.Result, _ detail: String) -> SourceCheck.Line {
             SourceCheck.Line(check: "reverse DNS", result: result, detail: detail)
         }
+        guard !address.isPrivate else {
+            return line(.problem, "this is a private address; check the public one that NAT translates it to")
+        }
         let resolver = resolver
         do throws(DNSError) {
             let names = try await resolver.names(of: address).values
@@ -124,7 +127,7 @@ extension SourceKnowledge {
         return SourceRow(
             address: address.description, node: configured?.node?.name,
             helloName: configured?.source.helloName,
-            via: configured?.source.proxy?.description,
+            via: configured?.source.proxy?.description, local: configured?.source.local?.description,
             pools: settings.pools.compactMapValues { $0.weights[address] },
             state: isMissing ? .missing : SourceRow.State(condition), percent: condition.percent,
             notFor: condition.suspendedFor.union(condition.isForced ? [] : condition.refusedBy).sorted(),

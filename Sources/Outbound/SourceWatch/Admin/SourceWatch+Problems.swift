@@ -95,7 +95,7 @@ extension SourceWatch.State {
             problem(.degraded, "source addresses on a block list", show) { $1.listedPoints > 0 },
             problem(
                 .degraded, "source addresses that this host does not have",
-                "add them to an interface, or correct `node`"
+                "add them to an interface, or correct `node`; behind NAT, set `local` to the private address"
             ) {
                 address, _ in missing.contains(address)
             },

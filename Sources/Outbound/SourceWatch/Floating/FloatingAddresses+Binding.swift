@@ -17,7 +17,7 @@ extension FloatingAddresses {
         let now = seams.uptime()
         return state.withLock { state in
             for (address, at) in state.boundAt where state.command != nil && at + Self.bindTime <= now {
-                if state.isBound[address] == true, !seams.hasAddress(address) {
+                if state.isBound[address] == true, !seams.hasAddress(state.locals[address] ?? address) {
                     state.isBound[address] = false
                 }
             }
@@ -35,21 +35,22 @@ extension FloatingAddresses {
     package func runCommands() async {
         for (address, isAdded) in commands.sorted(by: { !$0.value && $1.value }) {
             let (program, wasBound) = state.withLock { ($0.command, $0.isBound[address] == true) }
+            let local = state.withLock { $0.locals[address] ?? address }
             // A cloud's API may take the address from the node that uses it.
             let (verb, isNeeded) = (
-                isAdded ? "add" : "remove", isAdded || wasBound || seams.hasAddress(address)
+                isAdded ? "add" : "remove", isAdded || wasBound || seams.hasAddress(local)
             )
             let failure =
-                if let program, isNeeded { await seams.run([program, verb, "\(address)"]) } else {
+                if let program, isNeeded { await seams.run([program, verb, "\(local)"]) } else {
                     String?.none
                 }
-            if let program, isAdded, failure != nil { await undoAdding(address, with: program) }
-            let isDone = failure == nil || !isAdded && !seams.hasAddress(address)
+            if let program, isAdded, failure != nil { await undoAdding(address, as: local, with: program) }
+            let isDone = failure == nil || !isAdded && !seams.hasAddress(local)
             let isNews = isDone && (isAdded || wasBound)
             state.withLock { state in
                 if isDone { (state.isBound[address], state.boundAt[address]) = (isAdded, seams.uptime()) }
                 state.pausedUntil[address] = isDone ? nil : seams.uptime() + Self.pauseAfterFailure
-                state.failures[address] = isDone ? nil : "`\(verb) \(address)` has failed: \(failure ?? "")"
+                state.failures[address] = isDone ? nil : "`\(verb) \(local)` has failed: \(failure ?? "")"
             }
             expire()
             guard isNews else { continue }
@@ -61,11 +62,11 @@ extension FloatingAddresses {
     }
 
     /// A command can fail after it has added the address. Call this before the pause lets another member add it.
-    private func undoAdding(_ address: IPAddress, with program: String) async {
+    private func undoAdding(_ address: IPAddress, as local: IPAddress, with program: String) async {
         // `hasAddress` does not see a route or a tentative IPv6 address. During the lease, `remove` harms no other node.
-        guard mayUse(address) || seams.hasAddress(address) else { return }
-        _ = await seams.run([program, "remove", "\(address)"])
-        if seams.hasAddress(address) { state.withLock { $0.isBound[address] = nil } }
+        guard mayUse(address) || seams.hasAddress(local) else { return }
+        _ = await seams.run([program, "remove", "\(local)"])
+        if seams.hasAddress(local) { state.withLock { $0.isBound[address] = nil } }
     }
 
     /// Returns why the command has failed.

@@ -2,6 +2,7 @@ package import AdminProtocol
 import ClusterInterface
 package import MailValues
 package import Services
+import SourceAddresses
 import Synchronization
 import Telemetry
 import Timers
@@ -34,6 +35,8 @@ package final class FloatingAddresses: Service {
 
     struct State {
         var homes: [IPAddress: Domain] = [:]
+        /// Those behind NAT. A removed address stays here, because its command has yet to run.
+        var locals: [IPAddress: IPAddress] = [:]
         var command: String?
         var hostname = Domain("")
         /// They keep two members that cannot reach each other from taking an address in turns.
@@ -106,9 +109,12 @@ package final class FloatingAddresses: Service {
     package var elsewhere: Set<IPAddress> { state.withLock { Set($0.homes.keys).subtracting($0.held) } }
 
     package func adopt(_ settings: SourceSettings, hostname: Domain) {
-        state.withLock {
-            ($0.homes, $0.command, $0.hostname) = (settings.floating, settings.bindCommand, hostname)
-            $0.pausedUntil = [:]
+        state.withLock { state in
+            (state.homes, state.command, state.hostname) = (settings.floating, settings.bindCommand, hostname)
+            state.pausedUntil = [:]
+            for address in state.homes.keys {
+                state.locals[address] = settings.addresses[address]?.source.local
+            }
         }
         wakeup.request()
     }

@@ -56,6 +56,7 @@ struct SourceCommand: ParsableCommand {
         @Argument(help: "Any IP address; it need not be configured yet.") var address: IPAddress
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let address = try client.publicForm(of: address)
             let check = try client.get(Routes.checkSource, query: [("address", address.description)])
             var table = Table([("CHECK", .left), ("RESULT", .left), ("DETAIL", .left)])
             for line in check.lines { table.add([line.check, line.result.rawValue, line.detail]) }
@@ -81,8 +82,8 @@ struct SourceCommand: ParsableCommand {
         var provider: String?
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let texts = try addresses.map { address in
-                _ = try client.source(address)
+            let texts = try addresses.map { given in
+                let address = try client.source(given).address
                 guard let order = SourceOrder("suspend \(address) \(provider ?? "")") else {
                     throw Complaint("--provider expects one name without spaces", .usage)
                 }
@@ -120,21 +121,24 @@ struct SourceCommand: ParsableCommand {
         @Option(name: .customLong("for"), help: "How long --force applies.") var lifetime = Span(
             seconds: 3600)
 
-        private var only: SourceOrder? { provider.flatMap { SourceOrder("suspend \(address) \($0)") } }
+        private func only(_ address: IPAddress) -> SourceOrder? {
+            provider.flatMap { SourceOrder("suspend \(address) \($0)") }
+        }
 
         func validate() throws {
             guard let provider else { return }
             if force { throw ValidationError("--force applies to all providers; leave out --provider.") }
-            if only == nil || provider.allSatisfy(\.isWhitespace) {
+            if only(address) == nil || provider.allSatisfy(\.isWhitespace) {
                 throw ValidationError("--provider expects one name, such as google or mx.example.net.")
             }
         }
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+            let address = try client.publicForm(of: address)
             let use = SourceOrder.use(address)
             let ending = try client.entries(in: .sourceAddresses).map(\.text).filter { text in
                 guard let given = SourceOrder(text), given.address == address else { return false }
-                return given == only ?? given && !(force && given == use)
+                return given == only(address) ?? given && !(force && given == use)
             }
             guard force || !ending.isEmpty else { throw try nothingToEnd(client) }
             var outcome = Outcome.ok
@@ -169,10 +173,25 @@ extension IPAddress: ExpressibleByArgument {
 
 extension AdminClient {
     fileprivate func source(_ address: IPAddress) throws -> SourceRow {
-        let overview = try get(Routes.sources)
-        guard let row = overview.addresses.first(where: { $0.address == address.description }) else {
+        guard let row = try row(naming: address) else {
             throw Complaint("\(address) is not in `outbound.addresses`; see `chappe ip ls`", .notFound)
         }
         return row
+    }
+
+    fileprivate func publicForm(of address: IPAddress) throws -> IPAddress {
+        try row(naming: address).flatMap { IPAddress($0.address) } ?? address
+    }
+
+    /// A local address stands for its public one.
+    private func row(naming address: IPAddress) throws -> SourceRow? {
+        let (rows, name) = (try get(Routes.sources).addresses, address.description)
+        if let row = rows.first(where: { $0.address == name }) { return row }
+        let behind = rows.filter { $0.local == name }
+        guard behind.count < 2 else {
+            let names = behind.map(\.address).joined(separator: ", ")
+            throw Complaint("\(address) is the local address of \(names); name one of these", .usage)
+        }
+        return behind.first
     }
 }

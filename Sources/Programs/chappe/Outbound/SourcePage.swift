@@ -12,7 +12,7 @@ enum SourcePage {
         let counts = ["DELIVERED", "DEFERRED", "BOUNCED"]
         let titles =
             ["ADDRESS", "NODE", "POOLS", "STATE"] + counts + ["NOTE"]
-            + (form.output == .wide ? ["EHLO", "VIA"] : [])
+            + (form.output == .wide ? ["EHLO", "VIA", "LOCAL"] : [])
         var table = Table(titles.map { ($0, counts.contains($0) ? .right : .left) })
         for row in overview.addresses {
             let today = row.sent.first?.recipients ?? SourceReport.Counts()
@@ -20,7 +20,8 @@ enum SourcePage {
             let cells = [row.address, row.node ?? "all", pools(row), state(row)] + numbers
             table.add(
                 Array(
-                    (cells + [note(row, now: now), row.helloName ?? "-", row.via ?? "-"]).prefix(titles.count)
+                    (cells + [note(row, now: now), row.helloName ?? "-", row.via ?? "-", row.local ?? "-"])
+                        .prefix(titles.count)
                 ))
         }
         guard !form.noHeaders else { return form.lines(table) }
@@ -41,6 +42,7 @@ enum SourcePage {
         var table = Table([("", .left), ("", .left)])
         table.add(["address", "\(row.address)   \(state(row))"])
         table.add(["node", (row.node ?? "all") + (row.via.map { "   via \($0)" } ?? "")])
+        if let local = row.local { table.add(["local", "\(local)   behind NAT"]) }
         if !row.missingOn.isEmpty {
             table.add(["missing", "not on any interface of \(row.missingOn.joined(separator: ", "))"])
         }

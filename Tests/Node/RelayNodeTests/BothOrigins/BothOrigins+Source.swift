@@ -1,6 +1,7 @@
 import AdminProtocol
 import CustomerObjects
 import CustomerSupport
+import MailAuthentication
 import MailValues
 import NodeConfiguration
 import Pacing
@@ -49,11 +50,22 @@ extension BothOrigins {
         #expect(plan.outbound.pools.pools[SourcePools.defaultName]?.weights == [Self.source: 1])
     }
 
+    @Test("behind NAT, the records and the pools have the public address", arguments: Origin.allCases)
+    func sourceBehindNAT(origin: Origin) throws {
+        let plan = try plan(origin, source: ["local": "10.0.5.1"])
+        #expect(plan.outbound.pools.sources[Self.source]?.local == IPAddress("10.0.5.1"))
+        #expect(plan.outbound.pools.pools[SourcePools.defaultName]?.weights == [Self.source: 1])
+        #expect(plan.configuration.publishedRecords(signer: .init()).sources.map(\.address) == [Self.source])
+        #expect(plan.sources.privateAddresses(on: plan.configuration.hostname).isEmpty)
+    }
+
     @Test("a source address with a wrong field is refused", arguments: Origin.allCases)
     func wrongSource(origin: Origin) {
         let cases: [CustomerFixture.Fields] = [
             ["floating": true], ["weight": 0], ["weight": 1001], ["pool": "Bulk"],
             ["via": "socks5://a:b@127.0.0.1:1080"],
+            ["local": "eth0"], ["local": "fd00::1"], ["local": "10.0.5.1", "via": "socks5://127.0.0.1:1080"],
+            ["local": "0.0.0.0", "node": "mx2.example.org", "floating": true],
             ["via": "socks5://127.0.0.1"], ["credentials": "proxy"],
             ["via": "socks5://127.0.0.1:1080", "credentials": "other"],
         ]
