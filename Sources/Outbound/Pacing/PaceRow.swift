@@ -24,6 +24,8 @@ package struct PaceRow: Sendable, Equatable, Codable {
     package var ready = 0
     package var rates: [Use] = []
     package var warmUpDay: Int?
+    /// The limit of that day, and the messages of all nodes. `rates` counts only those of this node.
+    package var warmUp: Use?
     package var rules: [Rule] = []
     package var waitsFor: String?
     /// The other nodes that use these limits. Without etcd, the numbers above are this node's share.
@@ -53,7 +55,7 @@ extension Pacer {
         row.rates = limits.rates.map {
             .init(rate: "\($0)", count: lane.messages[$0]?.count(at: now.milliseconds) ?? 0)
         }
-        row.warmUpDay = warmUp(key, lane, now: now)?.day
+        if let (day, use) = warmUpState(key, now: now) { (row.warmUpDay, row.warmUp) = (day, use) }
         row.rules = lane.restrictions.filter { $0.until > now }.map {
             .init(
                 name: $0.rule.name, reply: $0.reply.description.printable(limit: 500),

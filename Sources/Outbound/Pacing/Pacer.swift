@@ -20,14 +20,15 @@ package struct Pacer: Sendable {
     package private(set) var settings: PaceSettings
     /// False if nothing is configured, and no shipped rule is in force. Then nothing needs to be counted.
     package private(set) var isActive: Bool
-    private(set) var lanes: [PaceKey: PaceLane] = [:]
-    private var unstored: Set<PaceKey> = []
+    var lanes: [PaceKey: PaceLane] = [:]
+    var unstored: Set<PaceKey> = []
     /// The domains and mailings that a rule limits at some provider, or did until a moment ago.
     package private(set) var blamed: Set<PaceKey.Origin> = []
     var sharing = Sharing.alone
     var waivedProviders: Set<String> = []
     var grants: [PaceKey: Grant] = [:]
     var grantTerm = GrantTerm()
+    var warmUpProgress: [PaceKey: WarmUpProgress] = [:]
 
     package init(_ settings: PaceSettings) {
         self.settings = settings
@@ -59,16 +60,13 @@ package struct Pacer: Sendable {
             return PaceWait(until: now + Self.shareWait, cause: .share(holders: holderNames(of: key)))
         }
         let token = waitForToken(.messages, key, now: now)
-        guard let lane = lanes[key] else { return token }
+        guard let lane = lanes[key] else { return token.map { namingWarmUp($0, key) } }
         var waits = Self.waits(own.rates, lane.messages, now: now, PaceWait.Cause.rate)
         if let token { waits.append(token) }
-        if let (rate, day) = warmUp(key, lane, now: now) {
+        if let (rate, day) = ownWarmUp(key, lane, now: now) {
             waits += Self.waits([rate], lane.messages, now: now) { .warmUp($0, day: day) }
-            // The next day allows more.
-            if let index = waits.indices.last, case .warmUp = waits[index].cause, let since = lane.warmSince {
-                waits[index].until = min(waits[index].until, since + .milliseconds(Int64(day) * Rate.day))
-            }
         }
+        for index in waits.indices { waits[index] = namingWarmUp(waits[index], key) }
         for restriction in lane.restrictions where restriction.until > now {
             var more = Self.waits(restriction.rule.limits.rates, lane.messages, now: now, PaceWait.Cause.rate)
             if restriction.rule.pauses { more = [PaceWait(until: restriction.until, cause: .pause)] }
@@ -98,7 +96,7 @@ package struct Pacer: Sendable {
     package func limits(for key: PaceKey, now: Timestamp) -> PaceLimits {
         var limits = ownLimits(key, now: now)
         let lane = lanes[key] ?? PaceLane()
-        if let (rate, _) = warmUp(key, lane, now: now) { limits.rates.append(rate) }
+        if let (rate, _) = ownWarmUp(key, lane, now: now) { limits.rates.append(rate) }
         for restriction in lane.restrictions where restriction.until > now {
             let more = restriction.rule.limits
             limits.connections = [limits.connections, more.connections].compactMap { $0 }.min()
@@ -258,6 +256,7 @@ package struct Pacer: Sendable {
     package mutating func restore(key: [UInt8], note: [UInt8], ahead: Duration, now: Timestamp) -> Bool {
         guard let key = PaceKey(storedName: key.dropFirst(Self.notePrefix.count)) else { return false }
         lanes[key] = PaceLane(note: note, ahead: ahead.wholeMilliseconds, now: now)
+        warmUpProgress[key] = lanes[key]?.warmSince.map { WarmUpProgress(since: $0, now: now) }
         return StoredWord.lines(note).joined().allSatisfy { $0.number != nil }
     }
 
@@ -276,31 +275,15 @@ package struct Pacer: Sendable {
 
     /// This node's part of the configured limits. Without a share, it has no connections.
     func ownLimits(_ key: PaceKey, now: Timestamp) -> PaceLimits {
-        var limits = settings.limits(for: key)
+        var limits = wholeLimits(for: key)
         switch sharing {
-        case .shares(let shares) where settings.isShared(key):
+        case .shares(let shares) where isShared(key):
             return part(of: key, by: shares) ?? PaceLimits(connections: 0)
-        case .grants where settings.isShared(key):
+        case .grants where isShared(key):
             limits.connections = limits.connections.map { min($0, grantedConnections(key, now: now)) }
         case .alone, .shares, .grants: break
         }
         return limits
-    }
-
-    private func isInWarmUp(_ key: PaceKey) -> Bool {
-        if case .address(let address) = key.origin {
-            settings.warmUpAddresses.contains(address)
-        } else {
-            false
-        }
-    }
-
-    /// The first day is 1.
-    func warmUp(_ key: PaceKey, _ lane: PaceLane, now: Timestamp) -> (rate: Rate, day: Int)? {
-        guard isInWarmUp(key) else { return nil }
-        let passed = Int(max(0, now.milliseconds - (lane.warmSince ?? now).milliseconds) / Rate.day)
-        guard passed < settings.warmUpPlan.count else { return nil }
-        return (Rate(settings.warmUpPlan[passed], milliseconds: Rate.day), passed + 1)
     }
 
     private static func waits(

@@ -65,6 +65,7 @@ final class CountKeeper: Sendable {
             Self.call, onEach: asked, book.members.flatMap(\.octets), timeout: Self.timeout)
         let now = seams.clock.now
         var hasGrown = false
+        var reports: [MemberCounts] = []
         for case (let member, .success(let answer)) in answers {
             guard
                 let report = MemberCounts(note: answer, ahead: MemberCounts.aheadInCalls(now: now), now: now)
@@ -73,10 +74,12 @@ final class CountKeeper: Sendable {
             }
             if next.counts.merge(report, now: now) { hasGrown = true }
             next.reported.insert(member)
+            reports.append(report)
         }
         // A member that has not confirmed may still send with grants from etcd.
         next.reported.subtract(book.blocking)
         next.counts.forgetOld(book, now: now)
+        seams.dispatcher.adopt(WarmUpUse(reports, next.counts, own: book.own, now: now))
         let isNeeded = book.isChanging && next.reported.isSuperset(of: others)
         next.earlierUse = isNeeded ? next.counts.earlierUse(for: seams.dispatcher.pacer, book, now: now) : nil
         state.withLock { [next] in $0 = next }

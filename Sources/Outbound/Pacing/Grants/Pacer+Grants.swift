@@ -71,7 +71,7 @@ extension Pacer {
 
     /// Adds what this node has sent to `use`. The next demands include all its keys, so that etcd learns of them.
     package mutating func declare(_ use: inout PriorUse) {
-        for (key, lane) in lanes where settings.isShared(key) {
+        for (key, lane) in lanes where isShared(key) {
             for meter in Meter.allCases { use.add(lane[meter].all, meter, key) }
         }
         for key in use.counts.keys { grants[key] = Grant() }
@@ -82,7 +82,7 @@ extension Pacer {
         var demands: [PaceKey: Demand] = [:]
         for key in Set(grants.keys).union(ready.lazy.filter { $1 > 0 }.map(\.key).filter(needsGrant)) {
             var demand = Demand(
-                limits: needsGrant(key) ? settings.limits(for: key) : PaceLimits(),
+                limits: needsGrant(key) ? wholeLimits(for: key) : PaceLimits(),
                 readyCount: ready[key] ?? 0,
                 openCount: lanes[key]?.connections(at: now) ?? 0)
             for meter in Meter.allCases {
@@ -118,10 +118,10 @@ extension Pacer {
 
     /// † Whether the lease is about to end, so that other nodes may get the connections of this one.
     package func mustReset(_ key: PaceKey, now: Timestamp) -> Bool {
-        now >= grantTerm.resetAt && needsGrant(key) && settings.limits(for: key).connections != nil
+        now >= grantTerm.resetAt && needsGrant(key) && wholeLimits(for: key).connections != nil
     }
 
-    func needsGrant(_ key: PaceKey) -> Bool { sharing == .grants && settings.isShared(key) }
+    func needsGrant(_ key: PaceKey) -> Bool { sharing == .grants && isShared(key) }
 
     func grantedConnections(_ key: PaceKey, now: Timestamp) -> Int {
         now < grantTerm.closeAt ? grants[key]?.connections ?? 0 : 0
@@ -129,13 +129,18 @@ extension Pacer {
 
     /// Nil if the meter needs no tokens.
     func tokenCount(_ meter: Meter, _ key: PaceKey, now: Timestamp) -> Int? {
-        guard needsGrant(key), !settings.limits(for: key)[meter].isEmpty else { return nil }
+        guard needsGrant(key), !wholeLimits(for: key)[meter].isEmpty else { return nil }
         return grants[key]?.tokens[meter].count(at: now) ?? 0
     }
 
     func waitForToken(_ meter: Meter, _ key: PaceKey, now: Timestamp) -> PaceWait? {
         guard tokenCount(meter, key, now: now) == 0 else { return nil }
-        if let wait = grants[key]?.exhausted[meter], wait.until > now { return wait }
+        // The next day of a warm-up replaces the rate that was used up.
+        if let wait = grants[key]?.exhausted[meter], wait.until > now,
+            wholeLimits(for: key)[meter].contains(where: { meter.cause($0) == wait.cause })
+        {
+            return wait
+        }
         return PaceWait(until: now + Self.grantWait, cause: .grant)
     }
 }

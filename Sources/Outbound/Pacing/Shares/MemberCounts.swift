@@ -16,10 +16,14 @@ package struct MemberCounts: Sendable, Equatable {
     static let shortPeriodLongest: Int64 = 60_000
     /// A member reports the counters that are closest to their limits. The others count as unused.
     static let countersMost = 128
+    /// In one report. The next one has others.
+    static let startsMost = 128
 
     private var counts: [NodeID: [Counter: SlidingCount]] = [:]
     /// Former members whose mail may still count.
     private var departed: Set<NodeID> = []
+    /// Only in a report. The pacer stores them, and forgets them when the address leaves the warm-up.
+    private(set) var warmUpStarts: [PaceKey: Timestamp] = [:]
 
     package init() {}
 
@@ -29,7 +33,23 @@ package struct MemberCounts: Sendable, Equatable {
         report.departed = book.departed
         report.counts = counts.filter { !book.members.contains($0.key) }
         report.counts[book.own] = pacer.longCounts(now: now)
+        let starts = pacer.sharedWarmUpStarts
+        for step in 0..<min(starts.count, Self.startsMost) {
+            let (key, start) = starts[
+                (Int(now.milliseconds.magnitude % UInt64(starts.count)) + step) % starts.count]
+            report.warmUpStarts[key] = start
+        }
         return report
+    }
+
+    func dailyMessages(without own: NodeID, now: Timestamp) -> [PaceKey: Int] {
+        var sums: [PaceKey: Int] = [:]
+        for (member, counters) in counts where member != own {
+            for (counter, count) in counters where counter.meter == .messages && counter.period == Rate.day {
+                sums[counter.key, default: 0] += count.count(at: now.milliseconds)
+            }
+        }
+        return sums
     }
 
     /// Keeps the higher of two counts.
@@ -92,9 +112,10 @@ package struct MemberCounts: Sendable, Equatable {
     }
 }
 
-/// The form in calls and in the store has three kinds of lines. Nodes and keys are hexadecimal.
+/// The form in calls and in the store has four kinds of lines. Nodes and keys are hexadecimal.
 ///
 ///     departed NODE
+///     warm-up KEY TIME
 ///     member NODE
 ///     messages KEY PERIOD TIME COUNT TIME COUNT …     (or `openings`; of the last member)
 ///
@@ -109,6 +130,10 @@ extension MemberCounts {
 
     package func note(ahead: Duration) -> [UInt8] {
         var lines = departed.map { "departed \($0.hex)" }
+        for (key, start) in warmUpStarts {
+            lines.append(
+                "warm-up \(key.storedName.hexDigits) \(max(0, start.milliseconds + ahead.wholeMilliseconds))")
+        }
         for (member, counters) in counts {
             lines.append("member \(member.hex)")
             for (counter, count) in counters {
@@ -130,6 +155,11 @@ extension MemberCounts {
                 departed.insert(node)
             } else if line[0].text == "member", let node = NodeID(hex: line[1].text) {
                 (member, counts[node]) = (node, [:])
+            } else if line[0].text == "warm-up", let name = [UInt8](hexDigits: line[1].text),
+                let key = PaceKey(storedName: name[...]), let time = numbers.first
+            {
+                warmUpStarts[key] = Timestamp(
+                    milliseconds: min(time - ahead.wholeMilliseconds, now.milliseconds))
             } else if let member, let meter = Meter(rawValue: line[0].text),
                 let name = [UInt8](hexDigits: line[1].text), let key = PaceKey(storedName: name[...]),
                 numbers.count == line.count - 2, numbers.count % 2 == 1
@@ -148,14 +178,14 @@ extension MemberCounts {
 extension Pacer {
     /// Whether the members need each other's `MemberCounts`.
     package var sharesLongRates: Bool {
-        sharing != .alone && settings.periods.contains { $0 > MemberCounts.shortPeriodLongest }
+        sharing != .alone && periods.contains { $0 > MemberCounts.shortPeriodLongest }
     }
 
     fileprivate func longCounts(now: Timestamp) -> [MemberCounts.Counter: SlidingCount] {
         var found: [(counter: MemberCounts.Counter, count: SlidingCount, used: Double)] = []
-        for (key, lane) in lanes where settings.isShared(key) {
+        for (key, lane) in lanes where isShared(key) {
             for meter in Meter.allCases {
-                for rate in settings.limits(for: key)[meter]
+                for rate in wholeLimits(for: key)[meter]
                 where rate.milliseconds > MemberCounts.shortPeriodLongest {
                     guard let count = lane[meter][rate] else { continue }
                     let used = Double(count.count(at: now.milliseconds)) / Double(rate.count)

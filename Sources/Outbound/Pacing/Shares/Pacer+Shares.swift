@@ -31,17 +31,17 @@ extension Pacer {
     }
 
     package func lacksShare(_ key: PaceKey) -> Bool {
-        guard case .shares(let shares) = sharing, settings.isShared(key) else { return false }
+        guard case .shares(let shares) = sharing, isShared(key) else { return false }
         return part(of: key, by: shares) == nil
     }
 
     package func hasSharedConnections(now: Timestamp) -> Bool {
-        lanes.contains { $1.connections(at: now) > 0 && settings.isShared($0) }
+        lanes.contains { $1.connections(at: now) > 0 && isShared($0) }
     }
 
     /// The other members that have a share. Empty if the limits are not divided.
     package func holders(of key: PaceKey) -> [NodeID] {
-        guard case .shares(let shares) = sharing, settings.isShared(key) else { return [] }
+        guard case .shares(let shares) = sharing, isShared(key) else { return [] }
         return shares.holders(of: key.provider, countMost: holdersMost(key)).filter { $0 != shares.own }
     }
 
@@ -55,15 +55,15 @@ extension Pacer {
 
     func part(of key: PaceKey, by shares: MemberShares) -> PaceLimits? {
         (waivedProviders.contains(key.provider) ? shares.withoutEarlierCounts : shares).part(
-            of: settings.limits(for: key), for: key, holdersMost: holdersMost(key),
+            of: wholeLimits(for: key), for: key, holdersMost: holdersMost(key),
             least: staysOnNode(key) ? 1 : 0)
     }
 
     /// The shortest period in which this node has used more than `shares` give it: 0 for connections, `max` for none.
     func periodNotFitting(_ shares: MemberShares, now: Timestamp) -> Int64 {
         var shortest = Int64.max
-        for (key, lane) in lanes where settings.isShared(key) {
-            let (whole, part) = (settings.limits(for: key), part(of: key, by: shares))
+        for (key, lane) in lanes where isShared(key) {
+            let (whole, part) = (wholeLimits(for: key), part(of: key, by: shares))
             if whole.connections != nil, lane.connections(at: now) > part?.connections ?? 0 { return 0 }
             for meter in Meter.allCases {
                 for (index, rate) in whole[meter].enumerated()
@@ -78,7 +78,9 @@ extension Pacer {
     /// A tenant's rate goes only to members that may connect to the provider.
     private func holdersMost(_ key: PaceKey) -> Int {
         guard !staysOnNode(key) else { return .max }
-        let own = settings.limits(for: key).countSmallest ?? .max
+        // A divided plan would stay partly unused, because mail does not leave a member that has used up its share.
+        guard sharedWarmUp(key) == nil else { return 1 }
+        let own = wholeLimits(for: key).countSmallest ?? .max
         guard case .tenant = key.origin, !settings.isPerNode else { return own }
         let standard = PaceKey(.standard, provider: key.provider, isRoute: key.isRoute)
         return min(own, settings.limits(for: standard).countSmallest ?? .max)

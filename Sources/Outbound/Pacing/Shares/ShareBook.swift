@@ -72,7 +72,7 @@ package struct ShareBook: Sendable, Equatable {
     package func hasUncountedUse(by pacer: Pacer, wallTime: Timestamp) -> Bool {
         guard let lostAt, lostAt <= wallTime else { return false }
         let passed = wallTime.milliseconds - lostAt.milliseconds - SlidingCount.margin
-        return pacer.settings.periods.contains { passed <= $0 && $0 <= MemberCounts.shortPeriodLongest }
+        return pacer.periods.contains { passed <= $0 && $0 <= MemberCounts.shortPeriodLongest }
     }
 
     /// This node's confirmation. † The book must be on disk, and `shares` must be in force.
@@ -82,7 +82,7 @@ package struct ShareBook: Sendable, Equatable {
         let fitting = pacer.periodNotFitting(finalShares, now: now)
         guard let lostAt else { return fitting }
         let passed = wallTime.milliseconds - lostAt.milliseconds - SlidingCount.margin
-        return pacer.settings.periods.filter { $0 >= passed }.reduce(fitting, min)
+        return pacer.periods.filter { $0 >= passed }.reduce(fitting, min)
     }
 
     /// The member must have been asked after the last change of `members`.

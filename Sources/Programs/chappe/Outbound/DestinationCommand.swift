@@ -69,7 +69,7 @@ struct DestinationCommand: ParsableCommand {
                     ("source", row.source), ("connections", row.connectionText), ("ready", "\(row.ready)"),
                     ("messages", row.rates.isEmpty ? nil : row.rateText),
                     ("per connection", row.messagesPerConnection.map { "at most \($0) messages" }),
-                    ("warm-up", row.warmUpDay.map { "day \($0)" }), ("waits for", row.waitsFor),
+                    ("warm-up", row.warmUpText), ("waits for", row.waitsFor),
                     ("shared with", row.sharedWith?.joined(separator: ", ")),
                 ] + row.rules.map { ("rule", "\($0.name) until \($0.until), after \"\($0.reply)\"") }
             var table = Table([("", .left), ("", .left)])
@@ -104,5 +104,8 @@ struct DestinationCommand: ParsableCommand {
 
 extension PaceRow {
     fileprivate var connectionText: String { "\(connections)" + (connectionLimit.map { " of \($0)" } ?? "") }
+    fileprivate var warmUpText: String? {
+        warmUpDay.map { "day \($0)" + (warmUp.map { ", \($0.count) of \($0.rate) on all nodes" } ?? "") }
+    }
     fileprivate var rateText: String { rates.map { "\($0.count) of \($0.rate)" }.joined(separator: ", ") }
 }
