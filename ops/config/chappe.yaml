@@ -1084,6 +1084,13 @@ bounces:
   entries: 10000000                # size limit of the list, which tenants together may double; an entry needs up to 64
                                    # bytes of memory
 
+# Your own name on the mail of all clients, for the feedback loops of Gmail and Yahoo; see runbooks/bounces.md.
+provider:
+  #domain: news.example.org        # its DKIM keys add a second signature, which covers a Feedback-ID with tenant and
+  #                                # mailing
+  #return-path: bounces@news.example.org # the envelope sender of signed mail, which each client may also use itself;
+  #                                      # the node reads its bounces
+
 # DNS lookups.
 dns:                               # [restart]
   # Resolvers to forward queries to, such as [10.0.0.53, 127.0.0.1:5353]. If empty, the node resolves names itself. In

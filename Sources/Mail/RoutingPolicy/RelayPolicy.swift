@@ -20,10 +20,12 @@ package final class RelayPolicy: Sendable {
     let archive: [ArchiveRule]
     let routeChoice: SenderRouteChoice
     package let domains: DomainDirectory
+    package let provider: ProviderName
 
     let postmaster: Mailbox
     let abuse: Mailbox
     private let machineNames: Set<Domain>
+    private let reportDomains: Set<Domain>
     private let networks: NetworkSet
     private let sharedNetworks: [SharedNetwork]
     private let fingerprints: Set<String>
@@ -38,6 +40,7 @@ package final class RelayPolicy: Sendable {
         postmaster = settings.postmaster
         abuse = settings.abuse ?? settings.postmaster
         machineNames = settings.machineNames
+        (provider, reportDomains) = (settings.provider, settings.reportDomains)
         networks = settings.networks
         sharedNetworks = settings.sharedNetworks
         fingerprints = Set(settings.certificateFingerprints.map(Self.plainFingerprint))
@@ -55,7 +58,7 @@ package final class RelayPolicy: Sendable {
             || settings.relayDomains.contains { !$0.aliases.isEmpty || $0.aliasOf != nil }
         plansEnvelopes =
             settings.rewriting.changesSenders || !settings.archive.isEmpty
-            || !settings.routes.senderRoutes.isEmpty
+            || !settings.routes.senderRoutes.isEmpty || settings.provider.returnPath != nil
     }
 
     var changesRecipients: Bool { rewritesRecipients || hasCustomers }
@@ -105,14 +108,16 @@ package final class RelayPolicy: Sendable {
                 return Replies.notInside
             }
         }
-        if let scope = networkScope(of: client), sender.mailbox.map(scope.allows) == false {
+        // The return path belongs to nobody. Intake checks the address in From instead.
+        let owned = provider.isReturnPath(sender) ? nil : sender.mailbox
+        if let scope = networkScope(of: client), owned.map(scope.allows) == false {
             return Replies.notThisNetwork
         }
         guard let account = client.account else { return nil }
         guard let scope = client.senders ?? scope(of: account), !scope.isEmpty else {
             return Replies.noSenders
         }
-        if sender.mailbox.map({ allows($0, by: scope) }) ?? true { return nil }
+        if owned.map({ allows($0, by: scope) }) ?? true { return nil }
         return (client.senders ?? listedScope(of: account)) == nil
             ? Replies.noSenders : Replies.notYourAddress
     }
@@ -178,6 +183,11 @@ package final class RelayPolicy: Sendable {
             return ownDecision(start, request, directory: directory)
         }
         if aliases.isOwnHost(mailbox.domain) { return hostDecision(start, request) }
+        if reportDomains.contains(mailbox.domain), routes.configuredRoute(for: mailbox.domain) == nil,
+            Self.trick(in: request.command) == nil, let decision = roleDecision(start, request)
+        {
+            return decision
+        }
         if request.client.listener != .mx, let right = request.right,
             let readers = readers(atMachine: mailbox)
         {

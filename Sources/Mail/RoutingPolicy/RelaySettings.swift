@@ -12,6 +12,9 @@ package struct RelaySettings: Sendable {
     package var postmaster: Mailbox
     /// Who reads what comes for abuse; nil: the postmaster.
     package var abuse: Mailbox?
+    /// Domains that have only report addresses, and whose MX host is the node. It accepts postmaster and abuse there.
+    package var reportDomains: Set<Domain> = []
+    package var provider = ProviderName()
     /// Clients in these may send to anybody.
     package var networks = NetworkSet()
     /// Clients in these may be anybody's: see `SharedNetwork`.

@@ -1,4 +1,3 @@
-import Bounces
 import DNSRecords
 package import MailAuthentication
 import MailValues
@@ -12,7 +11,7 @@ extension Configuration {
         var records = PublishedRecords(hostname: hostname.name)
         records.otherNames = delivery.ownNames.map(\.name)
         let (relayed, hasMX) = (relay.domains, listeners.contains { $0.kind == .mx })
-        let reported = Set(bounces.domains + (bounces.addresses + bounces.feedbackAddresses).map(\.domain))
+        let reported = reportDomains
         records.domains = checkedDomains.map {
             (
                 ($0.aLabel ?? $0).name, hasMX && (relayed.accepts($0) || reported.contains($0)),

@@ -115,6 +115,7 @@ extension Configuration {
                 "bounces", section: \.bounces, BounceSettings.settings,
                 "Bounces and complaints from other hosts, and the suppression list; see runbooks/bounces.md.",
                 .shownBefore("dns"))
+            providerSection
             domainObjects
             NodeOverrides.section
         }

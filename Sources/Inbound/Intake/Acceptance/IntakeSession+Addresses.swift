@@ -8,8 +8,18 @@ import Telemetry
 
 /// Applies aliases, rewriting, the archive and sender routes to a transaction.
 extension IntakeSession {
-    /// Nil if no address changes.
+    /// Nil if the header stays as it is.
     func rewritten(
+        _ header: HeaderEdit, of message: IncomingMessage, _ transaction: Transaction, received: HeaderEdit
+    ) -> HeaderEdit? {
+        let edited = withRewrittenAddresses(header, of: message, transaction, received: received)
+        return withoutFeedbackID(edited ?? header) {
+            signingKeys(header, transaction, received: received, rewritten: edited)
+        } ?? edited
+    }
+
+    /// Nil if no address changes.
+    private func withRewrittenAddresses(
         _ header: HeaderEdit, of message: IncomingMessage, _ transaction: Transaction, received: HeaderEdit
     ) -> HeaderEdit? {
         guard policy.relay.changesHeaders, direction(of: transaction) != .incoming else { return nil }
@@ -47,5 +57,6 @@ extension IntakeSession {
         }
         if plan.sender.mailbox?.isASCII == false { envelope.smtpUTF8 = true }
         message.addressSteps += plan.steps
+        applyReturnPath(to: &envelope, of: message, transaction)
     }
 }

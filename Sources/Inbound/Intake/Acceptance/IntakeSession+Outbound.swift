@@ -10,11 +10,21 @@ import SMTPProtocol
 /// What acceptance fixes about the way out: the pool of source addresses, and the DKIM signatures.
 extension IntakeSession {
     func pool(_ header: HeaderEdit, _ transaction: Transaction, acting: ActingSender?) -> PoolChoice.Outcome {
+        var (sender, acting) = (transaction.mail.reversePath, acting)
+        if policy.relay.provider.isReturnPath(sender), direction(of: transaction) != .incoming {
+            // All clients share this sender, so the author stands in for it, and must belong to the client.
+            if let reply = authorRefusal(header, transaction.clientIdentity, by: .own) {
+                return .refused(reply)
+            }
+            (sender, acting) = (
+                header.fromAddresses()?.first?.mailbox.map(ReversePath.mailbox) ?? sender, nil
+            )
+        }
         let requested = policy.pools?.header.map(header.values) ?? []
         return policy.pools?.pool(
             for: transaction.clientIdentity, listener: listener,
             sender: acting.map { $0.candidates.first(where: hasPool) ?? .null }
-                ?? policy.relay.rewritten(transaction.mail.reversePath),
+                ?? policy.relay.rewritten(sender),
             tenant: transaction.sender?.tenant, mayRelay: direction(of: transaction) != .incoming,
             requested: requested.map { String(decoding: $0, as: UTF8.self) }) ?? .pool(nil)
     }
@@ -32,7 +42,8 @@ extension IntakeSession {
             return keys(ofForwarder: domain, author: authors[0].domain)
         }
         let keys = allowedKeys(for: authors[0].domain)
-        return keys.isEmpty || EarlierDMARC(in: received).failed(for: authors[0].domain) ? [] : keys
+        let all = keys + providerKeys(beside: keys, author: authors[0].domain, transaction)
+        return all.isEmpty || EarlierDMARC(in: received).failed(for: authors[0].domain) ? [] : all
     }
 
     private func allowedKeys(for author: Domain) -> [DKIMSigningKey] {
@@ -44,7 +55,10 @@ extension IntakeSession {
 
     /// The tenant that a signed message counts for. The provider's key can also sign for a tenant's subdomain.
     func tenant(signing message: IncomingMessage, _ header: HeaderEdit) -> String? {
-        guard let key = message.signingKeys.last, policy.relay.hasCustomers else { return nil }
+        // The provider's second signature comes after those of the author's domain.
+        guard let key = message.signingKeys.last(where: { $0.domain == message.signingKeys[0].domain }),
+            policy.relay.hasCustomers
+        else { return nil }
         guard key.tenant == nil, let client = transaction?.clientIdentity,
             let author = header.fromDomains()?.first?.aLabel, author.name.hasSuffix("." + key.domain)
         else { return key.tenant }
@@ -59,8 +73,17 @@ extension IntakeSession {
         }
     }
 
-    /// They are part of the head, so the DKIM signature covers the CFBL fields.
+    /// They are part of the head, so the DKIM signatures cover `Feedback-ID` and the CFBL fields.
+    ///
+    /// - Parameter mailing: its label.
     func bounceFields(
+        of message: IncomingMessage, _ header: HeaderEdit, _ transaction: Transaction, mailing: String? = nil
+    ) -> [AddedField] {
+        reportIDFields(of: message, header, transaction)
+            + feedbackFields(of: message, transaction, mailing: mailing)
+    }
+
+    private func reportIDFields(
         of message: IncomingMessage, _ header: HeaderEdit, _ transaction: Transaction
     ) -> [AddedField] {
         guard let bounces = flow.bounces, bounces.isOn, direction(of: transaction) != .incoming else {
@@ -81,6 +104,9 @@ extension IntakeSession {
             guard !message.signingKeys.isEmpty, !hasOwn, let author = header.fromDomains()?.first else {
                 return nil
             }
+            // RFC 9477 §3.1.3: an address in the provider's domain needs that domain's signature.
+            let provider = policy.relay.provider
+            if provider.hasFeedbackAddress, signsAsProvider(message.signingKeys) { return provider.domain }
             // RFC 9477 §3.1: a forwarder's signature does not make these fields valid.
             return allowedKeys(for: author).first?.domain == message.signingKeys[0].domain
                 ? author : nil

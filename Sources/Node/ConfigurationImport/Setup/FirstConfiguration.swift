@@ -44,7 +44,7 @@ package struct FirstConfiguration {
                 YAMLEntry("tls", files.map { [YAMLEntry("certificates", value: .sections([$0]))] } ?? []),
             ]
             + logins + [
-                filter, bounces,
+                filter, bounces, provider,
                 YAMLEntry("delivery", [YAMLEntry("providers", smarthost == nil ? providers : [])]),
             ]
             + routes + [relay]
@@ -103,6 +103,12 @@ package struct FirstConfiguration {
             ]
         }
         return YAMLEntry("bounces", settings ?? [])
+    }
+
+    private var provider: YAMLEntry {
+        guard bounceSecretFile != nil, let domain = domains.first else { return YAMLEntry("provider", []) }
+        return YAMLEntry(
+            "provider", [YAMLEntry("domain", domain), YAMLEntry("return-path", "bounces@" + domain)])
     }
 
     private var routes: [YAMLEntry] {

@@ -34,6 +34,7 @@ extension PlanReader {
     }
 
     func security(signer: DKIMSigner) -> TransportSecuritySettings {
+        checkProviderKeys(signer: signer)
         let security = configuration.delivery.security
         if let sender = security.reportSender, signer.keys(for: sender.domain).isEmpty {
             note(

@@ -1,0 +1,82 @@
+import FilterValues
+import MailAuthentication
+import MailValues
+import MessageChanges
+import MessageFormat
+import PublicSuffixes
+import QueueEngine
+import RoutingPolicy
+import SMTPProtocol
+
+/// The provider's name on outgoing mail: its signature, `Feedback-ID` and the return path.
+extension IntakeSession {
+    /// The keys for a second signature. The caller has checked that the client may send as `author`.
+    ///
+    /// - Parameter own: the keys of the author's domain that sign.
+    func providerKeys(
+        beside own: [DKIMSigningKey], author: Domain, _ transaction: Transaction
+    ) -> [DKIMSigningKey] {
+        guard let domain = policy.relay.provider.domain, own.first?.domain != domain.name, !passesMailOn
+        else {
+            return []
+        }
+        if own.isEmpty {
+            // A trusted network can pass on the mail of strangers.
+            guard account != nil || transaction.tenant != nil else { return [] }
+            // DMARC would count the signature as that of the author, whose keys this client may not use.
+            let organisations = [(author.aLabel ?? author).name, domain.name].map {
+                PublicSuffixList.registrableDomain(of: $0)
+            }
+            guard organisations[0] != organisations[1] else { return [] }
+        }
+        return policy.signer.keys(for: domain) { $0.domain == domain.name && $0.tenant == nil }
+    }
+
+    func signsAsProvider(_ keys: [DKIMSigningKey]) -> Bool {
+        policy.relay.provider.domain.map { $0.name == keys.last?.domain } == true && !passesMailOn
+    }
+
+    /// Gmail expects one such field, and a client must not get the provider's signature for another tenant's identifiers.
+    ///
+    /// - Returns: Nil if nothing is to be removed.
+    func withoutFeedbackID(_ header: HeaderEdit, keys: () -> [DKIMSigningKey]) -> HeaderEdit? {
+        guard policy.relay.provider.domain != nil, !header.values(of: "Feedback-ID").isEmpty,
+            keys().last?.domain == policy.relay.provider.domain?.name
+        else { return nil }
+        var fields = PassingHeader([header.editedSection])
+        fields.removeFields { $0 == "feedback-id" }
+        return HeaderEdit(fields.content + header.body, rules: policy.headerRules)
+    }
+
+    func feedbackFields(
+        of message: IncomingMessage, _ transaction: Transaction, mailing: String?
+    ) -> [AddedField] {
+        guard signsAsProvider(message.signingKeys) else { return [] }
+        let text = policy.relay.provider.feedbackID(tenant: transaction.tenant, mailing: mailing)
+        return [AddedField("Feedback-ID", text)]
+    }
+
+    /// Replaces the envelope sender by the return path, unless that would break DMARC or lose a bounce.
+    func applyReturnPath(to envelope: inout Envelope, of message: IncomingMessage, _ transaction: Transaction)
+    {
+        guard let path = policy.relay.provider.returnPath, let given = envelope.reversePath.mailbox,
+            let signing = message.signingKeys.first?.domain, flow.bounces?.owns(given) == false,
+            !passesMailOn,
+            envelope.recipients.contains(where: { $0.approach?.receiver == nil })
+        else { return }
+        // A client that asks for VERP or for reports reads them itself.
+        guard envelope.verp == nil, envelope.recipients.allSatisfy({ $0.notify ?? .never == .never }) else {
+            return
+        }
+        let header = HeaderEdit(message.firstPiece, rules: policy.headerRules)
+        guard let author = header.fromDomains()?.first?.aLabel, ".\(author.name)".hasSuffix(".\(signing)"),
+            ["CFBL-Feedback-ID", "X-Bounce-ID"].contains(where: { !header.values(of: $0).isEmpty })
+        else { return }
+        envelope.reversePath = .mailbox(path)
+        message.addressSteps.append(Resolution.step("return path", given, [path]))
+    }
+
+    private var passesMailOn: Bool {
+        incoming?.acting.map { $0.forwarder != nil || $0.newAuthor != nil } ?? false
+    }
+}
