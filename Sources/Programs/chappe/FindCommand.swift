@@ -22,9 +22,9 @@ struct FindCommand: ReportingCommand {
     @Option(help: "Text in the subject.") var subject: String?
     @Option(help: "Only messages of the last 90m, 4h or 2d.") var youngerThan: Span?
     @Option(help: "Only messages before that.") var olderThan: Span?
-    @Option(help: "Only the mail of this tenant, as that tenant sees it.") var tenant: String?
     @Flag(help: "Only refusals.") var refused = false
     @Option(help: "List at most this many; 0 lists all.") var limit = 50
+    @OptionGroup var owner: TenantOption
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions
 
@@ -34,7 +34,7 @@ struct FindCommand: ReportingCommand {
             text, from, to, subject, refused
         )
         (query.since, query.until) = (moment(youngerThan, screen), moment(olderThan, screen))
-        query.tenant = tenant
+        query.tenant = owner.tenant
         var found = FoundMessages()
         let (progress, most) = (ProgressLine(on: screen), limit > 0 ? limit : .max)
         repeat {

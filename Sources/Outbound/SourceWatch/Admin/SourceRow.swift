@@ -91,7 +91,7 @@ package struct SourceOverview: Codable, Sendable {
     }
 
     package var schema = AdminAPI.schema
-    package let addresses: [SourceRow]
+    package var addresses: [SourceRow]
     package let domains: [ListingRow]
     package let lists: [List]
 }

@@ -104,7 +104,12 @@ struct ObjectListCommand<Name: KindName>: KindCommand {
     @Option(help: "List the stored objects, those of the configuration, or all.") var origin = OriginChoice
         .all
 
-    func perform(_ access: ObjectAccess) throws -> Outcome { try access.list(matching: match, from: origin) }
+    func perform(_ access: ObjectAccess) throws -> Outcome {
+        guard Name.kind == .source, let tenant = options.tenant else {
+            return try access.list(matching: match, from: origin)
+        }
+        return try access.listSources(usedBy: tenant, matching: match, from: origin)
+    }
 }
 
 struct ObjectShowCommand<Name: KindName>: KindCommand {

@@ -50,9 +50,11 @@ struct LearnCommand: ParsableCommand {
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
         @Option(help: "List at most this many; 0 lists all.") var limit = 100
+        @OptionGroup var owner: TenantOption
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let list = try client.get(Routes.lessons, query: limit > 0 ? [("limit", "\(limit)")] : [])
+            let list = try client.get(
+                Routes.lessons, query: owner.query + (limit > 0 ? [("limit", "\(limit)")] : []))
             var table = Table([
                 ("LESSON", .left), ("AGE", .right), ("CLASS", .left), ("BY", .left), ("SUBJECT", .left),
             ])

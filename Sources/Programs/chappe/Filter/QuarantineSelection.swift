@@ -16,12 +16,12 @@ struct QuarantineSelection: ParsableArguments {
     var signature: String?
     @Option(name: .long, help: "Select messages older than this: 15m, 4h, 2d.") var olderThan: String?
     @Option(name: .long, help: "Select messages younger than this: 15m, 4h, 2d.") var youngerThan: String?
-    @Option(name: .long, help: "Select the mail in this tenant's quarantine.") var tenant: String?
+    @OptionGroup var owner: TenantOption
 
     var query: [(name: String, value: String)] {
         [
             ("sender", from), ("recipient", to), ("finding", finding), ("olderThan", olderThan),
-            ("youngerThan", youngerThan), ("signature", signature), ("tenant", tenant),
+            ("youngerThan", youngerThan), ("signature", signature), ("tenant", owner.tenant),
         ]
         .compactMap { name, value in value.map { (name, $0) } }
     }

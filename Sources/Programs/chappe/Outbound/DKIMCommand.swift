@@ -50,10 +50,12 @@ struct DKIMCommand: ParsableCommand {
 
         @OptionGroup var source: DKIMKeys.Options
         @OptionGroup var form: OutputOptions
+        @OptionGroup var owner: TenantOption
         @Argument(help: "Only this domain.") var domain: String?
 
         func perform(on screen: Screen) throws -> Outcome {
-            let keys = try DKIMKeys(source, domain: domain, mayBeEmpty: domain == nil, on: screen)
+            let keys = try DKIMKeys(
+                source, domain: domain, tenant: owner.tenant, mayBeEmpty: domain == nil, on: screen)
             var table = Table(
                 ["DOMAIN", "SELECTOR", "KEY", "USE", form.output == .wide ? "RECORD" : "FILE"].map {
                     ($0, .left)
@@ -82,10 +84,12 @@ struct DKIMCommand: ParsableCommand {
 
         @OptionGroup var source: DKIMKeys.Options
         @OptionGroup var form: OutputOptions
+        @OptionGroup var owner: TenantOption
         @Argument(help: "Only this domain.") var domain: String?
 
         func perform(on screen: Screen) throws -> Outcome {
-            let keys = try DKIMKeys(source, domain: domain, mayBeEmpty: false, on: screen)
+            let keys = try DKIMKeys(
+                source, domain: domain, tenant: owner.tenant, mayBeEmpty: false, on: screen)
             let entries = keys.entries.filter { $0.use != .retired }
             let rows = zip(entries, try keys.problemsInDNS(of: entries)).map { DKIMKeys.Row($0, problem: $1) }
             let page = zip(entries, rows).flatMap { entry, row in

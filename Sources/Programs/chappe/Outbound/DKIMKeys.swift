@@ -1,3 +1,4 @@
+import AdminClient
 import AdminProtocol
 import ArgumentParser
 import Cryptography
@@ -66,7 +67,8 @@ struct DKIMKeys {
     ///
     /// - Parameter willChange: other commands that change keys wait as long as this value exists.
     init(
-        _ options: Options, domain written: String?, mayBeEmpty: Bool, willChange: Bool = false,
+        _ options: Options, domain written: String?, tenant: String? = nil, mayBeEmpty: Bool,
+        willChange: Bool = false,
         asksNode: Bool = true,
         on screen: Screen
     ) throws {
@@ -80,12 +82,21 @@ struct DKIMKeys {
         lock = willChange ? try Self.lock(configuration, mayCreate: mayBeEmpty) : nil
         let (files, problems) = folder.read()
         var all = files.map { Entry($0) }
-        if asksNode, let node = RunningNode(socket: options.socket, configured: configuration.admin.socket) {
+        let node =
+            asksNode ? RunningNode(socket: options.socket, configured: configuration.admin.socket) : nil
+        if let node {
             // A check signs a message, so it needs the private keys.
             let bodies =
                 node.objects(of: .key, [("match", domain ?? ""), ("secrets", "true")], on: screen) ?? []
             let hidden = Set(files.map(\.key.recordName))
             all += bodies.compactMap { Entry($0, at: node) }.filter { !hidden.contains($0.key.recordName) }
+        }
+        if let tenant {
+            guard let node else {
+                throw Complaint("--tenant needs a running node; start it, or check --socket")
+            }
+            let owned = Set(try node.client.domains(ofTenant: tenant).compactMap { $0.text("name") })
+            all.removeAll { !owned.contains($0.key.domain) }
         }
         for problem in problems { screen.warn(Table.harmless("chappe: \(problem)")) }
         (entries, hasProblems) = (all.filter { $0.key.domain == domain ?? $0.key.domain }, !problems.isEmpty)

@@ -20,9 +20,13 @@ struct DestinationCommand: ParsableCommand {
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
+        @OptionGroup var owner: TenantOption
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview = try client.get(Routes.destinations)
+            var overview = try client.get(Routes.destinations)
+            if let tenant = owner.tenant {
+                overview.rows.removeAll { PaceKey.Origin($0.source) != .tenant(tenant) }
+            }
             var table = Table([
                 ("PROVIDER", .left), ("SOURCE", .left), ("CONNECTIONS", .right), ("READY", .right),
                 ("MESSAGES", .left),

@@ -16,13 +16,19 @@ struct SourceCommand: ParsableCommand {
     struct List: ReportingCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "Show each source address with its node, pools and state.",
-            discussion: "The counts are recipients since 00:00 UTC, from all nodes.")
+            discussion:
+                "The counts are recipients since 00:00 UTC, from all nodes and tenants. --tenant shows the addresses of the "
+                + "pools that the tenant and its domains use.")
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
+        @OptionGroup var owner: TenantOption
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let overview = try client.get(Routes.sources)
+            var overview = try client.get(Routes.sources)
+            if let tenant = owner.tenant {
+                overview.addresses = try client.sources(ofTenant: tenant, in: overview)
+            }
             try screen.answer(
                 form, overview, rows: overview.addresses, brief: overview.addresses.map(\.address),
                 page: SourcePage.list(overview, form, now: screen.now))
@@ -172,6 +178,11 @@ extension IPAddress: ExpressibleByArgument {
 }
 
 extension AdminClient {
+    func sources(ofTenant name: String, in overview: SourceOverview) throws -> [SourceRow] {
+        let pools = try pools(ofTenant: name, among: Set(overview.addresses.flatMap(\.pools.keys)))
+        return overview.addresses.filter { !pools.isDisjoint(with: $0.pools.keys) }
+    }
+
     fileprivate func source(_ address: IPAddress) throws -> SourceRow {
         guard let row = try row(naming: address) else {
             throw Complaint("\(address) is not in `outbound.addresses`; see `chappe ip ls`", .notFound)
