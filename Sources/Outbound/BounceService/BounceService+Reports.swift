@@ -6,6 +6,7 @@ package import Intake
 package import MailValues
 import QueueEngine
 import Services
+import SourceAddresses
 import Telemetry
 
 /// Mail for the report addresses. The node stores what a report means before it answers, and discards the message.
@@ -54,15 +55,15 @@ extension BounceService {
         let lines = events(about: report, reception, now: now).map {
             var event = $0
             event.add("verified", .flag(report.proof != nil))
+            if report.proof?.recipient != nil, report.provenFailure != nil || event.kind == .feedback {
+                event.add("recipient_verified", .flag(true))
+            }
             event.add("suppressed", .flag(isAdded))
             if report.proof?.hidesTargets != true {
                 event.add("reporter", report.reporter?.printable(limit: 200))
             }
             event.add("report", id.description)
-            event.add("tenant", report.proof?.tenant)
-            for name: StaticString in ["account", "message_id", "metadata"] {
-                event.add(name, reception?.fields[name.description]?.description)
-            }
+            if let proof = report.proof { describe(proof, report.origin, reception, in: &event) }
             return event.encoded()
         }
         if let proof = report.proof, !lines.isEmpty {
@@ -72,6 +73,20 @@ extension BounceService {
         for line in lines { context.events.write(line) }
         count(report)
         return true
+    }
+
+    /// A report may return only the id, and the history may be gone, so either can stand in for the other.
+    private func describe(
+        _ proof: FeedbackID, _ origin: MessageOrigin?, _ reception: EventRecord?, in event: inout Event
+    ) {
+        func received(_ name: String) -> String? { reception?.fields[name]?.description }
+        event.add("tenant", proof.tenant)
+        event.add("account", received("account") ?? origin?.account)
+        event.add("mailing", received("mailing") ?? origin?.mailing)
+        event.add("message_id", received("message_id"))
+        event.add("metadata", received("metadata"))
+        event.add("source_pool", (origin == nil ? received("pool") : origin?.pool) ?? SourcePools.defaultName)
+        event.add("source", origin?.source)
     }
 
     private func passOn(_ report: IncomingReport, _ reception: EventRecord?) {

@@ -33,6 +33,8 @@ package struct IncomingReport: Sendable, Equatable {
 
     package let kind: Kind
     package let proof: FeedbackID?
+    /// Nil without a proof.
+    package let origin: MessageOrigin?
     /// The reporting host or program.
     package private(set) var reporter: String?
     /// The text for people, without what it quotes from the message.
@@ -49,6 +51,7 @@ package struct IncomingReport: Sendable, Equatable {
         let message = Array(message.prefix(Self.octetsMost))
         let (header, parts) = (Fields(message), ReportParts(message))
         proof = FeedbackID.first(in: parts.everything, secrets: secrets, now: now)
+        origin = proof.flatMap { MessageOrigin.first(in: parts.everything, for: $0, secrets: secrets) }
         let explanation = Self.withoutQuotes(parts.explanation)
         self.explanation = explanation
         if let report = ReceivedReport([message]) {

@@ -11,6 +11,8 @@ package protocol BounceObserver: AnyObject, Sendable {
     func owns(_ sender: Mailbox) -> Bool
     /// A header field that identifies one recipient's message after a split for VERP.
     func field(forSplitOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
+    /// A header field from which a later report gets the account, the mailing, the pool and the source address.
+    func originField(of envelope: Envelope, from source: IPAddress?) -> AddedField?
     /// A host has refused the recipient permanently, at a command where the reply can be about its address.
     func refused(_ recipient: Recipient, of envelope: Envelope, with reply: Reply)
     /// Called for each recipient whose failure is stored.
@@ -23,7 +25,7 @@ extension Dispatcher {
     /// The content for one transaction.
     func content(
         _ content: any ContentSource, of envelope: Envelope, for transaction: inout OutboundTransaction,
-        to index: Int
+        to index: Int, from source: IPAddress? = nil
     ) -> any ContentSource {
         if envelope.isArchiveCopy(index) {
             // A message that an earlier release has stored leaves unchanged.
@@ -35,12 +37,16 @@ extension Dispatcher {
             transaction.sizeOctets += copy.fields.count
             return copy
         }
-        guard envelope.verp != nil, envelope.recipients.count > 1,
+        var fields = seams.bounces?.originField(of: envelope, from: source)?.octets ?? []
+        if envelope.verp != nil, envelope.recipients.count > 1,
             !envelope.recipients[index].isHiddenFromSender,
             let field = seams.bounces?.field(forSplitOf: envelope, to: envelope.recipients[index].mailbox)
-        else { return content }
-        transaction.sizeOctets += field.octets.count
-        return PrefixedContent(field.octets, content)
+        {
+            fields += field.octets
+        }
+        guard !fields.isEmpty else { return content }
+        transaction.sizeOctets += fields.count
+        return PrefixedContent(fields, content)
     }
 
     func reportRefusals(

@@ -20,6 +20,8 @@ private final class RecordingObserver: BounceObserver {
         AddedField("X-Bounce-ID", recipient.localPart)
     }
 
+    func originField(of envelope: Envelope, from source: IPAddress?) -> AddedField? { nil }
+
     func refused(_ recipient: Recipient, of envelope: Envelope, with reply: Reply) {
         refusals.withLock { $0.append(recipient.mailbox.localPart) }
     }
