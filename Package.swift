@@ -119,6 +119,8 @@ let engines: [Target] = [
     library(2, "SourceAddresses", on: ["MailValues", "SMTPProtocol"]),
     // Limits for providers and tenants, warm-up
     library(2, "Pacing", on: ["MailValues", "AdminProtocol"]),
+    // Counts of outgoing mail, and the rule for a tenant's complaints and bounces
+    library(2, "Figures", on: ["MailValues", "Telemetry", "AdminProtocol", "PublicSuffixes"]),
     // Settings of Postfix, KumoMTA and PowerMTA, turned into ours
     library(2, "ConfigurationImport", on: ["MailValues"]),
     // Envelopes, scheduling, concurrency limits
@@ -317,6 +319,7 @@ let services: [Target] = [
             "SMTPTransport",
             "DNSResolution", "QueueStorage", "FileInspection", "EventRecording", "HostSystem", "Bounces",
             "Injection", "LDAPClient", "HostProfiles", "MilterAndSpamdProtocols", "Timers", "CustomerObjects",
+            "Figures",
             yams,
         ]),
     // The client of the admin socket
@@ -393,10 +396,11 @@ let services: [Target] = [
             "ClusterInterface", "MailValues", "Telemetry", "AdminProtocol", "QueueEngine", "HandoverProtocol",
             "ReplicatedFacts", "HostSystem", "ClusterSharing", "Timers", "Services", deque,
         ]),
-    // Webhooks, and the usage of each tenant
+    // Webhooks, the usage of each tenant, and the figures of outgoing mail
     library(
         7, "CustomerEvents",
         on: [
+            "Figures",
             "TenantViews", "ClusterInterface", "MailValues", "DNSRecords", "Cryptography", "Telemetry",
             "AdminProtocol",
             "TransportSecurity", "QueueEngine", "CustomerObjects", "HTTPClient", "HostSystem",
@@ -651,6 +655,7 @@ let suites: [Target] = [
     tests("MembershipTests", on: ["Membership"]),
     tests("SourceAddressesTests", on: ["SourceAddresses"]),
     tests("PacingTests", on: ["Pacing"]),
+    tests("FiguresTests", on: ["Figures"]),
     tests("ConfigurationImportTests", on: ["ConfigurationImport"]),
     tests("QueueEngineTests", on: ["QueueEngine"]),
     tests("ContentRulesTests", on: ["ContentRules"]),

@@ -1091,6 +1091,23 @@ provider:
   #return-path: bounces@news.example.org # the envelope sender of signed mail, which each client may also use itself;
   #                                      # the node reads its bounces
 
+# What happens if a tenant's mail of the last 24 hours has too many complaints or bounces; see runbooks/figures.md.
+tenant-watch:
+  # Complaints, as a share of the delivered recipients.
+  complaints:
+    warn: 0.3%                     # above this, `chappe status` warns
+    move: never                    # above this, the tenant gets `pool`
+    pause: never                   # above this, its mail waits until an operator resumes it
+
+  # Bounces for addresses and domains that do not exist, as a share of the finished recipients.
+  bounces:
+    warn: 5%                       # above this, `chappe status` warns
+    move: never                    # above this, the tenant gets `pool`
+    pause: never                   # above this, its mail waits until an operator resumes it
+
+  min-recipients: 1000             # a tenant with fewer recipients is not judged
+  #pool: doubtful                  # where `move` puts a tenant
+
 # DNS lookups.
 dns:                               # [restart]
   # Resolvers to forward queries to, such as [10.0.0.53, 127.0.0.1:5353]. If empty, the node resolves names itself. In

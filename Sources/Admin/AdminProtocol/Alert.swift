@@ -10,13 +10,14 @@ package struct Alert: Codable, Hashable, Sendable {
         case waitingMail = "waiting_mail"
         case sourceAddress = "source_address"
         case configuration
+        case tenantWatch = "tenant_watch"
         /// Any other fault of one node.
         case node
 
         /// Whether members that report the same subject mean the same problem.
         package var isClusterWide: Bool {
             switch self {
-            case .memberDown, .etcd, .delegation, .customers, .certificate: true
+            case .memberDown, .etcd, .delegation, .customers, .certificate, .tenantWatch: true
             case .heldMail, .waitingMail, .sourceAddress, .configuration, .node: false
             }
         }

@@ -7,7 +7,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case gate, filter, quarantine, source, tls, pace
     case dsn, doubleBounce, session, authentication, configuration, lifecycle, store, admin, cluster
     case asyncBounce, feedback, suppression
-    case host, campaign, learning
+    case host, campaign, learning, tenant
 }
 
 /// One thing that happened: a JSON line in the event file, and a line of the message's ledger.

@@ -32,6 +32,31 @@ package enum EventLine {
         return String(decoding: UnsafeRawBufferPointer(rebasing: value), as: UTF8.self)
     }
 
+    /// The whole text of a field, without its escapes. Of a list, the first text.
+    package static func text(_ name: StaticString, in line: [UInt8]) -> String? {
+        line.withUnsafeBytes { line in
+            guard var rest = rest(after: name, in: line)?.drop(while: { $0 == 0x5B }), rest.popFirst() == 0x22
+            else { return nil }
+            var octets: [UInt8] = []
+            while let octet = rest.popFirst(), octet != 0x22 {
+                guard octet == 0x5C, let mark = rest.popFirst() else {
+                    octets.append(octet)
+                    continue
+                }
+                switch mark {
+                case 0x6E: octets.append(0x0A)
+                case 0x72: octets.append(0x0D)
+                case 0x74: octets.append(0x09)
+                case 0x75:
+                    octets.append(UInt8(String(decoding: rest.prefix(4), as: UTF8.self), radix: 16) ?? 0x3F)
+                    rest = rest.dropFirst(4)
+                default: octets.append(mark)
+                }
+            }
+            return String(decoding: octets, as: UTF8.self)
+        }
+    }
+
     /// The number of texts in a field that is a list.
     package static func count(of name: StaticString, in line: [UInt8]) -> Int {
         line.withUnsafeBytes { line in

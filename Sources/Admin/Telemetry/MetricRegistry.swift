@@ -70,7 +70,10 @@ package final class MetricRegistry: Sendable {
         return page
     }
 
-    private func add(
+    /// For a metric whose labels are known only while the node runs. The owner must limit their number.
+    ///
+    /// - Parameter samples: Appends the lines of the samples. It may be called from any thread and must not wait.
+    package func add(
         _ name: StaticString, _ help: StaticString, _ kind: StaticString,
         samples: @escaping @Sendable (inout String) -> Void
     ) {

@@ -3,6 +3,7 @@ import ClusterInterface
 import ClusterSharing
 import Cryptography
 package import CustomerObjects
+import Figures
 import HostSystem
 import MailValues
 package import QueueEngine
@@ -391,12 +392,4 @@ package final class UsageService: Service, LedgerWatcher {
 
 extension AdminRequest {
     fileprivate var firstDayOfTenant: String { String(caller.tenant?.since.description.prefix(10) ?? "") }
-
-    fileprivate func day(_ name: String) throws(AdminProblem) -> String? {
-        guard let text = parameter(name) else { return nil }
-        guard text.utf8.count == 10, Moment(text + "T00:00:00Z") != nil else {
-            throw AdminProblem(.badRequest, "`\(name)` must be a day such as 2026-01-31")
-        }
-        return text
-    }
 }

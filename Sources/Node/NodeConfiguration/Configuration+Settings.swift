@@ -116,6 +116,7 @@ extension Configuration {
                 "Bounces and complaints from other hosts, and the suppression list; see runbooks/bounces.md.",
                 .shownBefore("dns"))
             providerSection
+            tenantWatchSection
             domainObjects
             NodeOverrides.section
         }

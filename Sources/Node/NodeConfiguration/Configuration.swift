@@ -1,5 +1,6 @@
 import Bounces
 package import CustomerObjects
+package import Figures
 import HostSystem
 package import Intake
 package import LDAPClient
@@ -45,6 +46,7 @@ package struct Configuration: Sendable {
     /// Empty if the configuration does not come from a file.
     package var dkimDirectory = ""
     var bounces = BounceSettings()
+    package var tenantWatch = TenantRule()
     package var changes: [ChangeRule] = []
     var arcDomain: Domain?
     var srs = SRSConfiguration()

@@ -32,6 +32,7 @@ struct Chappe: ParsableCommand {
             RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
             QuarantineCommand.self, SourceCommand.self, DestinationCommand.self, DKIMCommand.self,
             TLSCommand.self, SuppressCommand.self,
+            FiguresCommand.self,
             DrainCommand.self, UndrainCommand.self, MembersCommand.self, InitCommand.self,
             JoinLineCommand.self,
             JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,

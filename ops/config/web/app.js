@@ -8,6 +8,7 @@ import {quarantine, quarantined} from './quarantine.js';
 import {customers} from './customers.js';
 import {tenantOverview} from './usage.js';
 import {suppressions} from './suppressions.js';
+import {figures} from './figures.js';
 import {addresses} from './addresses.js';
 import {host, hosts} from './hosts.js';
 import {filter, tenantFilter} from './filter.js';
@@ -22,6 +23,7 @@ const pages = {
   quarantine: ['Quarantine', quarantine],
   quarantined: ['Message in quarantine', quarantined, 'quarantine'],
   customers: [user.tenant ? 'Settings' : 'Customers', customers],
+  figures: ['Figures', figures],
   suppressions: ['Suppressions', suppressions],
   filter: ['Filter', user.tenant ? tenantFilter : filter],
   ...!user.tenant && {

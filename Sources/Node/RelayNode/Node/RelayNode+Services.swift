@@ -80,6 +80,7 @@ extension RelayNode {
             for warning in $0.configuration.gatewayWarnings { NodeLog.say("warning: \(warning.message)") }
         }
         addCustomerServices(context)
+        addFigureServices(context)
         let shares = QueueShareService(dispatcher: dispatcher, store: store, directory: customers.directory)
         shares.add(to: context.metrics)
         intake.queueRefusal.set { shares.refusal(of: $0) }

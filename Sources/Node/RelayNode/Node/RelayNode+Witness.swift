@@ -7,7 +7,7 @@ import CustomerObjects
 extension RelayNode {
     /// The first parts of the routes that show the data of the whole cluster.
     private static let pathsWithoutWitness = Set(
-        ObjectKind.allCases.map(\.outline.path) + ["usage", "quarantine"])
+        ObjectKind.allCases.map(\.outline.path) + ["usage", "figures", "quarantine"])
 
     /// An empty list from a witness would look like an empty cluster, for example in a nightly export.
     func witnessObstacle(to route: RouteOutline) -> AdminProblem? {

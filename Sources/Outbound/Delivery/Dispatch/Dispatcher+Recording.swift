@@ -72,7 +72,9 @@ extension Dispatcher {
     ) {
         let moment = seams.clock.now
         let now = seams.clock.wallTime
+        var place = place
         let isOnly = change { state, effects in
+            place.pool = state.outgoingPool(of: work.slot)
             state.recordingBegan(worker)
             state.answered(worker, now: moment, &effects)
             state.noteArchiveCopy(result, of: envelope)
@@ -174,7 +176,7 @@ extension Dispatcher {
             record.changes.append(.amend(told))
         }
         if more.isEmpty {
-            record.lines = first.place.lines(
+            record.lines = placeWithPool(of: first).lines(
                 envelope, results, settlement.progress, replies: settings.replies, now: now)
         } else {
             divide(
@@ -240,7 +242,8 @@ extension Dispatcher {
         for (number, part) in parts.enumerated() {
             let progress = Array(rest.prefix(part.results.count))
             rest = rest.dropFirst(part.results.count)
-            record.lines += part.place.lines(envelope, part.results, progress, replies: replies, now: now)
+            record.lines += placeWithPool(of: part).lines(
+                envelope, part.results, progress, replies: replies, now: now)
             let waits = progress.contains { $0.progress.state == .waiting }
             let next = waits ? settlement.nextAttempt.map { $0 - ahead } : nil
             if number == 0 {

@@ -13,6 +13,8 @@ struct AttemptPlace: Sendable, Equatable {
     var isReused = false
     /// Nil unless the attempt used an address of a pool.
     var source: IPAddress?
+    /// Nil for mail to our own servers.
+    var pool: String?
 
     /// - Parameter indices: the recipients that it is about, by place in the envelope.
     func event(
@@ -22,18 +24,22 @@ struct AttemptPlace: Sendable, Equatable {
         let recipients = indices.map { envelope.shownAddress(of: envelope.recipients[$0]) }
         let to: Event.Value = recipients.count == 1 ? .text(recipients[0]) : .list(recipients)
         var fields: [(name: StaticString, value: Event.Value)] = []
-        fields.reserveCapacity(11)
+        fields.reserveCapacity(12)
         fields.append(("from", .text(envelope.reversePath.description)))
         fields.append(("to", to))
         fields.append(("rcpt_to", .list(recipients)))
         if let host { fields.append(("host", .text(host))) }
         if let address { fields.append(("address", .text(address))) }
         if let source { fields.append(("source", .text(source.description))) }
+        if let pool { fields.append(("source_pool", .text(pool))) }
         if let tls { fields.append(("tls", .text(tls))) }
         if let tlsPolicy { fields.append(("tls_policy", .text(tlsPolicy))) }
         fields.append(("reply", .text(reply.eventText)))
         fields.append(("attempt", .number(Int64(attempts))))
         fields.append(("age_ms", .number((now - envelope.acceptedAt).wholeMilliseconds)))
+        if let start = envelope.notBefore, start > envelope.acceptedAt {
+            fields.append(("scheduled_ms", .number((start - envelope.acceptedAt).wholeMilliseconds)))
+        }
         if let bounceClass { fields.append(("class", .text(bounceClass.rawValue))) }
         if isReused { fields.append(("reused", .flag(true))) }
         var event = Event(kind, at: now, message: envelope.id, fields: fields)
@@ -83,7 +89,7 @@ struct AttemptPlace: Sendable, Equatable {
             var place = self
             if outcome.host != host {
                 // Said of another host than the last, or by ourselves.
-                place = AttemptPlace(host: outcome.host, source: source)
+                place = AttemptPlace(host: outcome.host, source: source, pool: pool)
             }
             let bounceClass: BounceClass? =
                 switch outcome.kind {

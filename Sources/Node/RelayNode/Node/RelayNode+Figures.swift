@@ -1,0 +1,21 @@
+import CustomerEvents
+import CustomerService
+import Delivery
+import NodeConfiguration
+import QueueEngine
+import QueueStorage
+import Services
+
+extension RelayNode {
+    func addFigureServices(_ context: ServiceContext) {
+        let figures = FigureService(context, customers.directory)
+        store.add(figures)
+        services.add(figures, stops: .afterDelivery) { plan in
+            figures.adopt { [providers = plan.delivery.providers] in providers.provider(of: $0) }
+        }
+        let watch = TenantWatch(figures, customers.directory) { [customers] change, author, reason in
+            await customers.service.change([change], by: author, reason: reason).first?.problem
+        }
+        services.add(watch, stops: .first) { watch.adopt($0.configuration.tenantWatch) }
+    }
+}
