@@ -8,7 +8,7 @@ os.environ.setdefault("CHAPPE_BIN", f"{TREE}/.build/debug")
 os.environ.setdefault("CHAPPE_SHARE", f"{TREE}/ops/config")
 
 # The files with the longest scenarios. They run first, so that no core is idle at the end.
-LONGEST = ["night", "generated_operator", "replacement", "etcd", "copies", "floating_addresses", "configuration_restart", "take_over",
+LONGEST = ["night", "generated_operator", "balanced_cluster", "replacement", "etcd", "copies", "floating_addresses", "configuration_restart", "take_over",
            "writer", "leave", "clock", "webhooks_and_usage", "paths"]
 
 

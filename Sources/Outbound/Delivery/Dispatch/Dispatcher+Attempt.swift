@@ -168,7 +168,8 @@ extension Dispatcher {
             transaction.reversePath = .mailbox(rules.rewritten(sender, now: seams.clock.wallTime))
         }
         content.rewind()
-        let sent = self.content(edited, of: envelope, for: &transaction, to: batch[0])
+        let sent = self.content(
+            edited, of: envelope, for: &transaction, to: batch[0], from: session.poolAddress)
         let guarded = seams.hasRight.map {
             GuardedContent(sent, of: envelope.id, from: session.poolAddress, hasRight: $0)
         }

@@ -24,10 +24,10 @@ struct DroppedCommand: ParsableCommand {
         @Option(help: .addresses("recipient")) var to: String?
         @Option(help: "Select by the name of the member that asked for the drop.") var askedBy: String?
         @Option(help: "Select by text in the author or the reason of the drop.") var matching: String?
-        @Option(help: "Select the mail of this tenant.") var tenant: String?
+        @OptionGroup var owner: TenantOption
 
         func validate() throws {
-            if (ids + [from, to, askedBy, matching, tenant].compactMap { $0 }).contains("") {
+            if (ids + [from, to, askedBy, matching].compactMap { $0 }).contains("") {
                 throw ValidationError("an id or a filter option is empty")
             }
         }
@@ -35,7 +35,7 @@ struct DroppedCommand: ParsableCommand {
         var value: DroppedSelection {
             var selection = DroppedSelection()
             (selection.ids, selection.sender, selection.recipient) = (ids, from, to)
-            (selection.member, selection.reason, selection.tenant) = (askedBy, matching, tenant)
+            (selection.member, selection.reason, selection.tenant) = (askedBy, matching, owner.tenant)
             return selection
         }
     }

@@ -44,8 +44,7 @@ struct FilterOptions: ParsableArguments {
     )
     var heldBy: String?
 
-    @Option(name: .long, help: "Select the mail that this tenant sends, forwards or receives.")
-    var tenant: String?
+    @OptionGroup var owner: TenantOption
 
     @Flag(name: .long, help: "Select all messages.")
     var all = false
@@ -68,7 +67,7 @@ struct FilterOptions: ParsableArguments {
             let pairs: [(String, String?)] = [
                 ("sender", sender), ("recipient", recipient), ("domain", domain), ("olderThan", olderThan),
                 ("youngerThan", youngerThan), ("state", state), ("reply", reply), ("heldBy", heldBy),
-                ("tenant", tenant), ("all", all ? "true" : nil),
+                ("tenant", owner.tenant), ("all", all ? "true" : nil),
             ]
             do throws(AdminProblem) {
                 let common = try QueueFilter(
