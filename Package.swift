@@ -106,7 +106,8 @@ let engines: [Target] = [
     library(2, "Bounces", on: ["MailValues", "MessageFormat", "Cryptography", "AdminProtocol"]),
     // Requests of the HTTP injection API, and the messages that they describe
     library(
-        2, "Injection", on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "HTTPMessages"]),
+        2, "Injection",
+        on: ["MailValues", "SMTPProtocol", "MessageFormat", "Cryptography", "HTTPMessages", "AdminProtocol"]),
     // What hosts and accounts of our own usually send, and signs of abuse
     library(2, "HostProfiles", on: ["MailValues", "ReplicatedFacts", "FilterValues", "AdminProtocol"]),
     // The milter and spamd protocols
@@ -165,6 +166,7 @@ let flows: [Target] = [
             "MailValues", "SMTPProtocol", "MessageFormat", "DNSRecords", "Cryptography", "FilterValues",
             "Telemetry", "MailAuthentication", "Campaigns", "Reputation", "RoutingPolicy", "QueueEngine",
             "MilterAndSpamdProtocols", "MessageChanges", "Charsets", "PublicSuffixes", "MessageAnalysis",
+            "AdminProtocol", "HTTPMessages", "Injection",
         ]),
     // From the queue to the next hop
     library(
@@ -359,9 +361,6 @@ let services: [Target] = [
             "MailValues", "SMTPProtocol", "Cryptography", "Intake", "PeerSockets", "LDAPClient", "Timers",
             "Services",
         ]),
-    // From an HTTP request to intake
-    library(
-        6, "InjectService", on: ["MailValues", "SMTPProtocol", "HTTPMessages", "Injection", "SMTPTransport"]),
     // The etcd that the cluster runs itself
     library(
         6, "EtcdService",
@@ -376,9 +375,18 @@ let services: [Target] = [
     library(
         7, "BounceService",
         on: [
+            "RoutingPolicy",
             "ClusterInterface", "MailValues", "MessageFormat", "Telemetry", "AdminProtocol", "Bounces",
             "QueueEngine", "Intake", "Delivery", "HostSystem", "ClusterSharing",
             "Timers", "Services",
+        ]),
+    // From an HTTP request to intake, and the keys that make a repeated request harmless
+    library(
+        7, "InjectService",
+        on: [
+            "MailValues", "SMTPProtocol", "HTTPMessages", "Injection", "SMTPTransport", "ClusterInterface",
+            "ClusterSharing", "Cryptography", "HostSystem", "QueueEngine", "ReplicatedFacts", "Services",
+            "Timers",
         ]),
     // The log that keeps the customer objects equal on all members, and their routes
     library(
@@ -710,7 +718,7 @@ let suites: [Target] = [
     tests("BounceServiceTests", on: ["BounceService", "TestSupport", "ConfigurationSupport"]),
     tests("OAuthTests", on: ["OAuth", "TestSupport"]),
     tests("ExternalLoginsTests", on: ["ExternalLogins"]),
-    tests("InjectServiceTests", on: ["InjectService"]),
+    tests("InjectServiceTests", on: ["InjectService", "TestSupport"]),
     tests("EtcdServiceTests", on: ["EtcdService", "TestSupport"]),
     tests(
         "FilterServiceTests", on: ["FilterService", "CustomerSupport", "TestSupport", "ConfigurationSupport"]),

@@ -562,7 +562,13 @@ filter:
 
 # Further fields for the accounts in `authentication.accounts`.
 #accounts:
-#  anna@acme.example: {tenant: acme, role: view, disabled: false}
+#  anna@acme.example:
+#    tenant: acme
+#    role: view
+#    disabled: false
+#    mailing: receipts
+#    mail-kind: transactional
+#    on-suppressed: drop
 
 # Tokens, with the fields of `chappe token add`, such as `{account: NAME}`. `digest` is the SHA-256 of the secret.
 #tokens:
@@ -1073,6 +1079,8 @@ srs:
 bounces:
   suppress: false                  # refuse outgoing mail for addresses that do not exist or whose owners have
                                    # complained
+  on-suppressed: refuse            # refuse a suppressed recipient, or accept, drop and report it; a tenant or an
+                                   # account can differ
   senders: []                      # only for mail from envelope senders in these domains; default: all outgoing mail
   addresses: []                    # the node reads and discards mail for these addresses and their VERP forms
   domains: []                      # the same for all addresses in these domains

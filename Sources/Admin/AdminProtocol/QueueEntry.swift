@@ -67,6 +67,10 @@ package struct QueueEntry: Codable, Hashable, Sendable {
     package var client: String?
     package var account: String?
     package var priority: Int
+    /// The label that the sender has given.
+    package var mailing: String?
+    /// `bulk` or `transactional`.
+    package var mailingKind: String?
     /// The hold that the next release removes.
     package var hold: Hold?
     /// The holds that remain after that release. Nil if there are none.

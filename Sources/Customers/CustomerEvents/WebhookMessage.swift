@@ -70,6 +70,7 @@ extension WebhookEvent {
         case .deferral?: return [.deferred]
         case .bounce?, .expiration?, .asyncBounce?: return [.bounced]
         case .feedback?: return [.complaint]
+        case .deletion?: return value("operation") == "suppress" ? [.dropped] : []
         default: return []
         }
     }

@@ -19,6 +19,17 @@ extension CustomerDirectory: CustomerRules {
         return (item.record.tenant, terms(ofAccount: item).senders)
     }
 
+    package func sendingTerms(account: String?, tenant: String?) -> SendingTerms {
+        let own = account.flatMap { record(.account, $0) }?.fields
+        var terms = SendingTerms()
+        terms.mailing = own?.text("mailing")
+        terms.kind = own?.text("mailKind").flatMap { .init(rawValue: $0) }
+        let action =
+            own?.text("onSuppressed") ?? tenant.flatMap { record(.tenant, $0) }?.fields.text("onSuppressed")
+        terms.dropsSuppressed = action.map { $0 == "drop" }
+        return terms
+    }
+
     package func dailyQuota(ofTenant name: String) -> Int? { terms(ofTenant: name)?.recipientsPerDayMost }
 
     package func refusal(ofTenant name: String, pending: Int = 0) -> Reply? {

@@ -43,6 +43,7 @@ package enum ObjectKind: String, Codable, Sendable, CaseIterable {
 /// The kinds of event that a webhook can get.
 package enum WebhookEvent: String, Sendable, CaseIterable {
     case accepted, delivered, deferred, bounced, complaint, quarantined
+    case dropped
     case senderRestricted = "sender-restricted"
     case addressListed = "address-listed"
 }

@@ -36,7 +36,10 @@ extension QueueEntry {
             }
             return recipient
         }
-        if !position.isFirst { (view.listener, view.client, view.account) = ("", nil, nil) }
+        if !position.isFirst {
+            (view.listener, view.client, view.account) = ("", nil, nil)
+            (view.mailing, view.mailingKind) = (nil, nil)
+        }
         if !position.isLast { (view.obstacle, view.obstacleHost) = (nil, nil) }
         let holds = ((hold.map { [$0] } ?? []) + (otherHolds ?? [])).compactMap { hold in
             position.name(ofHolder: hold.by).map {

@@ -11,7 +11,7 @@ struct SharedEvent {
     private static let clientFields = [
         "session", "listener", "client", "client_name", "hello", "account", "metadata", "right", "direction",
         "authentication", "pool", "verp", "tls_required", "signed_with", "repaired_line_ends", "report",
-        "copy_of",
+        "copy_of", "mailing", "mailing_kind", "expires", "priority",
     ]
     private static let nextHopFields = [
         "host", "address", "source", "tls_policy", "reused", "changes", "sealed_with", "recipients",
@@ -114,7 +114,7 @@ struct SharedEvent {
     private func withOperation(_ base: EventRecord) -> EventRecord? {
         var view = base
         let operation = whole.fields["operation"]?.description ?? ""
-        guard operation.hasPrefix("quarantine") || operation == "discard" else {
+        guard operation.hasPrefix("quarantine") || ["discard", "suppress"].contains(operation) else {
             return position.knowsOfStop || ["hold", "retry", "bounce", "delete"].contains(operation)
                 ? view : nil
         }

@@ -78,9 +78,12 @@ struct InjectConnection {
         _ head: HTTPHead, _ submitter: Submitter
     ) async throws(RequestError) -> InjectAnswer? {
         let login = try head.login()
-        if let refusal = await submitter.logIn(login, tls: stream.facts.tls) {
-            throw RequestError(refusal.isTransient ? 503 : 401, refusal.description)
+        let account: String
+        switch await submitter.logIn(login, tls: stream.facts.tls) {
+        case .account(let name): account = name
+        case .refused(let reply): throw RequestError(reply.isTransient ? 503 : 401, reply.description)
         }
+        let key = try head.idempotencyKey()
         if head.expectsContinue {
             await stream.write(HTTPReply.continueOctets, timeout: limits.contentTimeout)
         }
@@ -92,7 +95,18 @@ struct InjectConnection {
         let count = min(
             Self.submittersMost, request.recipients.count / Self.recipientsPerSubmitter,
             Self.copyOctetsMost / body.count)
-        return await submit(request, with: submitter, helperCount: max(0, count - 1), login)
+        let emails = request.recipients.map(\.email)
+        let submit = { [self] in
+            await self.submit(request, with: submitter, helperCount: max(0, count - 1), login)
+        }
+        guard let key else { return InjectAnswer(zip(emails, await submit()).map { ($0, $1) }) }
+        do {
+            let (replies, isReplayed) = try await service.keys.once(
+                key, of: account, body: body, recipientCount: emails.count, submit: submit)
+            var answer = InjectAnswer(zip(emails, replies).map { ($0, $1) })
+            answer.isReplayed = isReplayed
+            return answer
+        } catch { return InjectAnswer(error) }
     }
 
     private mutating func readBody(held: inout Int) async throws(RequestError) -> [UInt8]? {
@@ -109,7 +123,7 @@ struct InjectConnection {
 
     private func submit(
         _ request: InjectRequest, with first: Submitter, helperCount: Int, _ login: AuthenticationStep
-    ) async -> InjectAnswer {
+    ) async -> [Reply] {
         let progress = Progress(replies: Array(repeating: Self.stopping, count: request.recipients.count))
         await withDiscardingTaskGroup { [stream, limits] group in
             @Sendable func work(_ submitter: Submitter) async {
@@ -125,14 +139,13 @@ struct InjectConnection {
             }
             for helper in (0..<helperCount).map({ _ in makeSubmitter() }) {
                 group.addTask {
-                    if await helper.logIn(login, tls: stream.facts.tls) == nil { await work(helper) }
+                    if case .account = await helper.logIn(login, tls: stream.facts.tls) { await work(helper) }
                     await helper.disconnect()
                 }
             }
             await work(first)
         }
-        return InjectAnswer(
-            zip(request.recipients, progress.state.withLock { $0.replies }).map { ($0.email, $1) })
+        return progress.state.withLock { $0.replies }
     }
 }
 

@@ -4,12 +4,14 @@ import Synchronization
 
 /// Serves `POST /api/inject/v1` on the listeners with `protocol: http`.
 package final class InjectService: Sendable {
+    package let keys: IdempotencyKeys
     let receivers: any MailReceiverFactory
     private let bodyOctetsMost: Int
     private let bodyOctets = Mutex(0)
 
     /// - Parameter bodyOctetsMost: limits the bodies of all requests in progress together.
-    package init(receivers: any MailReceiverFactory, bodyOctetsMost: Int) {
+    package init(receivers: any MailReceiverFactory, keys: IdempotencyKeys, bodyOctetsMost: Int) {
+        self.keys = keys
         self.receivers = receivers
         self.bodyOctetsMost = bodyOctetsMost
     }

@@ -23,13 +23,17 @@ final class Submitter: AnswerTaker, @unchecked Sendable {
     /// Returns the refusal, if any.
     func connect() async -> Reply? { await ask(.connection).refusal }
 
-    /// Returns the refusal, if any.
-    func logIn(_ step: AuthenticationStep, tls: TLSFacts?) async -> Reply? {
+    enum Login {
+        case account(String)
+        case refused(Reply)
+    }
+
+    func logIn(_ step: AuthenticationStep, tls: TLSFacts?) async -> Login {
         await onLane { if let tls { self.receiver.tlsEstablished(tls) } }
         _ = await ask(.hello("inject", isExtended: true))
         let answer = await ask(.authenticate(step))
-        if case .authenticated = answer { return nil }
-        return answer.refusal ?? Self.unexpected
+        if case .authenticated(let account) = answer { return .account(account) }
+        return .refused(answer.refusal ?? Self.unexpected)
     }
 
     /// A positive reply means that the message is on disk.
@@ -103,5 +107,10 @@ final class Submitter: AnswerTaker, @unchecked Sendable {
 }
 
 extension Answer {
-    fileprivate var refusal: Reply? { if case .refuse(let reply) = self { reply } else { nil } }
+    fileprivate var refusal: Reply? {
+        switch self {
+        case .refuse(let reply), .decline(let reply): reply
+        case .accept, .reply, .challenge, .authenticated: nil
+        }
+    }
 }

@@ -25,6 +25,19 @@ extension HTTPHead {
         return step
     }
 
+    package static let idempotencyKeyOctetsLongest = 255
+
+    /// The IETF draft puts the key in quotes, and most clients do not. Both forms name the same key.
+    package func idempotencyKey() throws(RequestError) -> String? {
+        guard var key = fields["idempotency-key"]?.utf8[...] else { return nil }
+        if key.count > 1, key.first == 0x22, key.last == 0x22 { key = key.dropFirst().dropLast() }
+        let longest = Self.idempotencyKeyOctetsLongest
+        guard (1...longest).contains(key.count), key.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
+            throw RequestError(400, "Idempotency-Key must have 1 to \(longest) printable ASCII characters")
+        }
+        return String(decoding: key, as: UTF8.self)
+    }
+
     private var step: AuthenticationStep? {
         let words = fields["authorization"]?.split(separator: " ") ?? []
         guard words.count == 2 else { return nil }

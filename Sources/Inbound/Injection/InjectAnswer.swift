@@ -7,11 +7,14 @@ package struct InjectAnswer: Sendable, Equatable {
     private static let fields = [
         401: ["WWW-Authenticate: Basic realm=\"chappe\"", "WWW-Authenticate: Bearer realm=\"chappe\""],
         405: ["Allow: POST"],
+        409: ["Retry-After: 5"],
         503: ["Retry-After: 30"],
     ]
 
     package let status: Int
     package let body: String
+    /// It is the stored answer to an earlier request with the same `Idempotency-Key`.
+    package var isReplayed = false
 
     package init(_ error: RequestError) {
         status = error.status
@@ -39,6 +42,7 @@ package struct InjectAnswer: Sendable, Equatable {
     package func octets(isLast: Bool) -> [UInt8] {
         var reply = HTTPReply(status, body: Array(body.utf8))
         reply.fields += Self.fields[status] ?? []
+        if isReplayed { reply.fields.append("Idempotent-Replayed: true") }
         return reply.octets(isLast: isLast)
     }
 

@@ -30,6 +30,7 @@ package struct InjectRequest: Sendable {
     private let sender: Address?
     private let content: Content
     private let substitutions: [String: JSON]
+    private let delivery: DeliveryRequest
     private let limits: SessionLimits
 
     package init(_ body: [UInt8], limits: SessionLimits) throws(RequestError) {
@@ -40,7 +41,8 @@ package struct InjectRequest: Sendable {
                 "envelope_sender", "recipients", "content", "substitutions", "template_dialect",
                 "deferred_spool",
                 "deferred_generation", "trace_headers",
-            ])
+            ] + DeliveryRequest.memberNames)
+        delivery = try DeliveryRequest(members)
         try members.refuse("deferred_spool", because: "the node stores each message before it answers")
         try members.refuse("deferred_generation", because: "the node stores each message before it answers")
         try members.refuse("trace_headers", because: "the node's configuration decides on its header fields")
@@ -119,7 +121,7 @@ package struct InjectRequest: Sendable {
             reversePath: sender.map { .mailbox($0.mailbox) } ?? .null,
             body: hasEightBit ? .eightBitMIME : nil,
             smtpUTF8: !address.mailbox.isASCII || sender?.mailbox.isASCII == false)
-        mail.metadata = recipient.metadata
+        (mail.metadata, mail.request) = (recipient.metadata, delivery)
         return Submission(
             mail: mail,
             recipient: RecipientCommand(mailbox: address.mailbox, rawPath: Array(recipient.email.utf8)),

@@ -1,6 +1,7 @@
 package import MailAuthentication
 package import MailValues
 package import MessageFormat
+import QueueEngine
 package import RoutingPolicy
 package import SMTPProtocol
 
@@ -50,6 +51,8 @@ package final class IntakePolicy: Sendable {
     package let senderRewriting: SenderRewriting?
     /// Senders whose mail gets VERP even without the parameter, if their client may relay. In lower case.
     package let verpSenders: Set<String>
+    /// How long delivery tries a message.
+    package let lifetime: Duration
 
     package init(
         hostname: Domain, postmaster: Mailbox? = nil, relay: RelayPolicy, listeners: [ListenerName: Listener],
@@ -58,7 +61,7 @@ package final class IntakePolicy: Sendable {
         chunkOctets: Int = 256 * 1024, judge: (any MessageJudge)? = nil, pools: PoolChoice? = nil,
         signer: DKIMSigner = DKIMSigner(), changes: ChangePolicy? = nil,
         senderRewriting: SenderRewriting? = nil,
-        verpSenders: Set<String> = []
+        verpSenders: Set<String> = [], lifetime: Duration = RetrySchedule().lifetime
     ) {
         precondition(
             headerRules.limits.sectionOctets <= chunkOctets, "the header section must fit the first chunk")
@@ -77,6 +80,7 @@ package final class IntakePolicy: Sendable {
         self.changes = changes
         self.senderRewriting = senderRewriting
         self.verpSenders = verpSenders
+        self.lifetime = lifetime
     }
 
     /// The same policy with another judge, such as the node's filter, which outlives a reload.
@@ -85,6 +89,6 @@ package final class IntakePolicy: Sendable {
             hostname: hostname, postmaster: postmaster, relay: relay, listeners: listeners,
             headerRules: headerRules, sessionLimits: sessionLimits, slowing: slowing, hopLimit: hopLimit,
             chunkOctets: chunkOctets, judge: judge, pools: pools, signer: signer, changes: changes,
-            senderRewriting: senderRewriting, verpSenders: verpSenders)
+            senderRewriting: senderRewriting, verpSenders: verpSenders, lifetime: lifetime)
     }
 }

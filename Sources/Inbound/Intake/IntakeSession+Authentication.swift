@@ -55,7 +55,7 @@ extension IntakeSession {
         case .authenticated(let name):
             account = name
             tell(.accepted, account: name, nil)
-        case .refuse(let reply):
+        case .refuse(let reply), .decline(let reply):
             tell(reply.isTransient ? .busy : .refused, account: authentication.claim, reply)
         case .accept, .reply, .challenge:
             break

@@ -38,11 +38,18 @@ extension IntakeSession {
     func refusal(ofNewSender owner: MailOwner) -> Reply? {
         guard var changed = transaction, changed.sender != owner else { return nil }
         changed.sender = owner
+        adoptSendingTerms(for: &changed)
+        return refusalOfPaths(of: changed)
+    }
+
+    /// Repeats the checks of RCPT for a changed transaction, and makes it the session's.
+    func refusalOfPaths(of transaction: Transaction) -> Reply? {
+        var changed = transaction
         changed.counts = [:]
         let checks = PathChecks(
             changed.paths, sender: changed.mail.reversePath, flow.context(of: changed), policy.relay)
         (changed.stops, changed.counts) = (checks.acceptance.stops, checks.acceptance.counts)
-        transaction = changed
+        self.transaction = changed
         return checks.refusal
     }
 

@@ -220,8 +220,13 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, from: command.reversePath.description, tenant: tenant)
             return refuse(reply, stage: .mail)
         }
-        transaction = Transaction(command, clientIdentity: client, clientDirection: direction(of: client))
-        if transaction?.clientDirection != .incoming { transaction?.sender = MailOwner(tenant: tenant) }
+        var opened = Transaction(command, clientIdentity: client, clientDirection: direction(of: client))
+        if opened.clientDirection != .incoming { opened.sender = MailOwner(tenant: tenant) }
+        if let reply = readRequest(of: &opened) {
+            record(refusal: reply, from: command.reversePath.description, tenant: tenant)
+            return refuse(reply, stage: .mail)
+        }
+        transaction = opened
         return accepted(.mail(command), ticket, asker)
     }
 
@@ -295,7 +300,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     func refuse(_ reply: Reply, stage: NodeMetrics.RefusalStage) -> Answer {
         count(reply, stage)
-        return .refuse(reply)
+        guard SuppressionReplies.contains(reply) else { return .refuse(reply) }
+        if stage == .recipient { flow.bounces?.countSuppressed(1) }
+        return .decline(reply)
     }
 
     private func count(_ refusal: Reply, _ stage: NodeMetrics.RefusalStage) {

@@ -45,6 +45,14 @@ struct Transaction: Sendable {
     var firstUnknown: Mailbox?
     /// Set if the recipient is an address that the node serves itself.
     var responder: (any MailResponder)?
+    var terms = MessageTerms()
+    /// What applies if the message itself names no mailing or no kind.
+    var accountRequest = DeliveryRequest()
+    /// See `RecipientContext` for these two.
+    var mayBeTransactional = false
+    var dropsSuppressed = false
+    /// A recipient was accepted only because the header could still declare the message transactional.
+    var needsTransactional = false
 
     init(_ mail: MailCommand, clientIdentity: ClientIdentity, clientDirection: MailDirection) {
         (self.mail, self.clientIdentity, self.clientDirection) = (mail, clientIdentity, clientDirection)

@@ -13,6 +13,7 @@ package protocol CustomerRules: AnyObject, Sendable {
     /// Whether the domain was added after `time`, and for another owner than `tenant`.
     func wasAdded(_ domain: Domain, after time: Timestamp, forOtherThan tenant: String?) -> Bool
     func account(_ name: String) -> (tenant: String?, senders: SenderScope)?
+    func sendingTerms(account: String?, tenant: String?) -> SendingTerms
     /// Why the tenant may not send to one more recipient, after `pending` that are not counted yet; nil if it may.
     func refusal(ofTenant name: String, pending: Int) -> Reply?
     /// Whether the recipient's tenant has a block entry for this sender.

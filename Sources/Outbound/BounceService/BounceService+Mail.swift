@@ -4,6 +4,7 @@ import Intake
 package import MailValues
 package import MessageFormat
 package import QueueEngine
+import RoutingPolicy
 import Services
 import Synchronization
 import Telemetry
@@ -11,37 +12,30 @@ import Timers
 
 /// What the service does about outgoing mail.
 extension BounceService: BounceHandler, BounceObserver {
-    package func refusal(of recipient: Mailbox, sender: ReversePath, tenant: String? = nil) -> Reply? {
-        let reply = uncountedRefusal(of: recipient, sender: sender, tenant: tenant)
-        if reply?.code == 550 { refusals.increment() }
-        return reply
-    }
+    package var dropsSuppressed: Bool { settings?.suppressedAction == .drop }
 
-    /// For a preview, which refuses no mail.
-    package func uncountedRefusal(of recipient: Mailbox, sender: ReversePath, tenant: String?) -> Reply? {
+    package func countSuppressed(_ count: Int) { refusals.increment(by: count) }
+
+    package func refusal(of recipient: Mailbox, sender: ReversePath, tenant: String? = nil) -> Reply? {
         guard let settings, settings.suppresses, settings.covers(sender) else { return nil }
         let stamp: Suppression.Stamp?
         do { stamp = try self.stamp(of: ListAddress(recipient), tenant: tenant) } catch { return error.reply }
         guard let stamp else { return nil }
-        let cause =
-            switch stamp.reason {
-            case .bounce: "earlier mail to it bounced"
-            case .complaint: "its owner reported earlier mail as spam"
-            case .manual, .removed: "the operator added it"
-            }
-        return Reply(
-            550, EnhancedStatus(5, 7, 1), "This address is on the suppression list, because \(cause)")
+        return switch stamp.reason {
+        case .bounce: SuppressionReplies.bounced
+        case .complaint where stamp.scope == .bulk: SuppressionReplies.complainedOfBulk
+        case .complaint: SuppressionReplies.complained
+        case .manual, .removed: SuppressionReplies.added
+        }
     }
 
     /// Of the provider's list, only the entries that an operator has added apply to a tenant.
     private func stamp(of address: ListAddress, tenant: String?) throws(StoreError) -> Suppression.Stamp? {
-        if let own = try list.stamp(of: address.of(tenant)), own.applies(at: context.expiry().now),
-            !isOfEarlierTenant(tenant, at: own.changedAt)
-        {
-            return own
+        let own = try list.stamp(of: address.of(tenant)).flatMap {
+            $0.applies(at: context.expiry().now) && !isOfEarlierTenant(tenant, at: $0.changedAt) ? $0 : nil
         }
-        guard tenant != nil, let common = try list.stamp(of: address) else { return nil }
-        return common.reason == .manual && common.applies(at: context.expiry().now) ? common : nil
+        guard own?.scope != .all, tenant != nil, let common = try list.stamp(of: address) else { return own }
+        return common.reason == .manual && common.applies(at: context.expiry().now) ? common : own
     }
 
     package func fields(

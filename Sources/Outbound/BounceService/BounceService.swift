@@ -72,7 +72,8 @@ package final class BounceService: Service {
         reports = metrics.counters(
             "chappe_reports_received_total", "Messages that arrived at report addresses.", label: "kind")
         refusals = metrics.counter(
-            "chappe_suppressed_recipients_total", "Recipients that were refused because they are suppressed.")
+            "chappe_suppressed_recipients_total",
+            "Recipients that were refused or dropped because they are suppressed.")
         metrics.gauge("chappe_suppression_entries", "Entries of the suppression list.") { [list] in
             Double(list.count)
         }
@@ -157,9 +158,11 @@ package final class BounceService: Service {
     }
 
     /// An entry for a recipient that has bounced or complained. Nil if the settings exclude it.
+    ///
+    /// A complaint about transactional mail stops all mail, or a sender could declare its way past every complaint.
     func entry(
         for recipient: Mailbox, _ reason: Suppression.Reason, note: String, message: QueueID,
-        tenant: String? = nil
+        tenant: String? = nil, wasTransactional: Bool = false
     ) -> Suppression? {
         let (settings, isOwnDomain) = state.withLock { ($0.settings, $0.isOwnDomain) }
         guard settings.suppresses, !isOwnDomain(recipient.domain),
@@ -171,12 +174,12 @@ package final class BounceService: Service {
         )
         return Suppression(
             address, reason, at: now, expires: lifetime.map { now + $0 }, note: note,
-            origin: message.description)
+            origin: message.description, scope: wasTransactional ? .all : .bulk)
     }
 
     /// Adds entries that come from `entry(for:)`, and returns their number.
     ///
-    /// They never shorten an entry. A report about mail from before a removal does not undo the removal.
+    /// They never shorten or narrow an entry. A report about mail from before a removal does not undo the removal.
     func suppress(_ entries: [Suppression]) async throws(StoreError) -> Int {
         guard !entries.isEmpty else { return 0 }
         let outcome = try await change(entries) { entry, old in
@@ -186,9 +189,7 @@ package final class BounceService: Service {
             if old.reason == .removed {
                 return QueueID(entry.origin).map { $0.time > old.changedAt } == true ? entry.after(old) : nil
             }
-            let expires = Suppression.Stamp(record: entry.record)?.expires ?? old.expires
-            let isLonger = entry.reason != old.reason && expires > old.expires
-            return !old.applies(at: entry.changedAt) || isLonger ? entry.after(old) : nil
+            return (old.applies(at: entry.changedAt) ? entry.extending(old) : entry)?.after(old)
         }
         broadcast.send(outcome.records)
         for entry in outcome.records.compactMap(Suppression.init(record:)) {
@@ -197,6 +198,7 @@ package final class BounceService: Service {
             event.add("tenant", entry.address.tenant)
             event.add("rcpt_to", .list([entry.address.description]))
             event.add("reason", entry.reason.rawValue)
+            event.add("scope", entry.scope.rawValue)
             event.add("expires", entry.expires.map { Moment($0).description })
             context.events.write(event.encoded())
         }
@@ -215,6 +217,16 @@ package final class BounceService: Service {
 }
 
 extension Suppression {
+    /// An entry with the later end and the wider scope of both. Nil if `old` has these already.
+    fileprivate func extending(_ old: Stamp) -> Suppression? {
+        let isLonger = reason != old.reason && Stamp(record: record)?.expires ?? old.expires > old.expires
+        guard isLonger || scope == .all && old.scope == .bulk else { return nil }
+        return Suppression(
+            address, isLonger ? reason : old.reason, at: changedAt,
+            expires: isLonger ? expires : old.isForever ? nil : old.expires, note: note, origin: origin,
+            scope: old.scope == .all ? .all : scope)
+    }
+
     /// The same entry, dated so that it replaces `old` even if another node's clock is ahead.
     func after(_ old: Stamp?) -> Suppression {
         var entry = self

@@ -2,7 +2,12 @@ package import MailValues
 
 /// What the node does about bounces and complaints. By default it does nothing.
 package struct BounceSettings: Sendable, Equatable {
+    /// What the node does with a recipient on the suppression list.
+    package enum SuppressedAction: String, Sendable, CaseIterable { case refuse, drop }
+
     package var suppresses = false
+    /// For tenants and accounts that do not set it, and for the provider's own mail.
+    package var suppressedAction = SuppressedAction.refuse
     /// Domain patterns of the envelope senders whose mail is checked and gets a `FeedbackID`. Empty means all.
     package var senders: [String] = []
     package var addresses: [Mailbox] = []

@@ -9,12 +9,23 @@ package struct Suppression: Sendable, Equatable {
         var number: UInt8 { UInt8(Self.allCases.firstIndex(of: self) ?? 0) }
     }
 
+    /// The mail that an entry stops.
+    package enum Scope: String, Sendable, Codable {
+        case all
+        /// All but the mail that is declared transactional. Only complaints have this scope.
+        case bulk
+    }
+
+    /// Begins the stored note of an entry with the scope `bulk`. Release 0.3.0 keeps it there, and stops all mail.
+    private static let bulkMark = "bulk: "
+
     /// Octets of `note`, and of `origin`.
     package static let textOctetsLongest = 200
     private static let fixedOctets = 17
 
     package let address: ListAddress
     package let reason: Reason
+    package let scope: Scope
     package var changedAt: Timestamp
     /// Nil means never.
     package let expires: Timestamp?
@@ -25,21 +36,22 @@ package struct Suppression: Sendable, Equatable {
 
     package init(
         _ address: ListAddress, _ reason: Reason, at changedAt: Timestamp, expires: Timestamp?, note: String,
-        origin: String
+        origin: String, scope: Scope = .all
     ) {
-        func shortened(_ text: String) -> String {
-            if text.utf8.count <= Self.textOctetsLongest, !text.utf8.contains(where: { $0 < 0x20 }) {
+        func shortened(_ text: String, to longest: Int = Self.textOctetsLongest) -> String {
+            if text.utf8.count <= longest, !text.utf8.contains(where: { $0 < 0x20 }) {
                 return text
             }
-            var scalars = text.unicodeScalars.prefix(Self.textOctetsLongest).filter { $0.value >= 0x20 }
-            while String(scalars).utf8.count > Self.textOctetsLongest { scalars.removeLast() }
+            var scalars = text.unicodeScalars.prefix(longest).filter { $0.value >= 0x20 }
+            while String(scalars).utf8.count > longest { scalars.removeLast() }
             return String(scalars)
         }
         self.address = address
         self.reason = reason
         self.changedAt = changedAt
         self.expires = reason == .removed ? changedAt : expires
-        self.note = shortened(note)
+        self.scope = reason == .complaint ? scope : .all
+        self.note = shortened(note, to: Self.textOctetsLongest - (scope == .bulk ? Self.bulkMark.count : 0))
         self.origin = shortened(origin)
     }
 
@@ -49,7 +61,8 @@ package struct Suppression: Sendable, Equatable {
     package var record: [UInt8] {
         [reason.number] + UInt64(clamping: changedAt.milliseconds).bigEndianOctets
             + UInt64(clamping: expires?.milliseconds ?? 0).bigEndianOctets
-            + "\(address)\n\(note)\n\(origin)\n\(address.tenant ?? "")".utf8
+            + "\(address)\n\(scope == .bulk ? Self.bulkMark : "")\(note)\n\(origin)\n\(address.tenant ?? "")"
+            .utf8
     }
 
     package init?(record: [UInt8]) {
@@ -63,7 +76,9 @@ package struct Suppression: Sendable, Equatable {
         let expires = Int64(UInt64(bigEndian: record[9..<17]))
         self.init(
             address.of(texts[3].isEmpty ? nil : texts[3]), stamp.reason, at: stamp.changedAt,
-            expires: expires == 0 ? nil : Timestamp(milliseconds: expires), note: texts[1], origin: texts[2])
+            expires: expires == 0 ? nil : Timestamp(milliseconds: expires),
+            note: String(texts[1].dropFirst(stamp.scope == .bulk ? Self.bulkMark.count : 0)),
+            origin: texts[2], scope: stamp.scope)
     }
 
     /// What stays in memory of an entry.
@@ -74,7 +89,9 @@ package struct Suppression: Sendable, Equatable {
         /// The time of the change, and 16 bits of a checksum to order simultaneous changes. The higher one wins.
         package let version: UInt64
         private let expiresSeconds: UInt32
-        package let reason: Reason
+        /// The number of the reason, and a bit for the scope.
+        private let reasonAndScope: UInt8
+        private static let bulkBit: UInt8 = 0x80
         /// The parts of `owner`. So a stamp still has 16 octets.
         private let ownerHigh: UInt8
         private let ownerLow: UInt16
@@ -85,7 +102,10 @@ package struct Suppression: Sendable, Equatable {
             guard changed < 1 << 47, expires < 1 << 47 else { return nil }
             version = changed << 16 | Self.checksum(record) >> 48
             expiresSeconds = expires == 0 ? .max : UInt32(clamping: (expires + 999) / 1000)
-            reason = Reason.allCases[Int(record[0])]
+            let isBulk =
+                record[0] == Reason.complaint.number
+                && record[fixedOctets...].drop { $0 != 0x0A }.dropFirst().starts(with: bulkMark.utf8)
+            reasonAndScope = record[0] | (isBulk ? Self.bulkBit : 0)
             let owner = Self.checksum(record.reversed().prefix { $0 != 0x0A }) >> 40
             (ownerHigh, ownerLow) = (UInt8(owner >> 16), UInt16(truncatingIfNeeded: owner))
         }
@@ -94,6 +114,10 @@ package struct Suppression: Sendable, Equatable {
             octets.reduce(0) { ($0 &+ UInt64($1)) &* 0x9E37_79B9_7F4A_7C15 }
         }
 
+        package var reason: Reason { Self.reasons[Int(reasonAndScope & ~Self.bulkBit)] }
+        private static let reasons = Reason.allCases
+        package var scope: Scope { reasonAndScope & Self.bulkBit == 0 ? .all : .bulk }
+        package var isForever: Bool { expiresSeconds == .max }
         /// A hash of the tenant's name.
         package var owner: UInt32 { UInt32(ownerHigh) << 16 | UInt32(ownerLow) }
         package var changedAt: Timestamp { Timestamp(milliseconds: Int64(version >> 16)) }

@@ -9,11 +9,13 @@ package struct SuppressionRow: Sendable, Codable, Equatable {
     package var note: String
     package var origin: String
     package var tenant: String?
+    /// Nil in an answer of release 0.3.0, whose entries stop all mail.
+    package var scope: Suppression.Scope?
 
     package init(_ entry: Suppression) {
         (address, reason, since) = (entry.address.description, entry.reason, Moment(entry.changedAt))
         (expires, note, origin) = (entry.expires.map { Moment($0) }, entry.note, entry.origin)
-        tenant = entry.address.tenant
+        (tenant, scope) = (entry.address.tenant, entry.scope)
     }
 }
 

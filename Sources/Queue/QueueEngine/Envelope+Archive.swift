@@ -49,6 +49,7 @@ extension Envelope {
         guard !rest.recipients.isEmpty else { return nil }
         if archivedRecipients.isEmpty { rest.archivedRecipients = addressesOnPaths() }
         (rest.id, rest.labels, rest.keptBy, rest.offered, rest.adopted) = (id, nil, nil, nil, nil)
+        (rest.mailing, rest.priority, rest.notBefore, rest.deadline) = (Mailing(), 0, nil, nil)
         return rest
     }
 

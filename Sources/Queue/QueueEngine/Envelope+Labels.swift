@@ -91,6 +91,7 @@ extension Envelope {
 
     /// Passes the labels and the account to `add`, with the names that events give them.
     package func describeLabels(_ add: (StaticString, String?) -> Void) {
+        describeMailing(add)
         guard let labels else { return }
         add("tenant", tenant)
         add("account", origin.account)

@@ -1,7 +1,9 @@
+import SMTPProtocol
+
 /// What a sender declares about a message: the mailing that it belongs to, and whether it is bulk or transactional.
 package struct Mailing: Sendable, Hashable {
     /// A longer label is refused.
-    package static let labelOctetsLongest = 200
+    package static let labelOctetsLongest = DeliveryRequest.labelOctetsLongest
 
     package enum Kind: UInt8, Sendable, CaseIterable {
         case undeclared, bulk, transactional

@@ -38,11 +38,19 @@ package struct RetrySchedule: Sendable, Equatable {
             + (envelope.reversePath == .null ? lifetimeOfReports : lifetime)
     }
 
+    /// As `deadline(of:)` for one recipient. The sender's expiry does not shorten the time for an archive's copy.
+    package func deadline(of envelope: Envelope, recipient index: Int) -> Timestamp {
+        guard let expiry = envelope.deadline, envelope.isArchiveCopy(index) else {
+            return deadline(of: envelope)
+        }
+        return max(expiry, envelope.acceptedAt + lifetime)
+    }
+
     /// When the sender of a message is to hear of delay; nil: never, or he has.
     package func noticeAt(of envelope: Envelope) -> Timestamp? {
         guard let delayNotice, envelope.delayNotifiedAt == nil, envelope.reversePath != .null else {
             return nil
         }
-        return envelope.acceptedAt + delayNotice
+        return max(envelope.acceptedAt, envelope.requestedStart ?? envelope.acceptedAt) + delayNotice
     }
 }

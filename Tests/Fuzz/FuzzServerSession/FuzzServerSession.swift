@@ -30,6 +30,7 @@ private let settings: SessionSettings = {
     var options = SessionOptions(hostname: Domain("mx.example.org"))
     options.authenticationMechanisms = ["SCRAM-SHA-256", "PLAIN", "LOGIN"]
     options.allowsClearAuthentication = true
+    options.offersScheduling = true
     options.limits.messageOctets = 2_000
     options.limits.headerOctets = 700
     options.limits.textLineOctets = 300

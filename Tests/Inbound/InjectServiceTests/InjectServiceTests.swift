@@ -1,7 +1,9 @@
 import MailValues
 import SMTPProtocol
 import SMTPTransport
+import Services
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import InjectService
@@ -70,19 +72,26 @@ private final class FixedIntake: MailReceiverFactory {
 @Suite("The injection API")
 struct InjectServiceTests {
     private let intake = FixedIntake()
+    private let keys = IdempotencyKeys(
+        ServiceContext(store: MemoryQueue(), cluster: FakeCluster()[0], events: EventCollector()) {
+            Timestamp(seconds: 1_800_000_000)
+        })
 
-    private func request(_ names: [String], token: String = "good") -> [String] {
+    private func request(_ names: [String], token: String = "good", key: String? = nil) -> [String] {
         let recipients = names.map { #"{"email": "\#($0)@to.example"}"# }.joined(separator: ",")
         let body =
             #"{"envelope_sender": "a@from.example", "content": "A: b", "recipients": [\#(recipients)]}"#
         let head =
             "POST /api/inject/v1 HTTP/1.1\r\nContent-Type: application/json\r\nAuthorization: Bearer \(token)\r\n"
-        return [head + "Content-Length: \(body.utf8.count)\r\n\r\n", body]
+        return [
+            head + (key.map { "Idempotency-Key: \($0)\r\n" } ?? "")
+                + "Content-Length: \(body.utf8.count)\r\n\r\n", body,
+        ]
     }
 
     private func output(for input: [String], isDraining: Bool = false, heldByOthers: Int = 0) async -> String
     {
-        let service = InjectService(receivers: intake, bodyOctetsMost: 100)
+        let service = InjectService(receivers: intake, keys: keys, bodyOctetsMost: 100)
         var (held, limits) = (0, SessionLimits())
         _ = service.reserve(heldByOthers, held: &held)
         limits.drainTimeout = .zero
@@ -100,6 +109,17 @@ struct InjectServiceTests {
             + #"{"email":"dead@to.example","reply":"550 no","temporary":false}]}"# + "\n"
         let output = await output(for: request(["a", "dead"]))
         #expect(output.hasPrefix("HTTP/1.1 200 ") && output.hasSuffix(expected))
+    }
+
+    @Test("a repeated request gets the first answer, and another body or a bad key is refused")
+    func repeated() async {
+        let first = await output(for: request(["a", "dead"], key: "k"))
+        let second = await output(for: request(["a", "dead"], key: #""k""#))
+        #expect(second.replacing("Idempotent-Replayed: true\r\n", with: "") == first && second != first)
+        #expect(await output(for: request(["b"], key: "k")).hasPrefix("HTTP/1.1 422 "))
+        let long = String(repeating: "k", count: 256)
+        #expect(await output(for: request(["b"], key: long)).hasPrefix("HTTP/1.1 400 "))
+        #expect(intake.counts.withLock { $0.stored } == 1)
     }
 
     @Test("each request of a connection needs its own login")

@@ -22,6 +22,27 @@ struct InjectRequestTests {
         String(decoding: try request.submission(for: request.recipients[0]).content, as: UTF8.self)
     }
 
+    @Test("the request names the mailing, the kind, the times and the priority")
+    func delivery() throws {
+        let more = #""mailing": "a", "kind": "bulk", "priority": -2, "not_before": "2030-05-17T09:00:00Z","#
+        let made = try request(#""A: b""#, more: more)
+        let asked = try made.submission(for: made.recipients[0]).mail.request
+        #expect(asked.mailing == "a" && asked.kind == .bulk && asked.priority == -2)
+        #expect(asked.start == .at("2030-05-17T09:00:00Z") && asked.expiry == nil)
+    }
+
+    @Test(
+        "a wrong one of these refuses the request",
+        arguments: [
+            #""mailing": "a\nb""#, #""mailing": """#, #""kind": "urgent""#, #""priority": 10"#,
+            #""priority": "1""#,
+            #""expires": "soon""#,
+        ])
+    func wrongDelivery(member: String) {
+        let error = #expect(throws: RequestError.self) { try request(#""A: b""#, more: member + ",") }
+        #expect(error?.status == 422)
+    }
+
     @Test("a whole message gets its values, CRLF and missing fields, and is otherwise unchanged")
     func whole() throws {
         let made = try request(

@@ -6,6 +6,7 @@ import ConfigurationSupport
 import MailValues
 import MessageFormat
 import QueueEngine
+import RoutingPolicy
 import Services
 import Telemetry
 import TestSupport
@@ -71,8 +72,60 @@ struct BounceServiceTests {
     func preview() async throws {
         let service = await node()
         try await order(.manual, on: service)
-        #expect(service.uncountedRefusal(of: bob, sender: sender, tenant: nil)?.code == 550)
-        #expect(refuses(service) && service.refusals.value == 1)
+        #expect(refuses(service) && service.refusals.value == 0)
+        service.countSuppressed(1)
+        #expect(service.refusals.value == 1)
+    }
+
+    private func add(
+        _ reason: Suppression.Reason, tenant: String? = nil, wasTransactional: Bool = false,
+        to service: BounceService
+    ) async throws {
+        cluster.clock.advance(by: .seconds(1))
+        let entry = service.entry(
+            for: bob, reason, note: "seen", message: newID, tenant: tenant, wasTransactional: wasTransactional
+        )
+        _ = try await service.suppress([try #require(entry)])
+    }
+
+    @Test("a complaint spares transactional mail, unless it is about such mail", arguments: [true, false])
+    func scope(wasTransactional: Bool) async throws {
+        let (service, other) = (await node(), await node(1))
+        try await add(.complaint, wasTransactional: wasTransactional, to: service)
+        try await other.fetch(from: cluster[0].ownMember.id)
+        let expected = wasTransactional ? SuppressionReplies.complained : SuppressionReplies.complainedOfBulk
+        #expect([service, other].allSatisfy { $0.refusal(of: bob, sender: sender) == expected })
+        #expect(try other.list.entry(for: ListAddress(bob))?.note == "seen")
+    }
+
+    @Test("a dead address gets no mail, whether it complained before or after", arguments: [true, false])
+    func deadAndComplained(bouncesFirst: Bool) async throws {
+        let service = await node()
+        for reason: Suppression.Reason in bouncesFirst ? [.bounce, .complaint] : [.complaint, .bounce] {
+            try await add(reason, to: service)
+        }
+        let entry = try #require(try service.list.entry(for: ListAddress(bob)))
+        #expect(entry.scope == .all && entry.expires == nil)
+    }
+
+    @Test("a complaint that an earlier release has stored still stops all mail")
+    func storedScope() async throws {
+        let service = await node()
+        let times = UInt64(cluster.clock.now.milliseconds).bigEndianOctets + UInt64(0).bigEndianOctets
+        let record: [UInt8] = [2] + times + Array("bob@to.example\nfeedback: abuse\nID\n".utf8)
+        let stored = try #require(Suppression(record: record))
+        #expect(stored.record == record && MemoryLayout<Suppression.Stamp>.stride == 16)
+        _ = try await service.change([stored]) { entry, _ in entry }
+        try await add(.complaint, to: service)
+        #expect(service.refusal(of: bob, sender: sender) == SuppressionReplies.complained)
+    }
+
+    @Test("a tenant's complaint does not hide the operator's entry")
+    func operatorsEntry() async throws {
+        let service = await node()
+        try await add(.complaint, tenant: "acme", to: service)
+        try await order(.manual, on: service)
+        #expect(service.refusal(of: bob, sender: sender, tenant: "acme") == SuppressionReplies.added)
     }
 
     @Test(

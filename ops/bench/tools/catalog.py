@@ -75,6 +75,7 @@ TRIALS = [
     Trial("history-search", small="--events 50000"),
     Trial("hostile-mail", small="--count 2000", busy=True),
     Trial("hosts", small="--newsletter 400", commands="cc perl"),
+    Trial("idempotency", small="--injections 600"),
     Trial("imports", root=True),
     Trial("junk-folder", root=True),
     Trial("kubernetes", "{image}", root=True, commands="runc umoci etcd cc micromamba", modules="dkim", busy=True),

@@ -93,6 +93,7 @@ function story({id, entry, events, queuedOn, header, released}) {
       ['From', text(header.header_from)], ['Envelope sender', sender(first.from)], ['To', text([first.to ?? []].flat().join(', '), 600)],
       ['Client', text([first.client, first.client_name, first.account && `account ${first.account}`].filter(Boolean).join(', '))],
       ['Tenant', !user.tenant && text(first.tenant)], ['Received by', text(first.received_by?.join(', ').replace('*', 'the provider'))],
+      ['Mailing', text(first.mailing)], ['Kind', text(first.mailing_kind)],
       ['Message-ID', text(header.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
       [first.copy_of ? 'Copy of' : 'Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
     ]),

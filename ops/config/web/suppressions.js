@@ -23,7 +23,8 @@ export function suppressions(given) {
     panel(null, () => load().catch(error => error.status === 409 ? {off: error.message} : Promise.reject(error)), page => page.off ? empty(user.tenant ? 'Your provider keeps no suppression list.' : advice(page.off)) : [
       h('div', {class: 'row'}, adding, h('span', {class: 'soft'}, 'Addresses that have bounced or complained get no more mail. Each tenant has its own list.')),
       table([
-        ['Address', row => text(row.address)], ['Reason', row => badge(row.reason, row.reason === 'complaint' ? 'bad' : 'warn')], ['Detail', row => text(row.note)],
+        ['Address', row => text(row.address)], ['Reason', row => badge(row.reason, row.reason === 'complaint' ? 'bad' : 'warn')], ['Stops', row => row.scope === 'bulk' ? 'all but transactional mail' : 'all mail'],
+        ['Detail', row => text(row.note)],
         ['Since', row => time(row.since)], ['Until', row => time(row.expires) ?? 'no end'], ['Action', removing],
       ], page.rows, given.match ? 'No address was found.' : 'The list is empty.'),
       page.next && h('p', {}, h('a', {href: link('suppressions', {...given, cursor: page.next})}, 'Next page')),

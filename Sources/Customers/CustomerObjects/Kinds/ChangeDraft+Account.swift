@@ -2,6 +2,7 @@ import AdminProtocol
 import Cryptography
 import MailValues
 import RoutingPolicy
+import SMTPProtocol
 
 extension ChangeDraft {
     /// Returns a text that changes with the password, and when the account is disabled.
@@ -13,6 +14,9 @@ extension ChangeDraft {
         }
         guard fields.text("totp").map({ $0 == "none" || TOTPSecret(base32: $0) != nil }) ?? true else {
             throw AdminProblem(.badRequest, "`totp` must have 32 letters and digits from 2 to 7, or be none")
+        }
+        guard fields.text("mailing").map(DeliveryRequest.isLabel) ?? true else {
+            throw AdminProblem(.badRequest, "`mailing` \(DeliveryRequest.labelRule)")
         }
         // Each login costs that many rounds, and anybody can try one.
         guard

@@ -1,6 +1,9 @@
 import AdminProtocol
+import SMTPProtocol
 
 extension ObjectKind {
+    static let suppressedActions = ["refuse", "drop"]
+
     static let accountOutline = ObjectOutline(
         "account", path: "accounts", "A login for sending mail, or for the web page.",
         naming: "a login name; a tenant uses an address in one of its domains",
@@ -17,6 +20,14 @@ extension ObjectKind {
             .init(
                 "totp", .text, "A second factor for the web page: 32 characters of Base32, or none.",
                 .secret),
+            .init("mailing", .text, "The mailing of its messages that name none."),
+            .init(
+                "mailKind", .text, "The kind of its messages that declare none.",
+                choices: DeliveryRequest.Kind.allCases.map(\.rawValue)),
+            .init(
+                "onSuppressed", .text,
+                "Refuse a suppressed recipient, or accept, drop and report it. Default: as its tenant.",
+                choices: suppressedActions),
             .init("disabled", .flag, "It cannot log in."),
             .locked,
         ])

@@ -19,6 +19,10 @@ extension ObjectKind {
             .init(
                 "copies", .text, "Whether its mail needs a second node. Default: as the listener's.",
                 choices: ["prefer", "require", "local"], .provider),
+            .init(
+                "onSuppressed", .text,
+                "Refuse a suppressed recipient, or accept, drop and report it. Default: `bounces.on-suppressed`.",
+                choices: suppressedActions, .provider),
             .init("maxDomains", .number, "Quota of domains.", .provider),
             .init("maxAccounts", .number, "Quota of accounts.", .provider),
             .init(

@@ -57,6 +57,8 @@ final class IncomingMessage: @unchecked Sendable {
     /// Chosen when the header section is read.
     var judge: (any MessageJudge)?
     var pool: String?
+    /// Nil unless the node obeys such fields of this message.
+    var controlFields: ControlFields?
     var acting: ActingSender?
     var loop: ForwardingLoop?
     /// What rewriting and the archive did, for `chappe explain`.

@@ -24,7 +24,7 @@ extension IntakeSession {
                 .ledger(LedgerLine(id: envelope.id, at: envelope.acceptedAt, line: line)),
             ], lane: end.asker.lane
         ) { [self, envelope] result in
-            let content = envelope.chunkCount == 0 ? message.firstPiece : []
+            let content = envelope.isKeptInMemory ? message.firstPiece : []
             flow.budget.remove(message.budgeted)
             if incoming === message { incoming = nil }
             end.asker.answer(end.ticket, stored(envelope, content, line, result, end.asker.lane))
@@ -59,6 +59,8 @@ extension IntakeSession {
         envelope.dsnReturn = mail.dsnReturn
         envelope.dsnEnvelopeID = mail.dsnEnvelopeID
         envelope.fingerprints = judgement.fingerprints
+        envelope.notBefore = judgement.delay.map { flow.clock() + $0 }
+        transaction.terms.apply(to: &envelope, lifetime: policy.lifetime)
         if terms?.holdsMessages == true {
             envelope.add(
                 Envelope.Hold(
@@ -69,7 +71,6 @@ extension IntakeSession {
             envelope.add(hold)
         }
         for hold in judgement.holds + flow.restrictions(envelope) { envelope.add(hold) }
-        envelope.notBefore = judgement.delay.map { flow.clock() + $0 }
         return envelope
     }
 
@@ -87,6 +88,7 @@ extension IntakeSession {
         event.add("account", account)
         event.add("tenant", envelope.tenant)
         event.add("metadata", transaction.mail.metadata)
+        envelope.describeMailing { event.add($0, $1) }
         event.add("tls", facts.tls?.version)
         event.add("from", envelope.reversePath.description)
         envelope.describeRecipients(
@@ -112,6 +114,8 @@ extension IntakeSession {
         if envelope.repairedLineEnds { event.add("repaired_line_ends", .flag(true)) }
         judgement.describe(in: &event)
         event.add("not_before", envelope.notBefore?.rfc3339)
+        event.add("expires", envelope.deadline?.rfc3339)
+        if envelope.priority != 0 { event.add("priority", .number(Int64(envelope.priority))) }
         if let hold = envelope.hold {
             event.add("held_by", hold.by)
             event.add("reason", hold.quarantine?.reason ?? hold.reason)
@@ -167,4 +171,9 @@ extension IntakeSession {
         flow.events.write(event.encoded())
         return refuse(error.reply, stage: .store)
     }
+}
+
+extension Envelope {
+    /// Whether delivery gets the content with the envelope. A message with a start time would only fill its cache.
+    var isKeptInMemory: Bool { chunkCount == 0 && requestedStart == nil }
 }

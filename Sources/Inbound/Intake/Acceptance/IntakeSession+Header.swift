@@ -32,6 +32,7 @@ extension IntakeSession {
         if let reply = message.loop?.refusal(of: transaction.recipients) {
             return discard(message, .policy(reply))
         }
+        if let reply = readRequest(in: received, of: message) { return discard(message, .policy(reply)) }
         message.acting = actingSender(received, transaction)
         if let reply = routeRefusal(of: message.acting, transaction) {
             return discard(message, .policy(reply))
@@ -50,6 +51,7 @@ extension IntakeSession {
         }
         message.signingKeys = signingKeys(edit, transaction, received: received, rewritten: rewritten)
         if let rewritten { edit = rewritten }
+        if let fields = message.controlFields { edit = fields.removed(from: edit, rules: policy.headerRules) }
         if let tenant = tenant(signing: message, edit), tenant != transaction.sender?.tenant {
             if let reply = refusal(ofNewSender: .tenant(tenant)) { return discard(message, .policy(reply)) }
             transaction = self.transaction ?? transaction

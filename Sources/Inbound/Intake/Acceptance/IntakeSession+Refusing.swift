@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
@@ -22,6 +23,7 @@ extension IntakeSession {
     ) -> Answer {
         var reply = refusal.reply
         count(refused: reply)
+        if SuppressionReplies.contains(reply) { flow.bounces?.countSuppressed(transaction?.stops.count ?? 0) }
         if refusal.goesToLedger {
             reply = Reply(reply.code, reply.enhanced, "\(reply.text) (id \(message.id))")
         }

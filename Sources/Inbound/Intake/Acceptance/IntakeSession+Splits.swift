@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import Telemetry
 
@@ -36,7 +37,7 @@ extension IntakeSession {
                 new.envelope, transaction, judgement, message, hasOtherOwners: hasOtherOwners)
             event.add(
                 counter.counts(of: new.envelope, isStopped: !split.isStored || new.envelope.isQuarantined))
-            changes += history(of: split, among: splits, reception: event).map {
+            changes += history(of: split, new.envelope, among: splits, reception: event).map {
                 .ledger(LedgerLine(id: split.id, at: $0.at, line: $0.encoded()))
             }
         }
@@ -55,6 +56,9 @@ extension IntakeSession {
             } else if splits.allSatisfy({ $0.group.kind == .good }) {
                 countGood()
             }
+            for split in splits where [.suppressed, .suppressedRecipient].contains(split.group.stopCause) {
+                flow.bounces?.countSuppressed(split.group.recipients.count)
+            }
             announce(changes, on: end.asker.lane)
             end.asker.answer(end.ticket, accepted(whole))
         }
@@ -69,7 +73,9 @@ extension IntakeSession {
         }
     }
 
-    private func history(of split: MessageSplit, among splits: [MessageSplit], reception: Event) -> [Event] {
+    private func history(
+        of split: MessageSplit, _ envelope: Envelope, among splits: [MessageSplit], reception: Event
+    ) -> [Event] {
         var reception = reception
         for field in split.group.fields { reception.add(field.name, field.value) }
         if !split.steps.isEmpty { reception.add("changes", .list(split.steps)) }
@@ -79,6 +85,9 @@ extension IntakeSession {
             reception.add("copies", .list(splits.dropFirst().map(\.id.description)))
         }
         guard case .discard(let reason) = split.group.disposition else { return [reception] }
+        guard split.group.stopCause != .suppressedRecipient else {
+            return [reception] + drops(of: envelope, reason: reason)
+        }
         var deletion = Event(.deletion, at: reception.at, message: split.id)
         deletion.add("by", MessageSplit.holdOwner)
         deletion.add("reason", reason)
@@ -86,11 +95,29 @@ extension IntakeSession {
         return [reception, deletion]
     }
 
+    /// The report about suppressed recipients that the node has accepted. It names only what the client has written.
+    private func drops(of envelope: Envelope, reason: String) -> [Event] {
+        var seen: Set<Mailbox> = []
+        let addresses = envelope.withoutCopies.map(\.written).filter { seen.insert($0).inserted }
+        return stride(from: 0, to: addresses.count, by: Envelope.recipientsInEvent).map { first in
+            let some = addresses[first...].prefix(Envelope.recipientsInEvent).map(\.description)
+            var event = Event(.deletion, at: envelope.acceptedAt, message: envelope.id)
+            event.add("by", "suppression list")
+            event.add("reason", reason)
+            event.add("operation", "suppress")
+            event.add("from", envelope.reversePath.description)
+            event.add("to", .list(some))
+            event.add("rcpt_to", .list(some))
+            envelope.describeLabels { event.add($0, $1) }
+            return event
+        }
+    }
+
     private func announce(_ changes: [QueueChange], on lane: any Lane) {
         for case .ledger(let line) in changes { flow.events.write(line.line) }
         for case .accept(let new) in changes {
             flow.feed.arrived(
-                new.envelope, content: new.envelope.chunkCount == 0 ? new.content : [], on: lane)
+                new.envelope, content: new.envelope.isKeptInMemory ? new.content : [], on: lane)
         }
     }
 }

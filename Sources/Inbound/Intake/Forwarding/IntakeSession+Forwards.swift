@@ -34,10 +34,7 @@ extension IntakeSession {
         let authors = given == nil && !wasReceived ? [fields.author].compactMap { $0 } : []
         let receiver = named.first { mayAct(as: $0, transaction) }
         let mailbox = receiver ?? authors.first { mayAct(as: $0, transaction) }
-        let isForward =
-            forward.wasDelivered
-            || forward.cameFromOutside
-                && (wasReceived || fields.author.map(isOurs) != true)
+        let isForward = isForward(forward, author: fields.author)
         let forwarder =
             receiver ?? (isForward ? Mailbox(localPart: "postmaster", domain: policy.hostname) : nil)
         let keepsSender = forward.wasDelivered && forward.cameFromOutside && given == fields.author
@@ -51,6 +48,19 @@ extension IntakeSession {
         return ActingSender(
             candidates: (given == nil ? own + sender : sender + own).map(relay.rewritten),
             forwarder: forwarder, newAuthor: needsAuthor ? mailbox : nil)
+    }
+
+    func isForward(_ header: HeaderEdit) -> Bool {
+        guard header.receivedCount > 0 else { return false }
+        let fields = PassingHeader([header.originalSection])
+        let forward = MailboxForward(
+            fields, isFromOutside: isFromOutside, accepts: policy.relay.domains.accepts)
+        return isForward(forward, author: fields.author)
+    }
+
+    private func isForward(_ forward: MailboxForward, author: Mailbox?) -> Bool {
+        forward.wasDelivered
+            || forward.cameFromOutside && (forward.hasPassedNode || author.map(isOurs) != true)
     }
 
     /// A hosted mail server also passes its users' own mail between public addresses.

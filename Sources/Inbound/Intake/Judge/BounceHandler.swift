@@ -6,8 +6,13 @@ package protocol BounceHandler: MailResponder {
     /// If false, intake skips the other calls.
     var isOn: Bool { get }
 
-    /// The reply for a suppressed recipient of outgoing mail, or nil.
+    /// Whether suppressed recipients are accepted and dropped, unless the account or the tenant decides.
+    var dropsSuppressed: Bool { get }
+
+    /// One of the `SuppressionReplies` for a suppressed recipient of outgoing mail, a temporary failure, or nil.
     func refusal(of recipient: Mailbox, sender: ReversePath, tenant: String?) -> Reply?
+    /// So many recipients were refused or dropped. An entry alone does not decide that.
+    func countSuppressed(_ count: Int)
 
     /// The header fields by which a report about this outgoing message is recognized.
     ///

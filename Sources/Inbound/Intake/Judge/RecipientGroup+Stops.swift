@@ -24,6 +24,7 @@ extension RecipientGroup {
     }
 
     private mutating func apply(_ stop: PathStop, _ headline: Headline) {
+        stopCause = stop.cause
         guard stop.isQuarantined else { return disposition = .discard(reason: stop.reason) }
         guard kind < .quarantined else { return }
         let record = QuarantineRecord(

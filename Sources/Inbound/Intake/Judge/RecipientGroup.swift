@@ -1,6 +1,7 @@
 package import MailValues
 package import MessageFormat
 package import QueueEngine
+import RoutingPolicy
 package import Telemetry
 
 /// A field that a judge adds to the event of a message. The judge limits its size.
@@ -48,6 +49,8 @@ package struct RecipientGroup: Sendable, Equatable {
     package var keeper: MailOwner?
     /// The split waits for a reason other than its content.
     package var hold: Envelope.Hold?
+    /// Why the paths of these recipients are stopped.
+    var stopCause: PathStop.Cause?
 
     package init(
         recipients: [Int], _ disposition: Disposition = .deliver, isSpam: Bool = false,

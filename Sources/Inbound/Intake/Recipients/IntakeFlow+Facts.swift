@@ -28,6 +28,8 @@ extension IntakeFlow: RecipientFacts {
         (context.sender, context.counts, context.facts) = (
             transaction?.sender, transaction?.counts ?? [:], self
         )
+        context.mayBeTransactional = transaction?.mayBeTransactional == true
+        context.dropsSuppressed = transaction?.dropsSuppressed == true
         return context
     }
 }

@@ -57,6 +57,7 @@ extension Transaction {
     /// Each target of an alias becomes a recipient of its own (RFC 3461 §5.2.7).
     mutating func add(_ command: RecipientCommand, _ acceptance: Acceptance) {
         right = acceptance.right ?? right
+        if acceptance.needsTransactional { needsTransactional = true }
         if let shared = acceptance.provisional {
             (provisional, sender, readers) = (shared, sender ?? .provider, nil)
         }

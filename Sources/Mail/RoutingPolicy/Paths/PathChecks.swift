@@ -57,17 +57,29 @@ package struct PathChecks {
     private mutating func checkSuppression(_ path: RecipientPath, _ index: Int) {
         guard context.facts != nil else { return }
         if let owner = path.sender,
-            let reply = ask(.suppression(path.written, sender: sender, tenant: owner.tenant))
+            let reply = ask(.suppression(path.written, sender: sender, tenant: owner.tenant)), !spares(reply)
         {
-            return suppress(index, by: owner, reply)
+            guard !reply.isTransient else { return refusal = reply }
+            acceptance.stops[index] = PathStop(cause: .suppressedRecipient, owner: owner)
+            if !context.dropsSuppressed { replyToStops = replyToStops ?? reply }
+            return
         }
         guard path.steps.count > 1, !policy.readsRole(path.target) else { return }
         for exit in exits(of: path) where exit.step > 0 {
             let address = path.steps[exit.step].address
-            if let reply = ask(.suppression(address, sender: exit.sender, tenant: exit.owner.tenant)) {
+            if let reply = ask(.suppression(address, sender: exit.sender, tenant: exit.owner.tenant)),
+                exit.owner != path.sender || !spares(reply)
+            {
                 return suppress(index, by: exit.owner, reply)
             }
         }
+    }
+
+    /// Only for the sender's own list: its declaration does not bind an owner that forwards the message.
+    private mutating func spares(_ reply: Reply) -> Bool {
+        guard context.mayBeTransactional, reply == SuppressionReplies.complainedOfBulk else { return false }
+        acceptance.needsTransactional = true
+        return true
     }
 
     private mutating func suppress(_ index: Int, by owner: MailOwner, _ reply: Reply) {

@@ -29,6 +29,10 @@ package struct RecipientContext {
     package var facts: (any RecipientFacts)?
     /// A source has not answered. An alias is then accepted if another of its targets exists.
     package var hasFailedLookup = false
+    /// The message is declared transactional, or its header can still do that.
+    package var mayBeTransactional = false
+    /// A recipient on the sender's suppression list is accepted, and its path is stopped.
+    package var dropsSuppressed = false
 
     package init() {}
 

@@ -23,12 +23,16 @@ package struct Acceptance: Sendable, Equatable {
     package var stops: [Int: PathStop] = [:]
     /// How many recipients the other paths add to the usage of each tenant.
     package var counts: [String: Int] = [:]
+    /// A path is open only for transactional mail.
+    package var needsTransactional = false
 }
 
 /// Why a message must not take one of its paths.
 package struct PathStop: Sendable, Hashable {
     package enum Cause: Sendable {
         case blocked, suppressed, suspended, overQuota
+        /// The address that the sender has written is on its own suppression list.
+        case suppressedRecipient
     }
 
     package let cause: Cause
@@ -40,11 +44,12 @@ package struct PathStop: Sendable, Hashable {
         switch cause {
         case .blocked: "the recipient has blocked this sender"
         case .suppressed: "not sent on, because the target is on the suppression list"
+        case .suppressedRecipient: "the recipient is on the suppression list"
         case .suspended: "not sent on, because sending is suspended for this customer"
         case .overQuota: "not sent on, because it exceeds this customer's daily quota"
         }
     }
 
     /// Whether the copy goes to the owner's quarantine. If not, only its history is stored.
-    package var isQuarantined: Bool { cause != .suppressed }
+    package var isQuarantined: Bool { cause != .suppressed && cause != .suppressedRecipient }
 }

@@ -12,6 +12,9 @@ enum ExtensionCatalog {
         StartTLSExtension.self,
         RequireTLSExtension.self,
         VERPExtension.self,
+        DeliverByExtension.self,
+        PriorityExtension.self,
+        FutureReleaseExtension.self,
         AuthExtension.self,
         XclientExtension.self,
     ]

@@ -23,6 +23,8 @@ package struct ConnectionFacts: Sendable, Equatable {
     /// PROXY LOCAL: may only EHLO and QUIT.
     package var isHealthCheck: Bool
     package var tls: TLSFacts?
+    /// By the wall clock. The session's own times come from a monotonic clock.
+    package var connectedAt: Timestamp?
 
     package init(
         session: UInt64, client: IPAddress, clientPort: UInt16, local: IPAddress, localPort: UInt16,
@@ -144,6 +146,7 @@ package struct MailCommand: Sendable, Equatable {
     package var verp: VERPDelimiters?
     /// A JSON object for the events of the message. Only the injection API sets it.
     package var metadata: String?
+    package var request = DeliveryRequest()
 
     package init(
         reversePath: ReversePath, declaredSize: UInt64? = nil, body: Body? = nil, smtpUTF8: Bool = false,
@@ -222,6 +225,8 @@ package enum Answer: Sendable, Equatable {
     case reply(Reply)
     /// No. 4yz or 5yz; a 421 or 521 also ends the session.
     case refuse(Reply)
+    /// No, for a reason that the client could not know. It does not count towards the limit of errors.
+    case decline(Reply)
     /// `authenticate` only: send `334` with this, base64 added.
     case challenge([UInt8])
     /// `authenticate` only: 235; the account is in force from here on. SCRAM's final message went as a

@@ -73,6 +73,8 @@ enum CommandError: Error, Equatable, CustomStringConvertible {
     case unknownParameter
     case repeatedParameter
     case badParameter
+    /// BY with the mode N (RFC 2852 §4).
+    case notifyMode
 
     var description: String { reply.text }
 
@@ -90,6 +92,7 @@ enum CommandError: Error, Equatable, CustomStringConvertible {
         case .unknownParameter: Self.unknown
         case .repeatedParameter: Self.repeated
         case .badParameter: Self.bad
+        case .notifyMode: Reply(555, EnhancedStatus(5, 5, 4), "BY supports only the mode R")
         }
     }
 

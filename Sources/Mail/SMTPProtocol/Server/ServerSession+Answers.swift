@@ -6,6 +6,7 @@ extension ServerSession {
     private enum Decision {
         case yes(Reply?)
         case no(Reply)
+        case excused(Reply)
     }
 
     mutating func settle(_ asked: Asked, _ answer: Answer, _ now: Timestamp, _ actions: inout [ServerAction])
@@ -24,6 +25,12 @@ extension ServerSession {
         switch decision {
         case .yes(let reply): accept(asked, reply, &actions)
         case .no(let reply): decline(asked, reply, &actions)
+        case .excused(let reply):
+            transaction?.hasExcusedRecipient = true
+            // The client's RSET after each such message is no idle command.
+            junkCount = 0
+            if endsAfterMessage { return end(reply, &actions) }
+            actions.append(.send(reply))
         }
     }
 
@@ -32,6 +39,7 @@ extension ServerSession {
         case .accept: .yes(nil)
         case .reply(let reply): reply.isPositive ? .yes(reply) : .no(reply)
         case .refuse(let reply): .no(reply)
+        case .decline(let reply): .excused(reply)
         case .challenge, .authenticated: .no(.receiverFailed)
         }
     }
@@ -50,8 +58,9 @@ extension ServerSession {
         case .hello(let isExtended):
             greeted = isExtended ? .ehlo : .helo
             // The lines of EHLO are ours to say, whatever the receiver would like to add.
+            let situation = situation(mayXclient: mayXclient)
             actions.append(
-                .send(isExtended ? settings.ehlo(situation(mayXclient: mayXclient)) : settings.helo))
+                .send(isExtended ? settings.ehlo(situation, wallTime: facts.connectedAt) : settings.helo))
         case .mail(let opened):
             transaction = opened
             transactionCount += 1

@@ -59,7 +59,7 @@ extension ServerSession {
         case .authenticated(let account):
             self.account = account
             actions.append(.send(.authenticated))
-        case .refuse(let reply):
+        case .refuse(let reply), .decline(let reply):
             refuse(reply, &actions)
         case .accept, .reply:
             refuse(.receiverFailed, &actions)

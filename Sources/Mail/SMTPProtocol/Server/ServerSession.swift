@@ -59,6 +59,8 @@ package struct ServerSession: Sendable {
         var recipientCount = 0
         /// More recipients were wanted than may be: the receiver has been told.
         var isOverfull = false
+        /// The receiver has answered a RCPT with `decline`.
+        var hasExcusedRecipient = false
     }
 
     enum LineKind: UInt8, Sendable { case command, authCommand, authExchange }
@@ -391,6 +393,8 @@ package struct ServerSession: Sendable {
         if reply.code == 421 || reply.code == 521 { return end(reply, &actions) }
         actions.append(.send(reply))
         guard reply.isPermanent else { return }
+        // A client that pipelines has sent DATA before it saw that its recipient was declined.
+        if reply == .noRecipients, transaction?.hasExcusedRecipient == true { return }
         if reply.code == 500 { nonsenseCount += 1 }
         errorCount += 1
         if errorCount >= settings.limits.errorCount { end(.tooManyErrors, &actions) }

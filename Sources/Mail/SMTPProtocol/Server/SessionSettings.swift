@@ -29,6 +29,8 @@ package struct SessionOptions: Sendable, Equatable {
     /// REQUIRETLS is offered in encrypted sessions.
     package var offersRequireTLS = false
     package var verp = VERPMode.off
+    /// FUTURERELEASE, DELIVERBY and MT-PRIORITY.
+    package var offersScheduling = false
     /// Mechanisms of AUTH, in upper case, best first: SCRAM-SHA-256-PLUS SCRAM-SHA-256 PLAIN LOGIN EXTERNAL;
     /// none: AUTH is not offered. `-PLUS` and EXTERNAL are offered only where the session's TLS supports
     /// them.
@@ -88,7 +90,12 @@ package final class SessionSettings: Sendable {
         }
     }
 
-    func ehlo(_ situation: SessionSituation) -> Reply { ehlo[Int(situation.rawValue)] }
+    /// - Parameter wallTime: without it, FUTURERELEASE is not announced.
+    func ehlo(_ situation: SessionSituation, wallTime: Timestamp? = nil) -> Reply {
+        let reply = ehlo[Int(situation.rawValue)]
+        guard options.offersScheduling, let wallTime else { return reply }
+        return Reply(250, nil, reply.text + "\n" + FutureReleaseExtension.line(at: wallTime))
+    }
 
     func offers(_ keyword: String) -> Bool { extensions.contains { $0.keyword == keyword } }
 }

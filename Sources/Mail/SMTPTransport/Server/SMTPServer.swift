@@ -7,10 +7,15 @@ import Sockets
 package final class SMTPServer: Sendable {
     private let lanes: EventLoopLanes
     private let clock: @Sendable () -> Timestamp
+    private let wallClock: (@Sendable () -> Timestamp)?
     private let registry = SessionRegistry()
     private let sessionNumbers = SessionNumbers()
 
-    package init(lanes: EventLoopLanes, clock: @escaping @Sendable () -> Timestamp) {
+    package init(
+        lanes: EventLoopLanes, clock: @escaping @Sendable () -> Timestamp,
+        wallClock: (@Sendable () -> Timestamp)? = nil
+    ) {
+        self.wallClock = wallClock
         self.lanes = lanes
         self.clock = clock
     }
@@ -46,9 +51,10 @@ package final class SMTPServer: Sendable {
     ) {
         let connection = Connection(descriptor, on: lane)
         guard let local = local ?? SocketAddress(localOf: descriptor) else { return connection.close() }
-        let facts = ConnectionFacts(
+        var facts = ConnectionFacts(
             session: sessionNumbers.next(), client: client.address, clientPort: client.port,
             local: local.address, localPort: local.port)
+        facts.connectedAt = wallClock?()
         if listener.settings.proxyPeers.contains(client.address) {
             ProxyHeaderHandler(connection, facts: facts, listener: listener).start()
         } else {

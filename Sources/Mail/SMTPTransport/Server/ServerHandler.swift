@@ -193,7 +193,7 @@ final class ServerHandler: ConnectionHandler, AnswerTaker, OpenSession, @uncheck
             receiver.disconnected()
             receiver = listener.settings.receivers.receiver(
                 for: pending.facts, listener: listener.settings.name)
-        case .refuse, .challenge, .authenticated:
+        case .refuse, .decline, .challenge, .authenticated:
             break
         }
     }

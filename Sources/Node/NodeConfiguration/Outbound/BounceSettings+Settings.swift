@@ -10,6 +10,10 @@ extension BounceSettings {
                 "suppress", \.suppresses, .flag,
                 "refuse outgoing mail for addresses that do not exist or whose owners have complained")
             Setting(
+                "on-suppressed", \.suppressedAction, .choice,
+                "refuse a suppressed recipient, or accept, drop and report it; a tenant or an account can differ"
+            )
+            Setting(
                 "senders", list: \.senders, .domainPattern,
                 "only for mail from envelope senders in these domains; default: all outgoing mail")
             Setting(

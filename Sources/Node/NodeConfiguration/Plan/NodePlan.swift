@@ -168,6 +168,7 @@ package struct NodePlan: Sendable {
         options.requiresTLS = listener.requiresTLS
         options.offersRequireTLS = listener.offersRequireTLS && listener.tls != .none
         options.verp = listener.kind == .mx ? .understood : .offered
+        options.offersScheduling = listener.kind != .mx  // RFC 4865 §4.2
         options.allowsClearAuthentication = listener.allowsClearAuthentication
         options.lineEnds = listener.lineEnds
         // Only own scripts and devices get this tolerance. From other clients it would allow SMTP smuggling.
@@ -244,7 +245,8 @@ package struct NodePlan: Sendable {
             slowing: configuration.gate.slowing, hopLimit: configuration.intake.hopLimit,
             judge: configuration.senderJudge, pools: pools,
             signer: outbound.signer, changes: outbound.changes, senderRewriting: outbound.senderRewriting,
-            verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }))
+            verpSenders: Set(configuration.delivery.verpSenders.map { $0.description.lowercased() }),
+            lifetime: configuration.delivery.retry.lifetime)
     }
 
     // MARK: Delivery

@@ -1,15 +1,23 @@
 import AdminProtocol
 import CustomerObjects
+import SMTPProtocol
 
 /// Reads `accounts` and `tokens`.
 extension Configuration {
     static var accountsSection: Setting<Configuration> {
         Setting(
             custom: "accounts", "Further fields for the accounts in `authentication.accounts`.", .example(),
-            showing: [.yaml("anna@acme.example: {tenant: acme, role: view, disabled: false}")]
+            showing: [
+                .yaml("anna@acme.example:"), .yaml("  tenant: acme"), .yaml("  role: view"),
+                .yaml("  disabled: false"), .yaml("  mailing: receipts"), .yaml("  mail-kind: transactional"),
+                .yaml("  on-suppressed: drop"),
+            ]
         ) { top, name, configuration in
             for (name, section) in top.section(name).objects(of: .account) {
                 let fields = section.fields(of: .account, except: ["senders", "locked"])
+                if fields["mailing"]?.first.map(DeliveryRequest.isLabel) == false {
+                    section.error("mailing", DeliveryRequest.labelRule)
+                }
                 configuration.objects.add(
                     ObjectRecord(.account, name, tenant: section.tenant(), fields, origin: section.origin))
                 section.finish()

@@ -1,5 +1,4 @@
 import AdminProtocol
-import BounceService
 import CustomerObjects
 import Intake
 import MailValues
@@ -12,7 +11,6 @@ struct RecipientCheckService: Service {
     private static let client = IPAddress.v4(0x7F00_0001)
 
     let intake: IntakeFlow
-    let bounces: BounceService
 
     var operations: [AdminOperation] {
         [Routes.recipientCheck.answer { await answer(try RecipientQuestion($0)) }]
@@ -20,8 +18,6 @@ struct RecipientCheckService: Service {
 
     private func answer(_ question: RecipientQuestion) async -> RecipientQuestion.Answer {
         switch question {
-        case .check(.suppression(let recipient, let sender, let tenant)):
-            return .init(refusal: bounces.uncountedRefusal(of: recipient, sender: sender, tenant: tenant))
         case .check(let check):
             return .init(refusal: intake.policy.relay.refusal(by: check) ?? intake.refusal(by: check))
         case .exists(let mailbox, let source):

@@ -213,6 +213,7 @@ extension QueueEntry {
             obstacle: item.obstacle?.reply.description, obstacleHost: item.obstacle?.host,
             offeredTo: envelope.offered.map { $0.node.hex },
             recipients: envelope.recipients.map(Recipient.init))
+        (mailing, mailingKind) = (envelope.mailing.label, envelope.declaredKind)
         if holds.count > 1 { otherHolds = Array(holds.dropFirst()) }
         if envelope.changesOwner { keptBy = envelope.keeper.eventName }
         let names =

@@ -10,6 +10,7 @@ import FilterService
 import FilterValues
 import HostSystem
 import HostWatch
+import InjectService
 import Intake
 import LDAPClient
 import MailValues
@@ -85,7 +86,8 @@ extension RelayNode {
         shares.add(to: context.metrics)
         intake.queueRefusal.set { shares.refusal(of: $0) }
         services.add(shares, stops: .afterSessions)
-        services.add(RecipientCheckService(intake: intake, bounces: bounces), stops: .first)
+        services.add(RecipientCheckService(intake: intake), stops: .first)
+        services.add(injection.keys, stops: .afterSessions)
         addCopyServices()
         services.add(alertService(context), stops: .first)
         services.add(NodeJob(work: watchForStalls), stops: .afterDelivery)

@@ -273,11 +273,13 @@ package final class RelayNode: Sendable {
             recipients: recipients,
             clock: context.clock)
         quarantine.attach(intake.bar)
-        injection = InjectService(receivers: intake, bodyOctetsMost: configuration.intake.octetsInFlight)
+        injection = InjectService(
+            receivers: intake, keys: IdempotencyKeys(context),
+            bodyOctetsMost: configuration.intake.octetsInFlight)
         campaignWatch = CampaignWatch(
             knowledge: knowledge, dispatcher: dispatcher, cluster: cluster.sharing, store: queue,
             metrics: metrics, rule: { [intake] in intake.policy.listeners[$0]?.verdicts ?? .reject })
-        server = SMTPServer(lanes: lanes, clock: Self.monotonicClock)
+        server = SMTPServer(lanes: lanes, clock: Self.monotonicClock, wallClock: context.clock)
         certificates = Dictionary(
             uniqueKeysWithValues: plan.listeners.compactMap { listener in
                 listener.tls.map { (listener.configuration.name, TLSServerContextStore($0)) }

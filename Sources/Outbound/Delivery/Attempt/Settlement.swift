@@ -26,7 +26,10 @@ struct Settlement {
         failures: Int, notAfter: Timestamp? = nil,
         mayReport: Bool = true, isFinalDelivery: Bool = false, random: inout some RandomNumberGenerator
     ) {
-        let deadline = schedule.deadline(of: envelope)
+        func end(of result: RecipientResult) -> Timestamp {
+            schedule.deadline(of: envelope, recipient: result.index)
+        }
+        let deadline = results.lazy.map(end).min() ?? schedule.deadline(of: envelope)
         let scheduled = now + schedule.wait(afterFailures: failures + 1, using: &random)
         let next = min(scheduled, max(min(notAfter ?? deadline, deadline), now + .seconds(1)))
         let hasSender = envelope.reversePath != .null
@@ -41,7 +44,7 @@ struct Settlement {
             progress.lastReply = result.reply
             progress.lastHost = result.host
             progress.nextAttempt = nil
-            let isOver = result.kind == .bounced || (result.kind == .deferred && now >= deadline)
+            let isOver = result.kind == .bounced || (result.kind == .deferred && now >= end(of: result))
             if result.kind == .delivered {
                 progress.state = .delivered
                 deliveredCount += 1

@@ -116,6 +116,7 @@ extension Dispatcher {
                 putBack(work)
                 break
             }
+            guard isInTime(work) else { continue }
             await deliver(work, &session)
             guard session.connection?.isUsable == true else { break }
             if messageLimit > 0 && session.messageCount >= messageLimit { break }

@@ -21,6 +21,7 @@ struct SuppressCommand: ParsableCommand {
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
+        @OptionGroup var list: SuppressionListOption
         @Argument(help: .addresses("address")) var pattern = "*"
         @Option(help: "Only entries with this reason.") var reason: Cause?
         @Flag(help: "Show all entries instead of \(AdminAPI.pageLimitDefault).") var all = false
@@ -34,7 +35,8 @@ struct SuppressCommand: ParsableCommand {
                     ("limit", "\(limit - found.rows.count)"),
                 ]
                 let page = try client.get(
-                    Routes.suppressions, query: query + (reason.map { [("reason", $0.rawValue)] } ?? []))
+                    Routes.suppressions,
+                    query: query + list.query + (reason.map { [("reason", $0.rawValue)] } ?? []))
                 found.rows += page.rows
                 found.next = page.next
             } while found.next != nil && found.rows.count < limit
@@ -47,10 +49,11 @@ struct SuppressCommand: ParsableCommand {
         }
 
         private func table(_ rows: [SuppressionRow]) -> Table {
-            var table = Table(["ADDRESS", "REASON", "SINCE", "EXPIRES", "NOTE"].map { ($0, .left) })
+            var table = Table(["ADDRESS", "REASON", "STOPS", "SINCE", "EXPIRES", "NOTE"].map { ($0, .left) })
             for row in rows {
                 let days = [row.since, row.expires].map { String($0?.description.prefix(10) ?? "never") }
-                table.add([row.address, row.reason.rawValue] + days + [row.note])
+                table.add(
+                    [row.address, row.reason.rawValue, (row.scope ?? .all).rawValue] + days + [row.note])
             }
             return table
         }
@@ -62,12 +65,14 @@ struct SuppressCommand: ParsableCommand {
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
+        @OptionGroup var list: SuppressionListOption
         @Argument(help: "A mail address.") var address: String
 
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            let row = try client.get(Routes.suppression, query: [("address", address)])
+            let row = try client.get(Routes.suppression, query: [("address", address)] + list.query)
             let lines = [
                 "address  \(row.address)", "reason   \(row.reason.rawValue): \(row.note)",
+                "stops    \(row.scope == .bulk ? "all but transactional mail" : "all mail")",
                 "since    \(row.since)",
                 "expires  \(row.expires?.description ?? "never")",
                 row.reason == .manual
@@ -112,7 +117,14 @@ struct SuppressCommand: ParsableCommand {
     }
 }
 
+struct SuppressionListOption: ParsableArguments {
+    @Option(help: "Use the list of this tenant. Default: the provider's list.") var tenant: String?
+
+    var query: [(String, String)] { tenant.map { [("tenant", $0)] } ?? [] }
+}
+
 struct SuppressedAddresses: ParsableArguments {
+    @OptionGroup var list: SuppressionListOption
     @Argument(help: ArgumentHelp("Mail addresses.", valueName: "address")) var addresses: [String] = []
     @Option(help: "A file with one address per line, or a CSV file; - is standard input.") var file: String?
 
@@ -127,6 +139,7 @@ struct SuppressedAddresses: ParsableArguments {
     ) throws -> Outcome {
         let (batches, isComplete) = try batches(on: screen)
         var (change, total) = (change, SuppressionChangeAnswer())
+        change.tenant = list.tenant
         for batch in batches {
             change.addresses = batch
             let answer = try client.send(change, to: route)

@@ -46,6 +46,9 @@ enum MessageHistory {
             return "Another mail server asked for the verdict, and has the message."
         }
         if last.fields["operation"] == .text("discard") { return "It was accepted and discarded." }
+        if last.fields["operation"] == .text("suppress") {
+            return "It was accepted and not sent, because of the suppression list."
+        }
         if last.fields["copies"] == nil, let until = last.fields["recoverable_until"] {
             return
                 "It was dropped. Until \(until.description), this undoes it: chappe dropped recover \(explanation.id)"

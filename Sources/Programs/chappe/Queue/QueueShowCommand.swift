@@ -40,6 +40,8 @@ struct QueueShowCommand: ReportingCommand {
         let account = entry.account.map { ", account \($0)" } ?? ""
         table.add(["listener", entry.listener + client + account])
         if let obstacle = entry.obstacleText { table.add(["waits for", obstacle]) }
+        if let mailing = entry.mailing { table.add(["mailing", mailing]) }
+        if let kind = entry.mailingKind { table.add(["kind", kind]) }
         if entry.priority != 0 { table.add(["priority", "\(entry.priority)"]) }
         if let notBefore = entry.notBefore { table.add(["not before", "\(notBefore)"]) }
         if let deadline = entry.deadline {

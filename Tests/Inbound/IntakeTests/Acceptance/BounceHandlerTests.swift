@@ -8,7 +8,9 @@ import Testing
 private final class FixedHandler: BounceHandler {
     let name = "the bounce reader"
     let isOn = true
+    let dropsSuppressed = false
 
+    func countSuppressed(_ count: Int) {}
     func owns(_ recipient: Mailbox) -> Bool { false }
     func judge(_ message: ReceivedMessage) async -> Judgement { Judgement() }
 

@@ -16,6 +16,9 @@ import Testing
 private final class Servers: RecipientLookup, BounceHandler {
     let (name, isOn) = ("the bounce reader", true)
     let lookups = Mutex(0)
+    let dropsSuppressed = false
+
+    func countSuppressed(_ count: Int) {}
 
     func cached(_ mailbox: Mailbox, source: String) -> Bool? { nil }
 

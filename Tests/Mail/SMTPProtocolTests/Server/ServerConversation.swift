@@ -123,6 +123,7 @@ struct ServerConversation {
     private func refusal(_ localPart: String?) -> Answer? {
         switch localPart {
         case "never": .refuse(Reply(550, EnhancedStatus(5, 1, 1), "nobody of that name"))
+        case "listed": .decline(Reply(550, EnhancedStatus(5, 7, 1), "suppressed"))
         case "later": .refuse(Reply(451, EnhancedStatus(4, 7, 1), "come back"))
         case "hangup": .refuse(Reply(421, EnhancedStatus(4, 3, 0), "enough"))
         default: nil

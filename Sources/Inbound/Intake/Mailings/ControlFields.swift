@@ -1,0 +1,90 @@
+import Charsets
+import HTTPMessages
+import Injection
+import MessageChanges
+import MessageFormat
+import SMTPProtocol
+
+/// The header fields in which a client names the mailing, the kind and the schedule of its message.
+struct ControlFields {
+    /// In lower case. `X-Campaign` and `X-Schedule` are the names of KumoMTA.
+    private enum Name: String, CaseIterable {
+        case mailing = "x-mailing"
+        case campaign = "x-campaign"
+        case kind = "x-mail-kind"
+        case schedule = "x-schedule"
+    }
+
+    /// The first value of each field.
+    private var values: [Name: [UInt8]] = [:]
+
+    /// Nil if the header has none.
+    init?(in header: HeaderEdit) {
+        for name in Name.allCases {
+            if let value = header.values(of: name.rawValue).first { values[name] = value }
+        }
+        if values.isEmpty { return nil }
+    }
+
+    func request() throws(RequestProblem) -> DeliveryRequest {
+        var request = DeliveryRequest()
+        if let schedule = octets(of: .schedule) {
+            do { request = try DeliveryRequest(schedule: schedule) } catch {
+                throw RequestProblem("X-Schedule: \(error)")
+            }
+        }
+        request.mailing = label(in: .mailing)
+        guard request.mailing != nil || octets(of: .mailing) == nil else {
+            throw RequestProblem("X-Mailing \(DeliveryRequest.labelRule)")
+        }
+        // Other programs use this name too, so an unusable value does not refuse their mail.
+        request.mailing = request.mailing ?? label(in: .campaign)
+        if let word = octets(of: .kind) {
+            request.kind = .init(rawValue: String(decoding: word, as: UTF8.self).lowercased())
+            guard request.kind != nil else {
+                throw RequestProblem("X-Mail-Kind must be bulk or transactional")
+            }
+        }
+        return request
+    }
+
+    /// Mail libraries write a long value as encoded words, even if it is ASCII. An empty value counts as none.
+    private func octets(of name: Name) -> [UInt8]? {
+        guard let value = values[name], !value.isEmpty else { return nil }
+        return value.contains(0x3F)
+            ? EncodedWords.decoded(value) { Charset.decode($0, label: $1).utf8 } : value
+    }
+
+    private func label(in name: Name) -> String? {
+        octets(of: name).flatMap { String(validating: $0, as: UTF8.self) }
+            .flatMap { DeliveryRequest.isLabel($0) ? $0 : nil }
+    }
+
+    /// The header without these fields. One that the client has signed stays, or its signature would break.
+    func removed(from header: HeaderEdit, rules: HeaderRules) -> HeaderEdit {
+        let names = Set(values.keys.map(\.rawValue)).subtracting(Self.signedNames(in: header))
+        guard !names.isEmpty else { return header }
+        var fields = PassingHeader([header.editedSection])
+        fields.removeFields(where: names.contains)
+        return HeaderEdit(fields.content + header.body, rules: rules)
+    }
+
+    /// RFC 6376 §3.5: the tag `h` lists them.
+    private static func signedNames(in header: HeaderEdit) -> [String] {
+        (header.values(of: "DKIM-Signature") + header.values(of: "ARC-Message-Signature")).flatMap { value in
+            value.filter { $0 > 0x20 }.split(separator: 0x3B).filter { $0.starts(with: "h=".utf8) }
+                .flatMap { $0.dropFirst(2).split(separator: 0x3A) }
+                .map { String(decoding: $0, as: UTF8.self).lowercased() }
+        }
+    }
+}
+
+extension HeaderEdit {
+    /// Whether it has the fields of a newsletter or a mailing list (RFC 2369, RFC 2919).
+    var looksLikeBulk: Bool {
+        !values(of: "List-Unsubscribe").isEmpty || !values(of: "List-Id").isEmpty
+            || values(of: "Precedence").contains {
+                ["bulk", "list"].contains(String(decoding: $0, as: UTF8.self).lowercased())
+            }
+    }
+}
