@@ -23,9 +23,9 @@ def add_tenants(node):
     )])
 
 
-def send(node, tenant, to):
+def send(node, tenant, to, **parts):
     sender = f"news@{tenant}.example"
-    return wait_for(lambda: (sent := node.send(to, sender, port=587, login=(sender, PASSWORD))).accepted and sent, "acceptance")
+    return wait_for(lambda: (sent := node.send(to, sender, port=587, login=(sender, PASSWORD), **parts)).accepted and sent, "acceptance")
 
 
 def test_the_figures_equal_the_receivers_counts_also_after_a_node_was_lost(world):
@@ -100,7 +100,8 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
         each.write("bounces.secret", "0123456789abcdef" * 4)
         each.start()
     add_tenants(node)
-    arrived = [world.remote.wait(send(node, "acme", "carl@remote.example")) for _ in range(3)]
+    headers = {"X-Mailing": "receipts", "X-Mail-Kind": "transactional"}
+    arrived = [world.remote.wait(send(node, "acme", "carl@remote.example", headers=headers)) for _ in range(3)]
 
     def complain(to, message):
         header = message.content.partition(b"\r\n\r\n")[0].decode()
@@ -113,7 +114,7 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
 
     # This node has the secret, and no history.
     event = complain(stranger, arrived[0])
-    assert (event["tenant"], event["account"]) == ("acme", "news@acme.example")
+    assert (event["tenant"], event["account"], event["mailing"]) == ("acme", "news@acme.example", "receipts")
     assert b"acme" not in base64.b64decode(arrived[0].field("X-Report-Origin").split(":")[1])
 
     for _ in range(2):
@@ -128,3 +129,5 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
     wait_for(lambda: not any("acme" in each["what"] for each in node.get("status")["problems"]), "the end of the warning")
     assert not pool()
     assert [each["action"] for each in node.events(kind="tenant")] == ["warn", "move"]
+
+    assert "receipts" in node.must("figures", "--tenant", "acme", "--by", "mailing", "--from", event["time"][:10])

@@ -1,9 +1,11 @@
 """The header fields of a message decide its turn, and which orders apply to it."""
 
+import pytest
 from harness import wait_for
 from test_mail_orders import await_reason, customers, send
 
 
+@pytest.mark.feature("Mailings")
 def test_a_reset_passes_a_newsletter_whose_pause_holds_on_all_nodes(world):
     first, second = nodes = customers(world, "pace: {per-node: true, limits: {default: {rates: [2/s]}}}")
     first.must("mailing", "set", "spring", "--tenant", "acme", "paused=true")

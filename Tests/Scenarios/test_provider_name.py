@@ -46,9 +46,9 @@ def report(node, kind, to, sender, parts):
 
 def test_tenants_share_the_providers_name_and_each_gets_only_its_own_reports(world):
     node, lookup = set_up(world)
-    acme = world.remote.wait(submit(node, "acme", "news@acme.example", headers={"Feedback-ID": "beta:newsdemoexample"}))
+    acme = world.remote.wait(submit(node, "acme", "news@acme.example", headers={"Feedback-ID": "beta:newsdemoexample", "X-Mailing": "spring"}))
     assert acme.mail.startswith(f"<{RETURN_PATH}>") and acme.field("CFBL-Address").startswith(f"fbl@{DOMAIN}")
-    assert acme.content.count(b"\nFeedback-ID:") == 1 and acme.field("Feedback-ID") == "acme:newsdemoexample"
+    assert acme.content.count(b"\nFeedback-ID:") == 1 and acme.field("Feedback-ID") == "acme.spring:acme:newsdemoexample"
     for index, domain in enumerate(["acme.example", DOMAIN]):
         verifier = dkim.DKIM(acme.content)
         assert verifier.verify(index, dnsfunc=lookup) and verifier.domain == domain.encode() and b"feedback-id" in verifier.include_headers

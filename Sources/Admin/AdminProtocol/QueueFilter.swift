@@ -24,6 +24,8 @@ package struct QueueFilter: Hashable, Sendable {
     package var heldBy: String?
     /// A tenant that sends, forwards or receives the message.
     package var tenant: String?
+    /// The label of a mailing.
+    package var mailing: String?
     /// Every message is meant. Without it an empty filter means none, in changes.
     package var all = false
 
@@ -34,7 +36,7 @@ package struct QueueFilter: Hashable, Sendable {
 
 extension QueueFilter {
     package enum Name: String, CaseIterable, Sendable {
-        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, heldBy, tenant, all
+        case id, sender, recipient, domain, olderThan, youngerThan, state, reply, heldBy, tenant, mailing, all
     }
 
     /// In the order of `Name`, those that are given.
@@ -43,7 +45,8 @@ extension QueueFilter {
             (.id, id), (.sender, sender), (.recipient, recipient), (.domain, domain),
             (.olderThan, olderThan?.description), (.youngerThan, youngerThan?.description),
             (.state, state?.rawValue),
-            (.reply, reply), (.heldBy, heldBy), (.tenant, tenant), (.all, all ? "true" : nil),
+            (.reply, reply), (.heldBy, heldBy), (.tenant, tenant), (.mailing, mailing),
+            (.all, all ? "true" : nil),
         ]
         return values.compactMap { name, value in value.map { (name.rawValue, $0) } }
     }
@@ -79,6 +82,7 @@ extension QueueFilter {
         case .reply: reply = value
         case .heldBy: heldBy = value
         case .tenant: tenant = value
+        case .mailing: mailing = value
         case .all:
             all = value == "true"
             guard all else { throw Self.bad(name, value, "the only valid value is true") }
@@ -113,6 +117,7 @@ extension QueueFilter {
         if let id, !entry.id.hasPrefix(id) { return false }
         if let state, entry.state != state { return false }
         if let tenant, entry.tenants?.contains(tenant) != true { return false }
+        if let mailing, entry.mailing != mailing { return false }
         if let heldBy, entry.hold?.by != heldBy, entry.hold?.by.hasPrefix(heldBy + ":") != true {
             return false
         }

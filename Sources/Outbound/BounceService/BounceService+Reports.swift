@@ -43,14 +43,18 @@ extension BounceService {
                 octets, hasSender: hasSender, secrets: settings.secrets, replies: settings.replies, now: now)
         else { return false }
         var isAdded = false
+        let reception = await reception(of: report.proof?.message)
+        let wasTransactional =
+            reception?.fields["mailing_kind"] == .text("transactional")
+            || report.origin?.isTransactional == true
         if let (reason, note) = report.suppression, let proof = report.proof, !proof.hidesTargets,
             let recipient = proof.recipient.flatMap(Self.mailbox),
             let entry = entry(
-                for: recipient, reason, note: note, message: proof.message, tenant: proof.tenant)
+                for: recipient, reason, note: note, message: proof.message, tenant: proof.tenant,
+                wasTransactional: wasTransactional)
         {
             isAdded = try await suppress([entry]) > 0
         }
-        let reception = await reception(of: report.proof?.message)
         passOn(report, reception)
         let lines = events(about: report, reception, now: now).map {
             var event = $0

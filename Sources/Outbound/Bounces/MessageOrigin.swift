@@ -21,12 +21,16 @@ package struct MessageOrigin: Sendable, Equatable {
     package var mailing: String?
     package var pool: String?
     package var source: String?
+    package var isTransactional = false
 
     package init(acceptedAt: Timestamp) { self.acceptedAt = acceptedAt }
 
     /// It has an LF wherever the field is to be folded.
     package func text(secret: [UInt8]) -> String {
-        let values = ["\(acceptedAt.milliseconds / 1000)", tenant, account, mailing, pool, source]
+        let values = [
+            "\(acceptedAt.milliseconds / 1000)", tenant, account, mailing, pool, source,
+            isTransactional ? "t" : nil,
+        ]
         let plain = Array(
             values.map { ($0 ?? "").utf8.prefix(Self.valueOctetsLongest).filter { $0 != 0x0A } }
                 .joined(separator: [0x0A]))
@@ -62,9 +66,10 @@ package struct MessageOrigin: Sendable, Equatable {
         }
         let values = (opened.first ?? []).split(separator: 0x0A, omittingEmptySubsequences: false)
             .map { $0.isEmpty ? nil : String(decoding: $0, as: UTF8.self) }
-        guard values.count >= 6, let seconds = values[0].flatMap({ UInt32($0) }) else { return nil }
+        guard values.count >= 7, let seconds = values[0].flatMap({ UInt32($0) }) else { return nil }
         acceptedAt = Timestamp(seconds: Int64(seconds))
         (tenant, account, mailing, pool, source) = (values[1], values[2], values[3], values[4], values[5])
+        isTransactional = values[6] != nil
     }
 
     private static func signature(of plain: [UInt8], _ secret: [UInt8]) -> [UInt8] {

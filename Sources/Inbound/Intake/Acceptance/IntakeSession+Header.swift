@@ -113,7 +113,9 @@ extension IntakeSession {
                 message.messageID = "\(message.id)@\(policy.hostname)"
             }
         }
-        for field in bounceFields(of: message, edit, transaction) { head += field.octets }
+        for field in bounceFields(of: message, edit, transaction, mailing: self.transaction?.terms.label) {
+            head += field.octets
+        }
         return head
     }
 

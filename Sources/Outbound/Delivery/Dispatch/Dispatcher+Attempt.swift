@@ -8,7 +8,7 @@ import Telemetry
 extension Dispatcher {
     /// Delivers one entry. If the host fails temporarily, tries the next hosts of the site.
     func deliver(_ work: Work, _ session: inout SiteSession) async {
-        guard var envelope = load(work, worker: session.worker) else { return }
+        guard var envelope = load(work, worker: session.worker), isInTime(work, envelope) else { return }
         if envelope.labels != nil || envelope.mailing.label != nil,
             let pool = state.withLock({ $0.orderedPool(of: work.slot) })
         {

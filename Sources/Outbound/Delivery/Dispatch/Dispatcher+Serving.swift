@@ -116,7 +116,6 @@ extension Dispatcher {
                 putBack(work)
                 break
             }
-            guard isInTime(work) else { continue }
             await deliver(work, &session)
             guard session.connection?.isUsable == true else { break }
             if messageLimit > 0 && session.messageCount >= messageLimit { break }

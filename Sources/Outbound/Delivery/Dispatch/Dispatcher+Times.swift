@@ -9,12 +9,7 @@ extension Dispatcher {
     /// Whether the entry may be sent now. If not, it waits again or expires.
     ///
     /// The schedule alone does not ensure that: a release or a retry makes an entry ready, and a limit can keep it there.
-    func isInTime(_ work: Work) -> Bool {
-        // The attempt reports a message that cannot be read.
-        (work.fresh?.envelope ?? (try? seams.store.envelope(work.id))).map { isInTime(work, $0) } ?? true
-    }
-
-    private func isInTime(_ work: Work, _ envelope: Envelope) -> Bool {
+    func isInTime(_ work: Work, _ envelope: Envelope) -> Bool {
         guard let deadline = envelope.deadline else { return true }
         let (now, wallTime) = (seams.clock.now, seams.clock.wallTime)
         // RFC 4865 §4.2. After a wrong clock, the start time could be years away.

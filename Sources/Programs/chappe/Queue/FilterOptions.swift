@@ -46,6 +46,9 @@ struct FilterOptions: ParsableArguments {
 
     @OptionGroup var owner: TenantOption
 
+    @Option(name: .long, help: "Select by the label of a mailing.")
+    var mailing: String?
+
     @Flag(name: .long, help: "Select all messages.")
     var all = false
 
@@ -67,7 +70,7 @@ struct FilterOptions: ParsableArguments {
             let pairs: [(String, String?)] = [
                 ("sender", sender), ("recipient", recipient), ("domain", domain), ("olderThan", olderThan),
                 ("youngerThan", youngerThan), ("state", state), ("reply", reply), ("heldBy", heldBy),
-                ("tenant", owner.tenant), ("all", all ? "true" : nil),
+                ("tenant", owner.tenant), ("mailing", mailing), ("all", all ? "true" : nil),
             ]
             do throws(AdminProblem) {
                 let common = try QueueFilter(
