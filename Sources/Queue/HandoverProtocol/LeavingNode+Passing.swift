@@ -18,13 +18,10 @@ extension LeavingNode {
         }
     }
 
-    /// The members that a pass may go to now.
+    /// The members that a pass may go to now. Each has one pass at a time.
     package func passReceivers(now: Uptime) -> Set<NodeID> {
-        guard phase == .staying, pass == nil, epochState != .writing, marksUnderWay == 0,
-            // The new epoch would end the sessions that resolve these marks.
-            !receivers.values.contains(where: { $0.status.isReachable && !$0.marks.isEmpty })
-        else { return [] }
-        return Set(receivers.filter { $1.status == .alive && $1.passAfter <= now }.keys)
+        guard phase == .staying, pass == nil, epochState != .writing, marksUnderWay == 0 else { return [] }
+        return Set(receivers.filter { $1.status == .alive && $1.passAfter <= now && $1.marks.isEmpty }.keys)
     }
 
     mutating func beginPass(_ messages: [Message], to receiver: NodeID, now: Uptime) {

@@ -10,8 +10,8 @@ extension LeavingNode {
         {
             epoch += 1
             epochState = .writing
-            // A new epoch ends all sessions.
-            for receiver in receivers.keys {
+            // A new epoch ends all sessions but those of earlier passes, so that a slow receiver delays no other.
+            for (receiver, state) in receivers where phase != .staying || state.marks.isEmpty {
                 receivers[receiver]?.closeSession()
                 receivers[receiver]?.round = 0
             }

@@ -110,6 +110,32 @@ import Testing
         }
     }
 
+    @Test("a receiver that does not answer its offers delays no pass to another")
+    func slowReceiver() throws {
+        let ids = (UInt8(1)...3).map { NodeID(octets: [UInt8](repeating: $0, count: 32))! }
+        var (node, actions) = (LeavingNode(me: ids[0], epoch: 0), [LeavingNode.Action]())
+        func handle(_ event: LeavingNode.Event) { node.handle(event, now: Uptime(milliseconds: 0), &actions) }
+        for receiver in ids[1...] { handle(.member(receiver, .alive)) }
+        for (number, receiver) in ids[1...].enumerated() {
+            let (id, session) = (
+                QueueID(high: 1, low: UInt64(number)), HandoverSession(epoch: UInt64(number + 1), round: 1)
+            )
+            #expect(node.passReceivers(now: Uptime(milliseconds: 0)) == Set(ids[(number + 1)...]))
+            handle(.pass([.init(id, due: Timestamp(seconds: 0), octets: 1)], to: receiver))
+            handle(.epochWritten)
+            let subject = HandoverFrame.Subject(leavingNode: ids[0], receiver: receiver)
+            handle(
+                .frame(
+                    .opened(subject, session, nonce: 1, isAccepting: true, hasReceipts: true), from: receiver)
+            )
+            handle(.marked(receiver, [id], busy: [], gone: []))
+        }
+        #expect(
+            ids[1...].map { node.receivers[$0]?.marks.values.first?.status } == [
+                .offered(count: 0), .offered(count: 0),
+            ])
+    }
+
     @Test("a node that left and came back is one to leave to, again and again", arguments: [0, 20])
     func leavesInTurn(_ count: Int) {
         let world = LeavingWorld(seed: 11, nodeCount: 2)
