@@ -84,3 +84,13 @@ def test_a_reply_about_a_dkim_domain_slows_only_that_domain_on_all_nodes(world):
         world.remote.wait(send(node, "beta"))
         assert not node.events(kind="pace", rule="google-rate")
     assert world.remote.missing(blamed)
+
+
+def test_a_customers_wrong_dns_record_does_not_stop_the_others(world):
+    node = customers(world)[0]
+    reply = "421 4.7.30 Your email has been rate limited because DKIM authentication didn't pass for this message"
+    world.remote.refuse = lambda recipient: reply if "list" in recipient else None
+    for number in range(4):
+        send(node, "acme", f"list{number}@remote.example")
+    wait_for(lambda: node.events(kind="pace", rule="google-authentication"), "the rule")
+    world.remote.wait(send(node, "beta"))

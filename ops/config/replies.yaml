@@ -238,9 +238,22 @@ pace:
     threshold: 3/10m
     rates: [20/m]
     for: 15m
+  # The sender's SPF, DKIM or DMARC has failed. One customer's wrong DNS record must not stop the others.
+  google-authentication:
+    codes: [4.7.26, 4.7.27, 4.7.30, 4.7.32]
+    blames: domain
+    threshold: 3/10m
+    rates: [20/m]
+    for: 15m
+  comcast-domain:
+    texts: [rl000010]
+    blames: domain
+    threshold: 3/10m
+    rates: [20/m]
+    for: 15m
   google-link:
     codes: [4.7.28, 4.7.0]
-    texts: [your url domain, the links within]
+    texts: [your url domain, the links within, same message-id]
     blames: link
     threshold: 3/10m
     rates: [20/m]
@@ -259,7 +272,8 @@ pace:
     rates: [60/m]
     for: 15m
   yahoo-volume:
-    texts: ["[tss04]", "[tss05]", "[ts01]", "[ts02]", temporarily deferred due to unexpected volume]
+    texts: ["[tss04]", "[tss05]", "[ipts04]", "[ipts05]", "[ts01]", "[ts02]",
+      temporarily deferred due to unexpected volume]
     threshold: 3/10m
     connections: 2
     rates: [60/m]
