@@ -16,6 +16,8 @@ package final class DroppedMail: Service {
     package static let keptDays = Dispatcher.dropKeptDays
 
     private static let (listCall, recoverCall) = ("dropped/list", "dropped/recover")
+    /// A member of 0.3.0 would ignore the tenant and select all mail, so such calls have names that it refuses.
+    private static let tenantSuffix = "/of-tenant"
     /// A member may read all its dropped mail for one call.
     private static let timeout = Duration.seconds(50)
     private static let sweepInterval = Duration.seconds(60)
@@ -32,13 +34,18 @@ package final class DroppedMail: Service {
         (dispatcher, cluster) = (local.dispatcher, quarantine.cluster)
         nextID = { local.nextID(local.clock()) }
         expiry = local.expiry
-        cluster.answer(Self.listCall, to: DroppedRequest.self) { [weak self] request in
-            try await withTaskExecutorPreference(DiskExecutor.shared) { try self?.ownEntries(request) ?? [] }
-        }
-        cluster.answerCaller(Self.recoverCall, to: DroppedRequest.self) {
-            [weak self] request, caller -> Int in
-            let author = DropAuthor(by: request.by ?? "", reason: request.reason ?? "", member: caller.name)
-            return try await self?.change(request.selection) { try await $0.recover($1, author) } ?? 0
+        for suffix in ["", Self.tenantSuffix] {
+            cluster.answer(Self.listCall + suffix, to: DroppedRequest.self) { [weak self] request in
+                try await withTaskExecutorPreference(DiskExecutor.shared) {
+                    try self?.ownEntries(request) ?? []
+                }
+            }
+            cluster.answerCaller(Self.recoverCall + suffix, to: DroppedRequest.self) {
+                [weak self] request, caller -> Int in
+                let author = DropAuthor(
+                    by: request.by ?? "", reason: request.reason ?? "", member: caller.name)
+                return try await self?.change(request.selection) { try await $0.recover($1, author) } ?? 0
+            }
         }
     }
 
@@ -90,7 +97,7 @@ package final class DroppedMail: Service {
 
     func page(_ request: DroppedRequest) async -> DroppedPage {
         let all = await cluster.askAll(
-            Self.listCall, request, for: [DroppedPage.Entry].self, timeout: Self.timeout)
+            Self.name(Self.listCall, request), request, for: [DroppedPage.Entry].self, timeout: Self.timeout)
         var page = DroppedPage()
         page.unanswered = all.unanswered
         for (name, entries) in all.answers {
@@ -106,7 +113,8 @@ package final class DroppedMail: Service {
     }
 
     func recover(_ request: DroppedRequest) async -> DroppedChange {
-        let all = await cluster.askAll(Self.recoverCall, request, for: Int.self, timeout: Self.timeout)
+        let all = await cluster.askAll(
+            Self.name(Self.recoverCall, request), request, for: Int.self, timeout: Self.timeout)
         return DroppedChange(
             changed: Dictionary(all.answers.map { ($0.member, $0.answer) }) { $1 }, unanswered: all.unanswered
         )
@@ -120,6 +128,10 @@ package final class DroppedMail: Service {
         } catch {
             throw AdminProblem(.unavailable, "\(error)", advice: "see `chappe status`")
         }
+    }
+
+    private static func name(_ call: String, _ request: DroppedRequest) -> String {
+        request.selection.tenant == nil ? call : call + tenantSuffix
     }
 
     private static func checked(_ body: DroppedRequest, by caller: Caller) throws -> DroppedRequest {

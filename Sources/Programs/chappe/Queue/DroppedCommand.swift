@@ -32,7 +32,12 @@ struct DroppedCommand: ParsableCommand {
             }
         }
 
-        var value: DroppedSelection {
+        func value(for client: AdminClient) throws -> DroppedSelection {
+            // A running node of 0.3.0 would ignore the tenant and select all mail. It refuses this request.
+            if owner.tenant != nil {
+                _ = try client.get(
+                    Routes.queue, query: owner.query + [("cursor", String(repeating: "7", count: 26))])
+            }
             var selection = DroppedSelection()
             (selection.ids, selection.sender, selection.recipient) = (ids, from, to)
             (selection.member, selection.reason, selection.tenant) = (askedBy, matching, owner.tenant)
@@ -50,7 +55,7 @@ struct DroppedCommand: ParsableCommand {
             _ route: AdminRoute<DroppedRequest, DroppedChange>, _ past: String, _ client: AdminClient,
             on screen: Screen
         ) throws -> Outcome {
-            var chosen = selection.value
+            var chosen = try selection.value(for: client)
             chosen.all = all
             guard !chosen.isEmpty else {
                 throw Complaint("no message is selected: give ids, a filter, or --all", .usage)
@@ -77,9 +82,10 @@ struct DroppedCommand: ParsableCommand {
         func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
             let most = limit > 0 ? limit : .max
             var all = DroppedPage()
+            let chosen = try selection.value(for: client)
             repeat {  // ends: each page has lower ids than the one before
                 let page = try client.send(
-                    DroppedRequest(selection.value, cursor: all.next), to: Routes.dropped)
+                    DroppedRequest(chosen, cursor: all.next), to: Routes.dropped)
                 all.entries += page.entries
                 all.unanswered.merge(page.unanswered) { $1 }
                 all.next = page.next
