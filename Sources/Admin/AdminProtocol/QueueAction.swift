@@ -73,11 +73,11 @@ package struct QueueChangeAnswer: Codable, Hashable, Sendable {
 
 extension QueueChangeAnswer {
     package mutating func add(_ other: QueueChangeAnswer) {
-        matched += other.matched
-        if let more = other.offered { offered = (offered ?? 0) + more }
-        changed += other.changed
-        if let more = other.inapplicable { inapplicable = (inapplicable ?? 0) + more }
-        if let more = other.stillHeld { stillHeld = (stillHeld ?? 0) + more }
+        matched &+= other.matched
+        if let more = other.offered { offered = (offered ?? 0) &+ more }
+        changed &+= other.changed
+        if let more = other.inapplicable { inapplicable = (inapplicable ?? 0) &+ more }
+        if let more = other.stillHeld { stillHeld = (stillHeld ?? 0) &+ more }
         holdersBehind = other.holdersBehind ?? holdersBehind
         (otherNodes, nodes) = (other.otherNodes ?? otherNodes, other.nodes ?? nodes)
         if let more = other.unanswered { unanswered = more.merging(unanswered ?? [:]) { $1 } }

@@ -10,7 +10,7 @@ package struct Suppression: Sendable, Equatable {
     }
 
     /// The mail that an entry stops.
-    package enum Scope: String, Sendable, Codable {
+    package enum Scope: String, Sendable, Codable, CaseIterable {
         case all
         /// All but the mail that is declared transactional. Only complaints have this scope.
         case bulk

@@ -111,7 +111,7 @@ struct QueueFilterTests {
         let all = try filter(
             ("id", "01JC"), ("sender", "<>"), ("recipient", "*@b"), ("domain", "b"), ("olderThan", "90s"),
             ("youngerThan", "2d"), ("state", "deferred"), ("reply", "4.7.1"), ("heldBy", "host"),
-            ("all", "true"))
+            ("tenant", "acme"), ("mailing", "spring"), ("all", "true"))
         #expect(try QueueFilter(pairs: all.pairs) == all)
         #expect(all.pairs.count == QueueFilter.Name.allCases.count)
         #expect(QueueFilter().isEmpty && QueueFilter().pairs.isEmpty)
