@@ -50,6 +50,7 @@ def test_mail_leaves_by_the_weights_of_the_cluster_and_avoids_an_unusable_node(w
 
 def test_a_kill_during_the_move_loses_nothing(world):
     giver, receiver = start(world, 2, {2: 1})
+    wait_for(lambda: "only this node has source addresses for the pool out" in receiver.run("can-stop").stdout, "the warning")
     sent = []
     for victim in giver, receiver:
         receiver.slow_disk(0.3)

@@ -23,5 +23,19 @@ package struct MemberSources: Sendable, Equatable {
         }
     }
 
+    /// Nil if an address or a weight differs. Otherwise the providers at which some member rests now, or no longer.
+    package func providersChanged(since old: MemberSources) -> Set<String>? {
+        guard pools.mapValues({ $0.mapValues(\.weights) }) == old.pools.mapValues({ $0.mapValues(\.weights) })
+        else {
+            return nil
+        }
+        return pools.reduce(into: []) { changed, pool in
+            for (member, new) in pool.value {
+                changed.formUnion(
+                    new.resting.symmetricDifference(old.pools[pool.key]?[member]?.resting ?? []))
+            }
+        }
+    }
+
     var restingProviders: Set<String> { Set(pools.values.flatMap { $0.values.flatMap(\.resting) }) }
 }

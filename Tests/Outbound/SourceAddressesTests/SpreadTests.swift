@@ -93,6 +93,14 @@ struct SpreadTests {
         }
     }
 
+    @Test("a member that begins to rest changes only that provider")
+    func changes() {
+        let old = MemberSources([members[0]: offer([2: 1], resting: ["small"])])
+        let resting = MemberSources([members[0]: offer([2: 1], accepted: 9, resting: ["small", "big"])])
+        #expect(resting.providersChanged(since: old) == ["big"])
+        #expect(MemberSources([members[0]: offer([2: 2])]).providersChanged(since: old) == nil)
+    }
+
     @Test("an offer with a malformed address or an absurd weight does no harm")
     func malformed() {
         var wild = offer([2: .max, 3: -5])

@@ -1,6 +1,7 @@
 import AdminProtocol
 import ClusterNode
 import ClusterSharing
+import Delivery
 import QueueCopies
 
 extension RelayNode {
@@ -17,6 +18,13 @@ extension RelayNode {
             uncopied = min(queued, max(counts.uncopied, storedMessages - counts.copied))
             return uncopied == 0 || counts.copied + counts.uncopied == 0
         }
+        let pools = dispatcher.poolsOnlyHere
+        let warning = Checkup.Finding(
+            .ok,
+            "only this node has source addresses for \(pools.count == 1 ? "the pool" : "the pools") "
+                + "\(pools.prefix(5).joined(separator: ", "))\(pools.count > 5 ? " and others" : ""); "
+                + "unless an address floats, that mail waits while the node is stopped")
         return await cluster.examineStop(queued: queued, copied: queued - uncopied)
+            + (pools.isEmpty ? [] : [warning])
     }
 }

@@ -157,9 +157,16 @@ extension DispatchState {
     }
 
     mutating func adopt(_ members: MemberSources, loads: PoolLoads) {
+        let before = sources.members
         guard sources.adopt(members, loads: loads) else { return }
-        revokePoolTickets()
-        reviewMoves()
+        guard let providers = members.providersChanged(since: before) else {
+            revokePoolTickets()
+            return reviewMoves()
+        }
+        resumeSuspended(
+            of: moving.domains.filter {
+                destination(of: $0).map { providers.contains($0.target.provider) } ?? true
+            })
     }
 
     /// The usable addresses have changed, so the waiting mail gets a node again.

@@ -24,6 +24,13 @@ extension Dispatcher {
         return state.withLock { $0.likelyMember(for: envelope) }
     }
 
+    /// The pools for which no other member has an address.
+    package var poolsOnlyHere: [String] {
+        let (own, members) = state.withLock { ($0.sources.settings.pools, $0.sources.members) }
+        guard !members.staying.isEmpty else { return [] }
+        return own.filter { !$1.weights.isEmpty && members.pools[$0] == nil }.keys.sorted()
+    }
+
     /// Whether a member hands mail over for an address or a limit, and not because it leaves.
     package func isStaying(_ member: NodeID) -> Bool {
         state.withLock { $0.sources.members.staying.contains(member) }
