@@ -47,16 +47,18 @@ def report(node, kind, to, sender, parts):
 def test_tenants_share_the_providers_name_and_each_gets_only_its_own_reports(world):
     node, lookup = set_up(world)
     acme = world.remote.wait(submit(node, "acme", "news@acme.example", headers={"Feedback-ID": "beta:newsdemoexample", "X-Mailing": "spring"}))
-    assert acme.mail.startswith(f"<{RETURN_PATH}>") and acme.field("CFBL-Address").startswith(f"fbl@{DOMAIN}")
+    assert acme.mail.startswith("<news@acme.example>") and acme.field("CFBL-Address").startswith(f"fbl@{DOMAIN}")
     assert acme.content.count(b"\nFeedback-ID:") == 1 and acme.field("Feedback-ID") == "acme.spring:acme:newsdemoexample"
     for index, domain in enumerate(["acme.example", DOMAIN]):
         verifier = dkim.DKIM(acme.content)
         assert verifier.verify(index, dnsfunc=lookup) and verifier.domain == domain.encode() and b"feedback-id" in verifier.include_headers
 
-    # Without a key, only its own envelope sender passes DMARC.
-    assert world.remote.wait(submit(node, "beta", "news@beta.example")).mail.startswith("<news@beta.example>")
+    oversigned = world.remote.wait(submit(node, "acme", "news@acme.example", headers={"DKIM-Signature": "v=1; h=from:feedback-id:cfbl-address; b=abc"}))
+    assert b"\nFeedback-ID:" not in oversigned.content and b"\nCFBL-" not in oversigned.content and f"d={DOMAIN}".encode() not in oversigned.content
+
     beta = world.remote.wait(submit(node, "beta", RETURN_PATH, "dora@remote.example"))
     assert beta.mail.startswith(f"<{RETURN_PATH}>") and dkim.verify(beta.content, dnsfunc=lookup)
+    assert b"\nCFBL-" not in beta.content, "RFC 9477 also needs the signature of the author's domain"
     assert submit(node, "beta", f"fbl@{DOMAIN}").code == 553
     assert submit(node, "beta", RETURN_PATH, headers={"From": "news@acme.example"}).code == 550
 
@@ -64,7 +66,7 @@ def test_tenants_share_the_providers_name_and_each_gets_only_its_own_reports(wor
         return report(node, "feedback", f"fbl@{DOMAIN}", "sam@client.example", ["Feedback-Type: abuse\nVersion: 1", f"CFBL-Feedback-ID: {signed}"])
 
     # Beta puts acme's names under its own signature.
-    theirs, own = acme.field("CFBL-Feedback-ID").split(":"), beta.field("CFBL-Feedback-ID").split(":")
+    theirs, own = acme.field("CFBL-Feedback-ID").split(":"), beta.field("X-Bounce-ID").split(":")
     forged = complaint(":".join([*theirs[:3], own[3]]))
     assert not forged["verified"] and "tenant" not in forged
     assert complaint(":".join(theirs))["tenant"] == "acme"

@@ -1096,8 +1096,7 @@ bounces:
 provider:
   #domain: news.example.org        # its DKIM keys add a second signature, which covers a Feedback-ID with tenant and
   #                                # mailing
-  #return-path: bounces@news.example.org # the envelope sender of signed mail, which each client may also use itself;
-  #                                      # the node reads its bounces
+  #return-path: bounces@news.example.org # an envelope sender that each client may use; the node reads its bounces
 
 # What happens if a tenant's mail of the last 24 hours has too many complaints or bounces; see runbooks/figures.md.
 tenant-watch:

@@ -58,7 +58,7 @@ package final class RelayPolicy: Sendable {
             || settings.relayDomains.contains { !$0.aliases.isEmpty || $0.aliasOf != nil }
         plansEnvelopes =
             settings.rewriting.changesSenders || !settings.archive.isEmpty
-            || !settings.routes.senderRoutes.isEmpty || settings.provider.returnPath != nil
+            || !settings.routes.senderRoutes.isEmpty
     }
 
     var changesRecipients: Bool { rewritesRecipients || hasCustomers }

@@ -57,6 +57,5 @@ extension IntakeSession {
         }
         if plan.sender.mailbox?.isASCII == false { envelope.smtpUTF8 = true }
         message.addressSteps += plan.steps
-        applyReturnPath(to: &envelope, of: message, transaction)
     }
 }

@@ -38,12 +38,14 @@ extension IntakeSession {
             let authors = (rewritten ?? header).fromAddresses(), Set(authors.map(\.domain)).count == 1,
             authorRefusal(header, transaction.clientIdentity, by: .own) == nil
         else { return [] }
+        let author = authors[0].domain
         if case .forwarder(let domain)? = transaction.provisional?.proof(in: header) {
-            return keys(ofForwarder: domain, author: authors[0].domain)
+            return permitted(
+                keys(ofForwarder: domain, author: author), for: header, author: author, transaction)
         }
-        let keys = allowedKeys(for: authors[0].domain)
-        let all = keys + providerKeys(beside: keys, author: authors[0].domain, transaction)
-        return all.isEmpty || EarlierDMARC(in: received).failed(for: authors[0].domain) ? [] : all
+        let own = permitted(allowedKeys(for: author), for: header, author: author, transaction)
+        let all = own + providerKeys(beside: own, author: author, header, transaction)
+        return all.isEmpty || EarlierDMARC(in: received).failed(for: author) ? [] : all
     }
 
     private func allowedKeys(for author: Domain) -> [DKIMSigningKey] {
@@ -80,7 +82,7 @@ extension IntakeSession {
         of message: IncomingMessage, _ header: HeaderEdit, _ transaction: Transaction, mailing: String? = nil
     ) -> [AddedField] {
         reportIDFields(of: message, header, transaction)
-            + feedbackFields(of: message, transaction, mailing: mailing)
+            + feedbackFields(of: message, header, transaction, mailing: mailing)
     }
 
     private func reportIDFields(
@@ -101,15 +103,15 @@ extension IntakeSession {
             soleRecipient: sole, hidesTargets: hidesTargets
         ) {
             let hasOwn = ["CFBL-Address", "CFBL-Feedback-ID"].contains { !header.values(of: $0).isEmpty }
-            guard !message.signingKeys.isEmpty, !hasOwn, let author = header.fromDomains()?.first else {
-                return nil
-            }
-            // RFC 9477 §3.1.3: an address in the provider's domain needs that domain's signature.
+            // RFC 9477 §3.1: only the signature of the author's domain makes these fields valid.
+            guard !message.signingKeys.isEmpty, !hasOwn, let author = header.fromDomains()?.first,
+                !header.hasSigned(["cfbl-address", "cfbl-feedback-id"]),
+                allowedKeys(for: author).first?.domain == message.signingKeys[0].domain
+            else { return nil }
+            // RFC 9477 §3.1.3: an address in the provider's domain also needs that domain's signature.
             let provider = policy.relay.provider
-            if provider.hasFeedbackAddress, signsAsProvider(message.signingKeys) { return provider.domain }
-            // RFC 9477 §3.1: a forwarder's signature does not make these fields valid.
-            return allowedKeys(for: author).first?.domain == message.signingKeys[0].domain
-                ? author : nil
+            return provider.hasFeedbackAddress && signsAsProvider(message.signingKeys)
+                ? provider.domain : author
         }
     }
 }

@@ -8,15 +8,16 @@ import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
-/// The provider's name on outgoing mail: its signature, `Feedback-ID` and the return path.
+/// The provider's name on outgoing mail: its signature and `Feedback-ID`.
 extension IntakeSession {
     /// The keys for a second signature. The caller has checked that the client may send as `author`.
     ///
     /// - Parameter own: the keys of the author's domain that sign.
     func providerKeys(
-        beside own: [DKIMSigningKey], author: Domain, _ transaction: Transaction
+        beside own: [DKIMSigningKey], author: Domain, _ header: HeaderEdit, _ transaction: Transaction
     ) -> [DKIMSigningKey] {
-        guard let domain = policy.relay.provider.domain, own.first?.domain != domain.name, !passesMailOn
+        guard let domain = policy.relay.provider.domain, own.first?.domain != domain.name, !passesMailOn,
+            !header.hasSigned(["feedback-id", "cfbl-address", "cfbl-feedback-id"])
         else {
             return []
         }
@@ -32,6 +33,16 @@ extension IntakeSession {
         return policy.signer.keys(for: domain) { $0.domain == domain.name && $0.tenant == nil }
     }
 
+    /// A `Feedback-ID` that the client has signed stays. The provider's key then signs only the provider's own mail.
+    func permitted(
+        _ keys: [DKIMSigningKey], for header: HeaderEdit, author: Domain, _ transaction: Transaction
+    ) -> [DKIMSigningKey] {
+        guard let domain = policy.relay.provider.domain, transaction.tenant != nil || author != domain,
+            !header.values(of: "Feedback-ID").isEmpty, header.hasSigned(["feedback-id"])
+        else { return keys }
+        return keys.filter { $0.domain != domain.name }
+    }
+
     func signsAsProvider(_ keys: [DKIMSigningKey]) -> Bool {
         policy.relay.provider.domain.map { $0.name == keys.last?.domain } == true && !passesMailOn
     }
@@ -41,7 +52,7 @@ extension IntakeSession {
     /// - Returns: Nil if nothing is to be removed.
     func withoutFeedbackID(_ header: HeaderEdit, keys: () -> [DKIMSigningKey]) -> HeaderEdit? {
         guard policy.relay.provider.domain != nil, !header.values(of: "Feedback-ID").isEmpty,
-            keys().last?.domain == policy.relay.provider.domain?.name
+            !header.hasSigned(["feedback-id"]), keys().last?.domain == policy.relay.provider.domain?.name
         else { return nil }
         var fields = PassingHeader([header.editedSection])
         fields.removeFields { $0 == "feedback-id" }
@@ -49,31 +60,11 @@ extension IntakeSession {
     }
 
     func feedbackFields(
-        of message: IncomingMessage, _ transaction: Transaction, mailing: String?
+        of message: IncomingMessage, _ header: HeaderEdit, _ transaction: Transaction, mailing: String?
     ) -> [AddedField] {
-        guard signsAsProvider(message.signingKeys) else { return [] }
+        guard signsAsProvider(message.signingKeys), !header.hasSigned(["feedback-id"]) else { return [] }
         let text = policy.relay.provider.feedbackID(tenant: transaction.tenant, mailing: mailing)
         return [AddedField("Feedback-ID", text)]
-    }
-
-    /// Replaces the envelope sender by the return path, unless that would break DMARC or lose a bounce.
-    func applyReturnPath(to envelope: inout Envelope, of message: IncomingMessage, _ transaction: Transaction)
-    {
-        guard let path = policy.relay.provider.returnPath, let given = envelope.reversePath.mailbox,
-            let signing = message.signingKeys.first?.domain, flow.bounces?.owns(given) == false,
-            !passesMailOn,
-            envelope.recipients.contains(where: { $0.approach?.receiver == nil })
-        else { return }
-        // A client that asks for VERP or for reports reads them itself.
-        guard envelope.verp == nil, envelope.recipients.allSatisfy({ $0.notify ?? .never == .never }) else {
-            return
-        }
-        let header = HeaderEdit(message.firstPiece, rules: policy.headerRules)
-        guard let author = header.fromDomains()?.first?.aLabel, ".\(author.name)".hasSuffix(".\(signing)"),
-            ["CFBL-Feedback-ID", "X-Bounce-ID"].contains(where: { !header.values(of: $0).isEmpty })
-        else { return }
-        envelope.reversePath = .mailbox(path)
-        message.addressSteps.append(Resolution.step("return path", given, [path]))
     }
 
     private var passesMailOn: Bool {

@@ -70,7 +70,7 @@ struct ControlFields {
     }
 
     /// RFC 6376 §3.5: the tag `h` lists them.
-    private static func signedNames(in header: HeaderEdit) -> [String] {
+    fileprivate static func signedNames(in header: HeaderEdit) -> [String] {
         (header.values(of: "DKIM-Signature") + header.values(of: "ARC-Message-Signature")).flatMap { value in
             value.filter { $0 > 0x20 }.split(separator: 0x3B).filter { $0.starts(with: "h=".utf8) }
                 .flatMap { $0.dropFirst(2).split(separator: 0x3A) }
@@ -80,6 +80,13 @@ struct ControlFields {
 }
 
 extension HeaderEdit {
+    /// Whether the client's signature lists one of these fields. Removing or adding that field would break it.
+    ///
+    /// - Parameter names: in lower case.
+    func hasSigned(_ names: [String]) -> Bool {
+        ControlFields.signedNames(in: self).contains { names.contains($0) }
+    }
+
     /// Whether it has the fields of a newsletter or a mailing list (RFC 2369, RFC 2919).
     var looksLikeBulk: Bool {
         !values(of: "List-Unsubscribe").isEmpty || !values(of: "List-Id").isEmpty

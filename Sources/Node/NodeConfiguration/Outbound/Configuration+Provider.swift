@@ -21,7 +21,7 @@ extension Configuration {
             Setting(
                 "return-path", optional: \.relay.provider.returnPath,
                 SettingKind<Mailbox>.mailbox.limited("an ASCII address") { $0.isASCII },
-                "the envelope sender of signed mail, which each client may also use itself; the node reads its bounces",
+                "an envelope sender that each client may use; the node reads its bounces",
                 .example("bounces@news.example.org"))
             Setting<Self>(step: { section, configuration in
                 configuration.completeProvider()

@@ -23,7 +23,9 @@ struct ProviderTests {
     }
 
     /// The code of the refusal, or the signing domains and the values of Feedback-ID.
-    private func send(as author: String, sender: String, login: String? = nil) async -> String {
+    private func send(
+        as author: String, sender: String, login: String? = nil, signing: String? = nil
+    ) async -> String {
         let fixture = IntakeFixture { [site] in
             $0.authors = .any
             $0.changeRelay = {
@@ -37,14 +39,27 @@ struct ProviderTests {
         }
         let guest = fixture.guest(account: login)
         guest.hello()
+        let signature = signing.map { "DKIM-Signature: v=1; h=from:\($0); b=abc\r\n" } ?? ""
         let answer = guest.send(
-            "From: \(author)\r\nFeedback-ID: own\r\n\r\nHi\r\n", from: sender, to: ["a@far.example"])
+            signature + "From: \(author)\r\nFeedback-ID: own\r\n\r\nHi\r\n", from: sender,
+            to: ["a@far.example"])
         if let code = answer?.refusalCode { return "\(code)" }
         if answer == nil { await guest.workUntilAnswered() }
         let lines = (fixture.onlyContent ?? "").split(separator: "\r\n")
         let domains = lines.filter { $0.hasPrefix(" d=") }.map { $0.dropFirst(3).prefix { $0 != "." } }
         let values = lines.filter { $0.hasPrefix("Feedback-ID: ") }.map { $0.dropFirst(13) }
         return (domains + values).joined(separator: " ")
+    }
+
+    @Test(
+        "feedback fields that the client has signed stay, and the provider does not sign them",
+        arguments: [
+            ("Feedback-ID", "acme own"), ("cfbl-address", "acme own"),
+            ("subject", "acme esp acme:espexample"),
+        ])
+    func signedByClient(name: String, outcome: String) async {
+        let anna = "anna@acme.example"
+        #expect(await send(as: anna, sender: anna, login: anna, signing: name) == outcome)
     }
 
     @Test(
