@@ -64,6 +64,9 @@ def test_a_message_has_its_mailing_and_keeps_its_start_time_and_its_expiry(world
     wait_for(lambda: named.id in endpoint.messages("delivered"), "the webhook")
     assert {(each["data"]["mailing"], each["data"]["mailing_kind"]) for each in endpoint.taken()} == {("spring", "bulk")}
     assert "mailing=spring" in node.must("explain", named.id)
+    for field, kind in ("List-Id", "bulk"), ("List-Unsubscribe", "transactional"):
+        sent = submit(node, headers={field: "<news.acme.example>"})
+        assert wait_for(lambda sent=sent: node.events(kind="reception", id=sent.id), "the event")[0]["mailing_kind"] == kind
     node.must("reload")
     signed = world.remote.wait(node.send(CARL, "anna@demo.example", HOST, headers={"X-Mailing": "own"}))
     assert dkim.verify(signed.content, dnsfunc=lookup) and b"X-Mailing" not in signed.content

@@ -26,7 +26,7 @@ extension Moment: LosslessStringConvertible {
         var rest = Array(description.utf8)[...]
         guard let year = Self.number(&rest, digits: 4), Self.skip(&rest, 0x2D),
             let month = Self.number(&rest, digits: 2), (1...12).contains(month), Self.skip(&rest, 0x2D),
-            let day = Self.number(&rest, digits: 2), (1...31).contains(day),
+            let day = Self.number(&rest, digits: 2), day >= 1, day <= Self.dayCount(year: year, month: month),
             Self.skip(&rest, 0x54) || Self.skip(&rest, 0x74) || Self.skip(&rest, 0x20),
             let hour = Self.number(&rest, digits: 2), hour < 24, Self.skip(&rest, 0x3A),
             let minute = Self.number(&rest, digits: 2), minute < 60, Self.skip(&rest, 0x3A),
@@ -56,6 +56,12 @@ extension Moment: LosslessStringConvertible {
             skip(&rest, 0x3A), let minute = number(&rest, digits: 2), minute < 60
         else { return nil }
         return (hour * 3600 + minute * 60) * (isWest ? -1 : 1)
+    }
+
+    /// RFC 3339 §5.7
+    private static func dayCount(year: Int, month: Int) -> Int {
+        guard month == 2 else { return [4, 6, 9, 11].contains(month) ? 30 : 31 }
+        return year.isMultiple(of: 4) && (!year.isMultiple(of: 100) || year.isMultiple(of: 400)) ? 29 : 28
     }
 
     /// Days since 1970-01-01; years are counted from March, so that the leap day is the last.

@@ -33,6 +33,14 @@ struct ValueTests {
     func notMoments(_ text: String) { #expect(Moment(text) == nil) }
 
     @Test(
+        "a day must exist in its month",
+        arguments: [
+            ("2030-11-31", false), ("2030-02-29", false), ("2100-02-29", false), ("2028-02-29", true),
+            ("2000-02-29", true), ("2030-12-31", true),
+        ])
+    func dayOfMonth(date: String, exists: Bool) { #expect((Moment(date + "T09:00:00Z") != nil) == exists) }
+
+    @Test(
         "a time beyond the years that can be written is written as the last one that can",
         arguments: [Int64.min, -62_167_219_200_001, 253_402_300_800_000, .max])
     func farMoments(_ milliseconds: Int64) {

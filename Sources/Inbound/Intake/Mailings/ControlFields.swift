@@ -23,29 +23,35 @@ struct ControlFields {
         for name in Name.allCases {
             if let value = header.values(of: name.rawValue).first { values[name] = value }
         }
+        // Other programs use this name too.
+        if let value = octets(of: .schedule), value.first != 0x7B, !Self.looksLikeTime(value) {
+            values[.schedule] = nil
+        }
         if values.isEmpty { return nil }
     }
 
+    /// Only a schedule can refuse the message, because ignoring it would send the message too early.
     func request() throws(RequestProblem) -> DeliveryRequest {
         var request = DeliveryRequest()
         if let schedule = octets(of: .schedule) {
-            do { request = try DeliveryRequest(schedule: schedule) } catch {
-                throw RequestProblem("X-Schedule: \(error)")
+            if schedule.first == 0x7B {
+                do { request = try DeliveryRequest(schedule: schedule) } catch {
+                    throw RequestProblem("X-Schedule: \(error)")
+                }
+            } else {
+                request.start = .at(String(decoding: schedule, as: UTF8.self))
             }
         }
-        request.mailing = label(in: .mailing)
-        guard request.mailing != nil || octets(of: .mailing) == nil else {
-            throw RequestProblem("X-Mailing \(DeliveryRequest.labelRule)")
-        }
-        // Other programs use this name too, so an unusable value does not refuse their mail.
-        request.mailing = request.mailing ?? label(in: .campaign)
+        request.mailing = label(in: .mailing) ?? label(in: .campaign)
         if let word = octets(of: .kind) {
-            request.kind = .init(rawValue: String(decoding: word, as: UTF8.self).lowercased())
-            guard request.kind != nil else {
-                throw RequestProblem("X-Mail-Kind must be bulk or transactional")
-            }
+            request.kind = DeliveryRequest.Kind(rawValue: String(decoding: word, as: UTF8.self).lowercased())
         }
         return request
+    }
+
+    /// It has the separators of `2030-05-17T09:00`.
+    private static func looksLikeTime(_ value: [UInt8]) -> Bool {
+        value.count > 13 && value[4] == 0x2D && value[7] == 0x2D && value[13] == 0x3A
     }
 
     /// Mail libraries write a long value as encoded words, even if it is ASCII. An empty value counts as none.
@@ -55,9 +61,15 @@ struct ControlFields {
             ? EncodedWords.decoded(value) { Charset.decode($0, label: $1).utf8 } : value
     }
 
+    /// Reads UTF-8 or Latin-1, and cuts a long label. A folded line may begin with a tab.
     private func label(in name: Name) -> String? {
-        octets(of: name).flatMap { String(validating: $0, as: UTF8.self) }
-            .flatMap { DeliveryRequest.isLabel($0) ? $0 : nil }
+        guard let given = octets(of: name) else { return nil }
+        let value: [UInt8] = given.map { $0 == 0x09 ? 0x20 : $0 }
+        let text =
+            String(validating: value, as: UTF8.self) ?? String(value.map { Character(Unicode.Scalar($0)) })
+        var label = String(text.prefix(DeliveryRequest.labelOctetsLongest))
+        while label.utf8.count > DeliveryRequest.labelOctetsLongest { label.removeLast() }
+        return DeliveryRequest.isLabel(label) ? label : nil
     }
 
     /// The header without these fields. One that the client has signed stays, or its signature would break.
@@ -88,8 +100,11 @@ extension HeaderEdit {
     }
 
     /// Whether it has the fields of a newsletter or a mailing list (RFC 2369, RFC 2919).
-    var looksLikeBulk: Bool {
-        !values(of: "List-Unsubscribe").isEmpty || !values(of: "List-Id").isEmpty
+    var looksLikeBulk: Bool { isListMail || !values(of: "List-Unsubscribe").isEmpty }
+
+    /// Receipts and notifications can have `List-Unsubscribe` too, but not these fields.
+    var isListMail: Bool {
+        !values(of: "List-Id").isEmpty
             || values(of: "Precedence").contains {
                 ["bulk", "list"].contains(String(decoding: $0, as: UTF8.self).lowercased())
             }

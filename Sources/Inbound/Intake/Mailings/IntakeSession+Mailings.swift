@@ -41,7 +41,9 @@ extension IntakeSession {
             let now = message.startedAt
             if let fields = message.controlFields { try changed.terms.add(fields.request(), now: now) }
             var usual = changed.accountRequest
-            if changed.terms.kind == nil, usual.kind == nil, header.looksLikeBulk { usual.kind = .bulk }
+            if changed.terms.kind == nil, usual.kind == nil ? header.looksLikeBulk : header.isListMail {
+                usual.kind = .bulk
+            }
             try changed.terms.add(usual, now: now)
         } catch { return Reply(550, EnhancedStatus(5, 6, 0), error.description) }
         changed.mayBeTransactional = changed.terms.kind == .transactional

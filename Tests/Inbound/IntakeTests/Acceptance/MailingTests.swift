@@ -74,7 +74,12 @@ struct MailingTests {
                 Mailing(label: "spring sale")
             ),
             ("X-Campaign: =?utf-8?q?Fr=C3=BChling?=", Mailing(label: "Frühling")),
-            ("X-Campaign: " + String(repeating: "x", count: 201), Mailing()),
+            (
+                "X-Campaign: x" + String(repeating: "ü", count: 100),
+                Mailing(label: "x" + String(repeating: "ü", count: 99))
+            ),
+            ("X-Mailing: a\r\n\tb", Mailing(label: "a b")), ("X-Mailing: =?utf-8?q?a=01?=", Mailing()),
+            ("X-Mail-Kind: urgent", Mailing()),
             ("X-Mail-Kind: Bulk", Mailing(kind: .bulk)), ("List-Id: <a.example>", Mailing(kind: .bulk)),
             ("Precedence: List", Mailing(kind: .bulk)), ("Precedence: junk", Mailing()),
             ("List-Unsubscribe: <https://a.example>", Mailing(kind: .bulk)),
@@ -82,7 +87,7 @@ struct MailingTests {
                 "List-Unsubscribe: <https://a.example>\r\nX-Mail-Kind: transactional",
                 Mailing(kind: .transactional)
             ),
-        ])
+        ] as [(String, Mailing)])
     func header(fields: String, expected: Mailing) async {
         let fixture = IntakeFixture()
         await send(fields, with: fixture)
@@ -125,8 +130,8 @@ struct MailingTests {
     @Test(
         "a field that the node cannot obey refuses the message",
         arguments: [
-            "X-Mail-Kind: urgent", "X-Mailing: " + String(repeating: "x", count: 201), "X-Mailing: a\tb",
-            "X-Schedule: tomorrow", #"X-Schedule: {"first_attempt": "soon"}"#,
+            "X-Schedule: 1970-11-31T09:00:00Z", "X-Schedule: {tomorrow",
+            #"X-Schedule: {"first_attempt": "soon"}"#,
             #"X-Schedule: {"first_attempt": "2999-01-01T00:00:00Z"}"#,
             #"X-Schedule: {"expires": "1960-01-01T00:00:00Z"}"#,
             #"X-Schedule: {"dow": "Mon", "tz": "UTC", "start": "09:00:00", "end": "17:00:00"}"#,
@@ -135,6 +140,16 @@ struct MailingTests {
     func refused(field: String) async {
         let fixture = IntakeFixture()
         #expect(await send(field, with: fixture)?.code == 550 && fixture.feed.arrived.isEmpty)
+    }
+
+    @Test("a plain time in X-Schedule is the start, and another program's value stays")
+    func plainSchedule() async {
+        let fixture = IntakeFixture()
+        await send("X-Schedule: daily", with: fixture)
+        #expect(fixture.onlyContent?.contains("X-Schedule: daily") == true)
+        let start = fixture.clock.now + Self.day
+        await send("X-Schedule: \(start.rfc3339)", with: fixture)
+        #expect(fixture.feed.arrived.map(\.notBefore) == [nil, start])
     }
 
     @Test("MAIL decides before the header, and the lifetime counts from the start")
