@@ -154,6 +154,8 @@ def test_a_repeated_injection_is_sent_once_at_any_node_and_after_a_death(world):
             assert answer[0] == 200, answer
             answers.append(answer)
     assert inject(nodes[1], 0, "Another text.")[0] == 422
+    assert inject(nodes[1], 11, expires="2001-01-01T00:00:00Z")[0] == inject(nodes[1], 12, not_before="2999-01-01T00:00:00Z")[0] == 422
+    assert inject(nodes[1], "13, notes-14")[0] == 400
     wait_for(lambda: len(world.remote.by_field("Subject")) == 10, "the mail")
 
     later = json.loads(inject(nodes[2], 10, mailing="later", not_before=tomorrow(), priority=2)[1])["results"][0]["id"]

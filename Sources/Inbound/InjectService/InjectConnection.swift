@@ -99,14 +99,24 @@ struct InjectConnection {
         let submit = { [self] in
             await self.submit(request, with: submitter, helperCount: max(0, count - 1), login)
         }
-        guard let key else { return InjectAnswer(zip(emails, await submit()).map { ($0, $1) }) }
+        guard let key else { return Self.answer(for: emails, await submit()) }
         do {
             let (replies, isReplayed) = try await service.keys.once(
                 key, of: account, body: body, recipientCount: emails.count, submit: submit)
-            var answer = InjectAnswer(zip(emails, replies).map { ($0, $1) })
+            var answer = Self.answer(for: emails, replies)
             answer.isReplayed = isReplayed
             return answer
         } catch { return InjectAnswer(error) }
+    }
+
+    /// Intake checks the times at MAIL, after the key is looked up. So a repeat gets its first answer even after the expiry.
+    private static func answer(for emails: [String], _ replies: [Reply]) -> InjectAnswer {
+        if replies.allSatisfy({ $0.code >= 400 }),
+            let reply = replies.first(where: { $0.code == 501 && $0.enhanced == EnhancedStatus(5, 5, 4) })
+        {
+            return InjectAnswer(RequestError(422, "not_before, expires: \(reply.text)"))
+        }
+        return InjectAnswer(zip(emails, replies).map { ($0, $1) })
     }
 
     private mutating func readBody(held: inout Int) async throws(RequestError) -> [UInt8]? {

@@ -30,7 +30,15 @@ extension HTTPHead {
     /// The IETF draft puts the key in quotes, and most clients do not. Both forms name the same key.
     package func idempotencyKey() throws(RequestError) -> String? {
         guard var key = fields["idempotency-key"]?.utf8[...] else { return nil }
-        if key.count > 1, key.first == 0x22, key.last == 0x22 { key = key.dropFirst().dropLast() }
+        let isQuoted = key.count > 1 && key.first == 0x22 && key.last == 0x22
+        if isQuoted { key = key.dropFirst().dropLast() }
+        // The reader joins repeated fields with a comma.
+        let isSingle =
+            isQuoted ? !key.contains(0x22) && !key.contains(0x5C) : key.first != 0x22 && !key.contains(0x2C)
+        guard isSingle else {
+            throw RequestError(
+                400, "send one Idempotency-Key: text without a comma, or a quoted string without escapes")
+        }
         let longest = Self.idempotencyKeyOctetsLongest
         guard (1...longest).contains(key.count), key.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
             throw RequestError(400, "Idempotency-Key must have 1 to \(longest) printable ASCII characters")

@@ -8,7 +8,7 @@ import Timers
 /// Performs a request with an `Idempotency-Key` once, whichever members get it.
 ///
 /// Two living members keep each key. A request needs a claim at both before it queues mail, and stores its replies at
-/// both before it answers. `ops/decisions/0056` says what holds while a node dies.
+/// both before it answers. `ops/decisions/0054` says what holds while a node dies.
 package final class IdempotencyKeys: Service {
     struct Timing: Sendable {
         /// After this time without a renewal, a keeper assumes that the claimant has died.
