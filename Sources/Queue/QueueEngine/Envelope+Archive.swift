@@ -50,6 +50,7 @@ extension Envelope {
         if archivedRecipients.isEmpty { rest.archivedRecipients = addressesOnPaths() }
         (rest.id, rest.labels, rest.keptBy, rest.offered, rest.adopted) = (id, nil, nil, nil, nil)
         (rest.mailing, rest.priority, rest.notBefore, rest.deadline) = (Mailing(), 0, nil, nil)
+        rest.expiry = nil
         return rest
     }
 

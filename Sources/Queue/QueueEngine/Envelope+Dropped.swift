@@ -44,6 +44,7 @@ extension Envelope {
         guard !wasQuarantined else { return recovered }
         // The operator has chosen this message, so its campaign must not hold it again.
         (recovered.acceptedAt, recovered.deadline, recovered.fingerprints) = (now, nil, [])
+        recovered.expiry = nil
         return recovered
     }
 }

@@ -50,6 +50,8 @@ package struct Envelope: Sendable, Equatable {
     package var notBefore: Timestamp?
     /// Undelivered at this time, it is returned.
     package var deadline: Timestamp?
+    /// The client wants no attempt after this time. After `deadline` alone, a last attempt is allowed.
+    package var expiry: Timestamp?
     /// When the sender was last told of delay.
     package var delayNotifiedAt: Timestamp?
     /// What tells its campaign, where verdicts are asked for; the queue is indexed by them.

@@ -67,6 +67,7 @@ enum EnvelopeDecoding {
             label: stored.mailing.isEmpty ? nil : stored.mailing,
             kind: Mailing.Kind(rawValue: UInt8(clamping: stored.mailingKind)) ?? .undeclared)
         envelope.moveCount = UInt8(clamping: stored.moveCount)
+        envelope.expiry = stored.hasExpiry ? Timestamp(milliseconds: stored.expiry) : nil
         envelope.archive = stored.archive.map { mailbox($0.localPart, $0.domain) }
         guard let tls = UInt8(exactly: stored.tls).flatMap(TLSRequirement.init) else {
             throw .malformed("TLS requirement")

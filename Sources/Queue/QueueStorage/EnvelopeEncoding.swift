@@ -54,6 +54,7 @@ extension WireWriter {
         if let label = envelope.mailing.label { text(45, label) }
         number(46, UInt64(envelope.mailing.kind.rawValue))
         number(47, UInt64(envelope.moveCount))
+        time(48, envelope.expiry)
     }
 
     private func owner(_ field: Int, _ owner: MailOwner?) {

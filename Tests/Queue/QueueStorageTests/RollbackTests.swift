@@ -22,6 +22,8 @@ import Testing
         "StoredEnvelope.mailing = 45": "that release has no orders for a mailing",
         "StoredEnvelope.mailing_kind = 46": "it only decides which message is sent first",
         "StoredEnvelope.move_count = 47": "that release moves no mail to a source address",
+        "StoredEnvelope.expiry = 48":
+            "that release returns the message at its deadline, after one more attempt",
         "StoredRecipient.repeated_legs = 7": "it only affects counts and what a tenant sees",
         "StoredEnvelope.labels = 42": "they only label events, and that release has no tenants",
         "StoredEnvelope.kept_by = 43":

@@ -114,7 +114,7 @@ extension IntakeSession {
         if envelope.repairedLineEnds { event.add("repaired_line_ends", .flag(true)) }
         judgement.describe(in: &event)
         event.add("not_before", envelope.notBefore?.rfc3339)
-        event.add("expires", envelope.deadline?.rfc3339)
+        event.add("expires", envelope.expiry?.rfc3339)
         if envelope.priority != 0 { event.add("priority", .number(Int64(envelope.priority))) }
         if let hold = envelope.hold {
             event.add("held_by", hold.by)

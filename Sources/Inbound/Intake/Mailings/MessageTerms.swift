@@ -57,7 +57,7 @@ struct MessageTerms: Sendable, Equatable {
         guard start != nil || expiry != nil else { return }
         if let start { envelope.notBefore = max(start, envelope.notBefore ?? start) }
         let end = (start ?? envelope.acceptedAt) + lifetime
-        envelope.deadline = min(expiry ?? end, end)
+        (envelope.deadline, envelope.expiry) = (min(expiry ?? end, end), expiry)
     }
 }
 

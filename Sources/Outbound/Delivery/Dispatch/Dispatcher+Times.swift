@@ -10,7 +10,7 @@ extension Dispatcher {
     ///
     /// The schedule alone does not ensure that: a release or a retry makes an entry ready, and a limit can keep it there.
     func isInTime(_ work: Work, _ envelope: Envelope) -> Bool {
-        guard let deadline = envelope.deadline else { return true }
+        guard envelope.deadline != nil else { return true }
         let (now, wallTime) = (seams.clock.now, seams.clock.wallTime)
         // RFC 4865 §4.2. After a wrong clock, the start time could be years away.
         if let start = envelope.requestedStart, wallTime < start, envelope.id.time.isPlausible(now: wallTime)
@@ -21,7 +21,7 @@ extension Dispatcher {
             return false
         }
         // RFC 2852 §4.1.3
-        guard wallTime >= deadline,
+        guard let expiry = envelope.expiry, wallTime >= expiry,
             let index = envelope.waitingIndices(of: work).first(where: { !envelope.isArchiveCopy($0) })
         else { return true }
         let last = envelope.recipients[index].progress

@@ -536,6 +536,16 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
     set {_uniqueStorage()._moveCount = newValue}
   }
 
+  /// The time after which the client wants no attempt.
+  var expiry: Int64 {
+    get {_storage._expiry ?? 0}
+    set {_uniqueStorage()._expiry = newValue}
+  }
+  /// Returns true if `expiry` has been explicitly set.
+  var hasExpiry: Bool {_storage._expiry != nil}
+  /// Clears the value of `expiry`. Subsequent reads from it will return its default value.
+  mutating func clearExpiry() {_uniqueStorage()._expiry = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -981,7 +991,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0\u{1}mailing\0\u{3}mailing_kind\0\u{3}move_count\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0\u{1}mailing\0\u{3}mailing_kind\0\u{3}move_count\0\u{1}expiry\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -1023,6 +1033,7 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _mailing: String = String()
     var _mailingKind: UInt32 = 0
     var _moveCount: UInt32 = 0
+    var _expiry: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1072,6 +1083,7 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _mailing = source._mailing
       _mailingKind = source._mailingKind
       _moveCount = source._moveCount
+      _expiry = source._expiry
     }
   }
 
@@ -1129,6 +1141,7 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 45: try { try decoder.decodeSingularStringField(value: &_storage._mailing) }()
         case 46: try { try decoder.decodeSingularUInt32Field(value: &_storage._mailingKind) }()
         case 47: try { try decoder.decodeSingularUInt32Field(value: &_storage._moveCount) }()
+        case 48: try { try decoder.decodeSingularInt64Field(value: &_storage._expiry) }()
         default: break
         }
       }
@@ -1258,6 +1271,9 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       if _storage._moveCount != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._moveCount, fieldNumber: 47)
       }
+      try { if let v = _storage._expiry {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 48)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1306,6 +1322,7 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._mailing != rhs_storage._mailing {return false}
         if _storage._mailingKind != rhs_storage._mailingKind {return false}
         if _storage._moveCount != rhs_storage._moveCount {return false}
+        if _storage._expiry != rhs_storage._expiry {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -167,6 +167,8 @@ struct MailingTests {
         let arrived = fixture.feed.arrived
         #expect(arrived.map(\.notBefore) == [now + Self.day * 7, now + Self.day, nil])
         #expect(arrived.map(\.deadline) == [now + Self.day * 12, now + Self.day * 2, now + Self.day * 5])
+        let expiries: [Timestamp?] = [nil, now + Self.day * 2, now + Self.day * 9]
+        #expect(arrived.map(\.expiry) == expiries)
         #expect(arrived.first?.priority == 3 && arrived.first?.mailing.label == "call")
         #expect(await send(with: fixture) { $0.start = .after(Self.day * 7 + .seconds(1)) }?.code == 501)
         #expect(

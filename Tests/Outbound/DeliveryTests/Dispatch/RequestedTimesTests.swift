@@ -14,12 +14,27 @@ struct RequestedTimesTests {
     func expiry() async {
         let fixture = DeliveryFixture()
         await fixture.run {
-            let id = fixture.accept(to: ["a@single.example"]) { $0.deadline = fixture.clock.wallTime }
+            let id = fixture.accept(to: ["a@single.example"]) {
+                ($0.deadline, $0.expiry) = (fixture.clock.wallTime, fixture.clock.wallTime)
+            }
             await fixture.until { $0.removed.contains(id) }
             let lines =
                 fixture.store.contents.ledger[id]?.map { String(decoding: $0.line, as: UTF8.self) } ?? []
             #expect(lines.contains { $0.contains(#""kind":"expiration""#) })
             #expect(fixture.dialer.deliveries.allSatisfy { $0.transaction.reversePath == .null })
+        }
+    }
+
+    @Test("a message with only a start time gets one attempt after its lifetime")
+    func lateAttempt() async {
+        let fixture = DeliveryFixture()
+        await fixture.run {
+            let now = fixture.clock.wallTime
+            let id = fixture.accept(to: ["a@single.example"]) {
+                ($0.notBefore, $0.deadline) = (now - .seconds(1), now)
+            }
+            await fixture.until { $0.removed.contains(id) }
+            #expect(fixture.dialer.deliveries.contains { $0.transaction.reversePath != .null })
         }
     }
 
