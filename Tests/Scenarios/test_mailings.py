@@ -107,6 +107,9 @@ def test_a_complaint_spares_transactional_mail_and_suppressed_recipients_are_no_
     refused = submit(node)
     assert refused.code == 550 and "suppression list" in refused.text
     world.remote.wait(submit(node, headers={"X-Mail-Kind": "transactional"}))
+    [recipient] = world.remote.wait(submit(node, [CARL, "dora@remote.example"])).recipients
+    report = wait_for(lambda: world.mailboxes.messages, "the bounce")[0]
+    assert "dora@" in recipient and CARL.encode() in report.content and b"Status: 5.7.1" in report.content
 
     gone = [f"gone{number}@remote.example" for number in range(25)]
     node.must("suppress", "add", *gone, "--tenant", "acme", "--reason", "scenario")
@@ -118,7 +121,7 @@ def test_a_complaint_spares_transactional_mail_and_suppressed_recipients_are_no_
     [recipient] = world.remote.wait(submit(node, [*gone, CARL, "dora@remote.example"])).recipients
     assert "dora@" in recipient
     wait_for(lambda: {address for each in endpoint.taken() if each["type"] == "dropped" for address in each["data"]["rcpt_to"]} == {*gone, CARL}, "the report")
-    assert node.metric("chappe_suppressed_recipients_total") == 1 + 25 + 26
+    assert node.metric("chappe_suppressed_recipients_total") == 2 + 25 + 26
 
 
 @pytest.mark.feature("HTTP injection")

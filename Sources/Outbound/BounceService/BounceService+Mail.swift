@@ -29,6 +29,15 @@ extension BounceService: BounceHandler, BounceObserver {
         }
     }
 
+    package func suppression(of recipient: Recipient, in envelope: Envelope) -> Reply? {
+        guard
+            let reply = refusal(of: recipient.written, sender: envelope.reversePath, tenant: envelope.tenant),
+            envelope.mailing.kind != .transactional || reply != SuppressionReplies.complainedOfBulk
+        else { return nil }
+        if !reply.isTransient { countSuppressed(1) }
+        return reply
+    }
+
     /// Of the provider's list, only the entries that an operator has added apply to a tenant.
     private func stamp(of address: ListAddress, tenant: String?) throws(StoreError) -> Suppression.Stamp? {
         let own = try list.stamp(of: address.of(tenant)).flatMap {

@@ -146,7 +146,8 @@ final class Examination: Sendable {
         let recipients = outcome.changedTransaction?.recipients ?? transaction.recipients
         let groups = RecipientGroup.applying(
             outcome.changedTransaction?.stops ?? transaction.stops,
-            to: RecipientGroup.partition(outcome.judgement.groups, of: recipients), headline)
+            to: RecipientGroup.partition(outcome.judgement.groups, of: recipients), headline,
+            dropsSuppressed: transaction.dropsSuppressed)
         if let changes { return try await prepareChangedSplits(&outcome, groups, stored, changes, lane) }
         if !signingKeys.isEmpty {
             outcome.judgement = await Signing(keys: signingKeys, stored: stored, at: received.receivedAt)

@@ -30,6 +30,11 @@ extension IntakeSession {
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }
+            if split.isStored, split.group.stopCause == .suppressedRecipient {
+                // With a start time, delivery reads the suppression list, and writes the report.
+                new.envelope.notBefore = whole.notBefore ?? whole.acceptedAt
+                new.envelope.deadline = whole.deadline ?? whole.acceptedAt + policy.lifetime
+            }
             new.content[0] = tags + new.content[0]
             new.envelope.prepareArchive(isFirst: split.id == splits[0].id, splitCount: splits.count)
             if split.isStored { changes.append(.accept(new)) }
@@ -56,7 +61,8 @@ extension IntakeSession {
             } else if splits.allSatisfy({ $0.group.kind == .good }) {
                 countGood()
             }
-            for split in splits where [.suppressed, .suppressedRecipient].contains(split.group.stopCause) {
+            for split in splits
+            where !split.isStored && [.suppressed, .suppressedRecipient].contains(split.group.stopCause) {
                 flow.bounces?.countSuppressed(split.group.recipients.count)
             }
             announce(changes, on: end.asker.lane)

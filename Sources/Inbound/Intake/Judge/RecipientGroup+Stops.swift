@@ -8,7 +8,11 @@ extension RecipientGroup {
     typealias Headline = (subject: String, author: String)
 
     /// The same groups, in which no stopped recipient gets the message.
-    static func applying(_ stops: [Int: PathStop], to groups: [Self], _ headline: Headline) -> [Self] {
+    ///
+    /// - Parameter dropsSuppressed: If false, delivery gets the sender's suppressed recipients, and returns them.
+    static func applying(
+        _ stops: [Int: PathStop], to groups: [Self], _ headline: Headline, dropsSuppressed: Bool
+    ) -> [Self] {
         guard !stops.isEmpty else { return groups }
         var parts: [Self] = []
         for group in groups {
@@ -16,15 +20,19 @@ extension RecipientGroup {
             for recipients in byStop.values.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
                 var part = group
                 part.recipients = recipients
-                if let stop = stops[recipients[0]] { part.apply(stop, headline) }
+                if let stop = stops[recipients[0]] {
+                    part.stopCause = stop.cause
+                    if dropsSuppressed || stop.cause != .suppressedRecipient { part.apply(stop, headline) }
+                }
                 parts.append(part)
             }
         }
-        return parts.sorted { $0.kind < $1.kind }
+        // The first part has the id that the client gets.
+        let returned = parts.filter { $0.stopCause == .suppressedRecipient }
+        return (parts.filter { $0.stopCause != .suppressedRecipient } + returned).sorted { $0.kind < $1.kind }
     }
 
     private mutating func apply(_ stop: PathStop, _ headline: Headline) {
-        stopCause = stop.cause
         guard stop.isQuarantined else { return disposition = .discard(reason: stop.reason) }
         guard kind < .quarantined else { return }
         let record = QuarantineRecord(

@@ -20,6 +20,7 @@ extension Dispatcher {
             return putOffBriefly(work)
         }
         var pending = envelope.waitingIndices(of: work)
+        let suppressed = takeSuppressed(from: &pending, of: envelope)
         if session.paceKey != nil, pending.count > 1 {
             // A limit may end the attempt early, so those that failed before must not always come first.
             pending =
@@ -74,6 +75,8 @@ extension Dispatcher {
         if !session.handshakes.isEmpty { countHandshakes(of: &session, for: work.domain) }
         envelope.deferArchiveCopies(in: &results)
         let isMoved = session.poolAddress.map { review(&results, of: work, from: $0, worker: session.worker) }
+        // No host has given these replies, so they must not count against the source address.
+        results += suppressed
         var work = work
         if results.contains(where: \.isRecorded) {
             results.removeAll(where: \.isRecorded)

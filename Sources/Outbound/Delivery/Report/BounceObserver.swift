@@ -13,6 +13,8 @@ package protocol BounceObserver: AnyObject, Sendable {
     func field(forSplitOf envelope: Envelope, to recipient: Mailbox) -> AddedField?
     /// A header field from which a later report gets the account, the mailing, the pool and the source address.
     func originField(of envelope: Envelope, from source: IPAddress?) -> AddedField?
+    /// The refusal if the recipient is on the sender's suppression list, a temporary failure, or nil.
+    func suppression(of recipient: Recipient, in envelope: Envelope) -> Reply?
     /// A host has refused the recipient permanently, at a command where the reply can be about its address.
     func refused(_ recipient: Recipient, of envelope: Envelope, with reply: Reply)
     /// Called for each recipient whose failure is stored.
@@ -21,6 +23,22 @@ package protocol BounceObserver: AnyObject, Sendable {
 
 extension Dispatcher {
     var knownReplies: ReplyCatalogue { state.withLock { $0.settings.replies } }
+
+    /// Takes the suppressed recipients out of `pending`. The list may have grown while a message waited for its start time.
+    func takeSuppressed(from pending: inout [Int], of envelope: Envelope) -> [RecipientResult] {
+        guard envelope.requestedStart != nil, let bounces = seams.bounces else { return [] }
+        var results: [RecipientResult] = []
+        for index in pending where !envelope.isArchiveCopy(index) {
+            guard let reply = bounces.suppression(of: envelope.recipients[index], in: envelope) else {
+                continue
+            }
+            results.append(
+                RecipientResult(index: index, kind: reply.isTransient ? .deferred : .bounced, reply: reply))
+        }
+        let taken = Set(results.map(\.index))
+        pending.removeAll { taken.contains($0) }
+        return results
+    }
 
     /// The content for one transaction.
     func content(

@@ -22,6 +22,10 @@ private final class RecordingObserver: BounceObserver {
 
     func originField(of envelope: Envelope, from source: IPAddress?) -> AddedField? { nil }
 
+    func suppression(of recipient: Recipient, in envelope: Envelope) -> Reply? {
+        recipient.mailbox.localPart == "listed" ? Reply(550, EnhancedStatus(5, 7, 1), "suppressed") : nil
+    }
+
     func refused(_ recipient: Recipient, of envelope: Envelope, with reply: Reply) {
         refusals.withLock { $0.append(recipient.mailbox.localPart) }
     }
@@ -29,6 +33,25 @@ private final class RecordingObserver: BounceObserver {
 
 @Suite("Bounces that the node reads itself")
 struct BounceObserverTests {
+    @Test(
+        "mail with a start time is not sent to a recipient that is suppressed by then",
+        arguments: [true, false])
+    func suppressedLater(hasStart: Bool) async {
+        let fixture = DeliveryFixture(bounces: RecordingObserver())
+        await fixture.run {
+            let now = fixture.clock.wallTime
+            let id = fixture.accept(to: ["listed@single.example", "b@single.example"]) {
+                if hasStart { ($0.notBefore, $0.deadline) = (now - .seconds(1), now + .seconds(86_400)) }
+            }
+            await fixture.until { $0.removed.contains(id) }
+            let sent = fixture.dialer.deliveries.flatMap { $0.transaction.recipients }.map {
+                $0.mailbox.localPart
+            }
+            let expected: [String] = hasStart ? ["b"] : ["listed", "b"]
+            #expect(sent == expected)
+        }
+    }
+
     @Test("a refused archive copy does not count against the sender")
     func archive() async {
         let observer = RecordingObserver()
