@@ -107,7 +107,10 @@ extension IntakeSession {
         ).append(to: &head)
         if kind != .mx || direction(of: transaction) != .incoming {
             // RFC 6409 §8.2, §8.3: the node completes only the mail of its own clients.
-            if !edit.hasDate { SubmissionFields.appendDate(message.startedAt, to: &head) }
+            if !edit.hasDate {
+                SubmissionFields.appendDate(
+                    max(message.startedAt, self.transaction?.terms.start ?? message.startedAt), to: &head)
+            }
             if !edit.hasMessageID {
                 SubmissionFields.appendMessageID(message.id, host: policy.hostname, to: &head)
                 message.messageID = "\(message.id)@\(policy.hostname)"

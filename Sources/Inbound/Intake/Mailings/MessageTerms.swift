@@ -7,7 +7,7 @@ import SMTPProtocol
 struct MessageTerms: Sendable, Equatable {
     private(set) var label: String?
     private(set) var kind: DeliveryRequest.Kind?
-    private var start: Timestamp?
+    private(set) var start: Timestamp?
     private var expiry: Timestamp?
     private var priority: Int8?
 

@@ -22,11 +22,16 @@ package protocol BounceObserver: AnyObject, Sendable {
 }
 
 extension Dispatcher {
+    private static let suppressionAge = Duration.seconds(60)
+
     var knownReplies: ReplyCatalogue { state.withLock { $0.settings.replies } }
 
-    /// Takes the suppressed recipients out of `pending`. The list may have grown while a message waited for its start time.
+    /// Takes the suppressed recipients out of `pending`. The list may have grown while a message waited for its
+    /// start time, or while a mailing was paused or slow.
     func takeSuppressed(from pending: inout [Int], of envelope: Envelope) -> [RecipientResult] {
-        guard envelope.requestedStart != nil, let bounces = seams.bounces else { return [] }
+        let isOldMailing =
+            envelope.mailing != Mailing() && seams.clock.wallTime - envelope.acceptedAt > Self.suppressionAge
+        guard envelope.requestedStart != nil || isOldMailing, let bounces = seams.bounces else { return [] }
         var results: [RecipientResult] = []
         for index in pending where !envelope.isArchiveCopy(index) {
             guard let reply = bounces.suppression(of: envelope.recipients[index], in: envelope) else {

@@ -52,6 +52,19 @@ struct BounceObserverTests {
         }
     }
 
+    @Test("a mailing that has waited is not sent to a recipient that is suppressed by then")
+    func suppressedDuringPause() async {
+        let fixture = DeliveryFixture(bounces: RecordingObserver())
+        await fixture.run {
+            let id = fixture.accept(to: ["listed@single.example", "b@single.example"]) {
+                ($0.mailing.kind, $0.acceptedAt) = (.bulk, fixture.clock.wallTime - .seconds(3600))
+            }
+            await fixture.until { $0.removed.contains(id) }
+            let sent = fixture.dialer.deliveries.flatMap { $0.transaction.recipients }
+            #expect(sent.map { $0.mailbox.localPart } == ["b"])
+        }
+    }
+
     @Test("a refused archive copy does not count against the sender")
     func archive() async {
         let observer = RecordingObserver()
