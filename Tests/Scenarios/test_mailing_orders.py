@@ -1,7 +1,7 @@
 """The header fields of a message decide its turn, and which orders apply to it."""
 
 import pytest
-from harness import wait_for
+from harness import HOST, wait_for
 from test_mail_orders import await_reason, customers, send
 
 
@@ -26,3 +26,7 @@ def test_a_reset_passes_a_newsletter_whose_pause_holds_on_all_nodes(world):
     first.must("mailing", "set", "spring", "--tenant", "acme", "cancelled=true")
     wait_for(lambda: first.get("status")["queue"]["messages"] == 0, "an empty queue")
     assert first.events(by="cancellation") and world.remote.missing(news[:20])
+
+    refused = first.send_until_final("eve@remote.example", "anna@acme.example", source=HOST, headers=fields)
+    assert not refused.accepted and "The mailing of this message is cancelled" in str(refused), refused
+    world.remote.wait(send(first, "beta", headers=fields))

@@ -16,6 +16,8 @@ package protocol CustomerRules: AnyObject, Sendable {
     func sendingTerms(account: String?, tenant: String?) -> SendingTerms
     /// Why the tenant may not send to one more recipient, after `pending` that are not counted yet; nil if it may.
     func refusal(ofTenant name: String, pending: Int) -> Reply?
+    /// Why new mail with this label is refused; nil if it is not. Without a tenant, for the provider's mail.
+    func refusal(ofMailing label: String?, tenant: String?) -> Reply?
     /// Whether the recipient's tenant has a block entry for this sender.
     func blocks(_ sender: ReversePath, to recipient: Mailbox) -> Bool
 }

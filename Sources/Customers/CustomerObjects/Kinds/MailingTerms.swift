@@ -1,3 +1,4 @@
+package import MailValues
 package import QueueEngine
 
 /// What the fields of a mailing mean.
@@ -44,6 +45,16 @@ extension CustomerDirectory {
             ?? moving.first { stream.tenant == nil || tenant?.mayChoose($0.pool) == true }
         order.pool = chosen?.pool ?? (stream.poolOrigin == .tenant ? tenant?.pool : nil)
         return order
+    }
+
+    package func refusal(ofMailing label: String?, tenant: String?) -> Reply? {
+        guard let found = order(for: MailStream(tenant: tenant, label: label)).stop, found.isCancellation
+        else { return nil }
+        // A reply is ASCII, and a label need not be.
+        let subject =
+            found == .cancelled(tenant: tenant, label: nil)
+            ? "All mail of this customer" : "The mailing of this message"
+        return Reply(550, EnhancedStatus(5, 7, 1), "\(subject) is cancelled")
     }
 
     private func stop(ofTenant name: String?) -> StreamOrder.Stop? {

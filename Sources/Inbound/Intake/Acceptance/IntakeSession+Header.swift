@@ -56,6 +56,7 @@ extension IntakeSession {
             if let reply = refusal(ofNewSender: .tenant(tenant)) { return discard(message, .policy(reply)) }
             transaction = self.transaction ?? transaction
         }
+        if let reply = joinStream(edit, of: message) { return discard(message, .policy(reply)) }
         if rewritten != nil || !message.signingKeys.isEmpty, let content = edit.contentWithLongLinesFolded() {
             let folded = HeaderEdit(content, rules: policy.headerRules)
             if !folded.isTooLong { edit = folded }

@@ -31,7 +31,9 @@ struct QueueShareService: Service {
 
     var problems: [NodeStatus.Problem] {
         fullShares.sorted { $0.use.octets > $1.use.octets }.prefix(Self.namesShownMost).map { share, use in
-            let remedy = use.octets >= store.roomOctets ? "add disk space" : "raise its `maxQueuedMessages`"
+            let remedy =
+                use.octets >= store.roomOctets
+                ? "add disk space or purge its dropped mail" : "raise its `maxQueuedMessages`"
             return NodeStatus.Problem(
                 .degraded,
                 "the tenant \(share.tenant) has filled its share of the queue with \(use.messages) "
@@ -46,7 +48,7 @@ struct QueueShareService: Service {
     }
 
     private func isFull(_ share: QueueShare, _ use: QueueShare.Use) -> Bool {
-        use.messages > 0
+        use.octets > 0
             && use.isFull(
                 roomOctets: store.roomOctets,
                 messagesMost: directory.terms(ofTenant: share.tenant)?.queuedMessagesMost)

@@ -93,6 +93,7 @@ struct DispatchState: ~Copyable, Sendable {
     var expendable: Set<QueueID> = []
     /// The dropped messages, and when each was dropped. They are neither in the schedule nor in quarantine.
     var dropped: [QueueID: Timestamp] = [:]
+    var droppedShares = DroppedShares()
 
     var heldForReview = HeldForReview()
     var cancellations = Cancellations()
@@ -162,6 +163,7 @@ struct DispatchState: ~Copyable, Sendable {
         guard !isStopping, envelope.offered == nil, !scheduler.knows(envelope.id) else { return }
         guard !envelope.isQuarantined else {
             dropped[envelope.id] = envelope.drop?.since
+            if envelope.drop != nil { droppedShares.add(envelope) }
             quarantined[envelope.id] = envelope.drop == nil ? envelope.sizeOctets : nil
             quarantineTenants[envelope.id] = envelope.drop == nil ? envelope.keeper.tenant : nil
             if envelope.isExpendable, envelope.drop == nil { expendable.insert(envelope.id) }

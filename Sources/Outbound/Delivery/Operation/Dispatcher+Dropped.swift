@@ -77,7 +77,12 @@ extension Dispatcher {
         try await seams.store.commit(changes + lines.map { .ledger($0) })
         for line in lines { seams.events.write(line.line) }
         for case .amend(let envelope) in changes { arrived(envelope, content: []) }
-        state.withLock { for envelope in envelopes { $0.dropped[envelope.id] = nil } }
+        state.withLock { state in
+            for envelope in envelopes {
+                state.dropped[envelope.id] = nil
+                state.droppedShares.remove(envelope.id)
+            }
+        }
         return envelopes.count
     }
 

@@ -281,7 +281,10 @@ extension Dispatcher {
             throw error
         }
         state.withLock { state in
-            for (envelope, _) in seized { state.dropped[envelope.id] = droppedAt }
+            for (envelope, _) in seized {
+                state.dropped[envelope.id] = droppedAt
+                if droppedAt != nil { state.droppedShares.add(envelope) }
+            }
             for work in seized.flatMap(\.works) {
                 state.scheduler.finish(work.slot)
                 state.counters.deleted += 1

@@ -17,7 +17,7 @@ package struct QueueShare: Sendable, Hashable {
         /// A share may grow until it is as large as the remaining room. So the largest one is refused first, and it
         /// leaves as much to the others.
         package func isFull(roomOctets: Int, messagesMost: Int?) -> Bool {
-            messages > 0 && (octets >= roomOctets || messages >= messagesMost ?? .max)
+            (messages > 0 || octets > 0) && (octets >= roomOctets || messages >= messagesMost ?? .max)
         }
     }
 

@@ -155,6 +155,16 @@ struct StreamTests {
             #expect(orders.sent == ["autumn"])
             #expect(orders.fixture.store.contents.envelopes[later]?.drop != nil)
             #expect(orders.fixture.events.lines.contains { $0.contains("the mailing spring is cancelled") })
+
+            let (dispatcher, share) = (
+                orders.fixture.dispatcher, QueueShare(tenant: "acme", isIncoming: false)
+            )
+            let use = dispatcher.use(of: share)
+            #expect(use.messages == 0 && use.octets > Cancellations.batch * 2 * QueueShare.Use.octetsPerEntry)
+            #expect(use.isFull(roomOctets: use.octets, messagesMost: nil))
+            _ = try? await dispatcher.purge(
+                Array(dispatcher.dropped.keys), DropAuthor(by: "test", reason: "room"))
+            #expect(dispatcher.queueShares.isEmpty)
         }
     }
 
