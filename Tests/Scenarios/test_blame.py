@@ -2,20 +2,30 @@
 
 import pytest
 from harness import wait_for
+from rawsmtp import Talk
 from test_mail_orders import BLAME, await_reason
-from test_provider_name import set_up, submit
+from test_provider_name import PASSWORD, RETURN_PATH, set_up, submit
 
 LINES = ("421-4.7.28 Gmail has detected an unusual rate of mail originating from your DKIM\r\n"
          "421-4.7.28 domain [acme.example      15]. To protect our users from spam, mail sent from\r\n"
          "421 4.7.28 your domain has been temporarily rate limited. - gsmtp")
 
 
-@pytest.mark.parametrize("reply", [BLAME, LINES], ids=["one line", "three lines"])
-def test_three_replies_begin_the_rule(world, reply):
+@pytest.mark.parametrize(("reply", "stage", "sender"), [(BLAME, "RCPT", RETURN_PATH), (LINES, "DATA", "news@acme.example")], ids=["RCPT", "DATA"])
+def test_three_replies_slow_only_the_authors_domain(world, monkeypatch, reply, stage, sender):
     node, _ = set_up(world)
-    world.remote.refuse = lambda recipient: reply if "list" in recipient else None
+    if stage == "RCPT":
+        world.remote.refuse = lambda recipient: reply if "list" in recipient else None
+    else:
+        took = Talk.took
+        monkeypatch.setattr(Talk, "took", lambda talk, octets, by: talk.say(reply) if b"list" in octets.lower().partition(b"\nto:")[2][:8] else took(talk, octets, by))
     for number in range(3):
-        submit(node, "acme", "news@acme.example", f"list{number}@remote.example")
-    print(wait_for(lambda: node.events(kind="pace", rule="google-domain"), "the rule"))
-    later = [submit(node, "acme", "news@acme.example") for _ in range(22)]
-    await_reason(node, later[-1], "from the domain")
+        submit(node, "acme", sender, f"list{number}@remote.example")
+    assert wait_for(lambda: node.events(kind="pace", rule="google-domain"), "the rule")[0]["source"] == "the domain acme.example of acme"
+    later = [submit(node, "acme", sender) for _ in range(22)]
+    await_reason(node, later[-1], "from the domain acme.example of acme")
+
+    node.must("domain", "add", "acme2.example", "proof=operator", "--tenant", "acme")
+    node.must("account", "add", "acme2", "--sender", "@acme2.example", "--tenant", "acme", input=PASSWORD)
+    world.remote.wait(submit(node, "acme2", RETURN_PATH))
+    assert world.remote.missing(later)

@@ -49,7 +49,7 @@ extension DispatchState {
 extension MailStream {
     /// The mail that a reply about one of its messages limits. It never includes the mail of another tenant.
     ///
-    /// The envelope names neither the DKIM domain nor the links. The envelope sender stands for the first, and the
+    /// The envelope names neither the DKIM domain nor the links. `senderDomain` stands for the first, and the
     /// mailing for the second.
     func origin(blamedFor blame: ReplyRule.Blame) -> PaceKey.Origin {
         let domain = senderDomain.map { "the domain \($0)" } ?? "the empty sender"

@@ -136,7 +136,9 @@ extension MailStream {
         let last = approach.receiver == nil ? approach.aliases.last { $0.owner != nil }?.owner?.tenant : nil
         if last != tenant { forwarder = last }
         // Strangers choose any number of domains.
-        if forwarder == nil { senderDomain = envelope.reversePath.mailbox?.domain }
+        if forwarder == nil {
+            senderDomain = envelope.labels?.authorDomain ?? envelope.reversePath.mailbox?.domain
+        }
         rank = Rank(envelope.mailing.kind, priority: envelope.priority)
         if recipient.isAliasTarget { poolOrigin = .alias }
     }

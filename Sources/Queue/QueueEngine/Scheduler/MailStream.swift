@@ -35,7 +35,7 @@ package struct MailStream: Sendable, Hashable {
     /// Another tenant, whose alias forwards the mail to the outside.
     package var forwarder: String?
     package var label: String?
-    /// The domain of the envelope sender.
+    /// The author's domain if the labels have it, or else that of the envelope sender.
     package var senderDomain: Domain?
     package var rank = Rank.ordinary
     package var poolOrigin = PoolOrigin.sender
