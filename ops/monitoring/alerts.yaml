@@ -62,7 +62,11 @@ groups:
           runbook: ops/runbooks/disk-full.md
 
       - alert: ChappeQueueGrows
-        expr: chappe_queue_messages > 10000 and deriv(chappe_queue_messages[30m]) > 1
+        # Scheduled and paused mail does not count. With `unless`, the rule also works for a node without these gauges.
+        expr: >
+          chappe_queue_messages > 10000 and deriv(chappe_queue_messages[30m]) > 1
+          unless on (job, instance) deriv((sum without (state) (chappe_queue_entries - chappe_queue_paused_entries)
+          - chappe_queue_scheduled_entries)[30m:1m]) <= 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -73,6 +77,8 @@ groups:
         expr: >
           chappe_queue_entries{state="deferred"} > 100
           and on (job, instance) rate(chappe_attempts_total{outcome="delivered"}[15m]) == 0
+          unless on (job, instance) (chappe_queue_entries{state="deferred"} - chappe_queue_paused_entries{state="deferred"}
+          - on (job, instance) chappe_queue_scheduled_entries) <= 100
         for: 15m
         labels: {severity: critical}
         annotations:

@@ -36,6 +36,9 @@ package final class NodeMetrics: Sendable {
     package let queuedMessages: Gauge
     package let queueEntries: GaugeTable<EntryState>
     package let queueOldest: Gauge
+    package let queueScheduled: Gauge
+    package let queuePaused: GaugeTable<EntryState>
+    package let queueOldestDue: Gauge
     package let storeBatches: Counter
     package let storeFailures: Counter
     package let storeFree: Gauge
@@ -175,6 +178,15 @@ package final class NodeMetrics: Sendable {
             "chappe_queue_entries", "Queue entries (one message for one destination), by state.",
             label: "state")
         queueOldest = r.gauge("chappe_queue_oldest_seconds", "Age of the oldest message; 0 if there is none.")
+        queueScheduled = r.gauge(
+            "chappe_queue_scheduled_entries", "Deferred entries that wait for their start time.")
+        queuePaused = r.gauges(
+            "chappe_queue_paused_entries",
+            "Entries of paused or suspended tenants and mailings, by state. Scheduled ones are not counted.",
+            label: "state")
+        queueOldestDue = r.gauge(
+            "chappe_queue_oldest_due_seconds",
+            "Age of the oldest message that is neither scheduled nor paused.")
         storeBatches = r.counter("chappe_store_batches_total", "Write batches synced by the queue store.")
         storeFailures = r.counter("chappe_store_failures_total", "Write batches that the store refused.")
         storeFree = r.gauge("chappe_store_free_octets", "Bytes free in the store's file system.")

@@ -59,8 +59,15 @@ extension RelayNode {
         metrics.queueEntries[.active].set(status.inFlight)
         metrics.queueEntries[.deferred].set(status.waiting)
         metrics.queueEntries[.held].set(status.held)
-        let oldest = dispatcher.oldest
+        let waits = dispatcher.intendedWaits
+        metrics.queueScheduled.set(waits.scheduled)
+        metrics.queuePaused[.ready].set(waits.paused[.ready] ?? 0)
+        metrics.queuePaused[.active].set(waits.paused[.inFlight] ?? 0)
+        metrics.queuePaused[.deferred].set(waits.paused[.waiting] ?? 0)
+        metrics.queuePaused[.held].set(waits.paused[.held] ?? 0)
+        let (oldest, oldestDue) = (waits.oldest, waits.oldestOfOthers)
         metrics.queueOldest.set(oldest.map { Int((WallClock.now() - $0).components.seconds) } ?? 0)
+        metrics.queueOldestDue.set(oldestDue.map { Int((WallClock.now() - $0).components.seconds) } ?? 0)
     }
 
     private func carryStore() {

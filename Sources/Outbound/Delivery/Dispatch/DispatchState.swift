@@ -227,6 +227,7 @@ struct DispatchState: ~Copyable, Sendable {
             envelope.id, terms: terms, domain: domain,
             due: start.due(notBefore: envelope.notBefore(now: now + ahead)).map { $0 - ahead },
             failures: start.failures, now: now)
+        if let time = envelope.requestedStart, time > now + ahead { scheduler.markScheduled(added.slot) }
         if let storedDue { keepIfImplausible(storedDue, of: added.slot, now: now, ahead: ahead) }
         noteEntry(of: added.domain)
         if added.isReady { ready.append(added.domain) }

@@ -17,6 +17,7 @@ extension Dispatcher {
         {
             change { state, _ in
                 state.scheduler.putOff(work.slot, until: now + (start - wallTime), failures: work.failures)
+                state.scheduler.markScheduled(work.slot)
             }
             return false
         }
@@ -31,5 +32,16 @@ extension Dispatcher {
             state.settle(PendingOutcome(work: work, cause: .failed(failure)), now: now, &effects)
         }
         return false
+    }
+}
+
+extension Envelope {
+    /// The start time, as the reason why the message waits.
+    func startObstacle(now: Timestamp) -> HostFailure? {
+        guard let start = requestedStart, start > now else { return nil }
+        return HostFailure(
+            reply: Reply(451, EnhancedStatus(4, 7, 0), "Waiting for the start time \(start.rfc3339)"),
+            host: nil,
+            isLocalReply: true)
     }
 }

@@ -22,6 +22,18 @@ extension Dispatcher {
         }
     }
 
+    /// From memory alone, but it looks at every entry.
+    package var intendedWaits: IntendedWaits {
+        var waits = IntendedWaits()
+        for start in stride(from: 0, to: state.withLock { $0.scheduler.slotEnd }, by: Self.slotBatch) {
+            state.withLock { state in
+                let end = state.scheduler.slotEnd
+                state.scheduler.count(in: min(start, end)..<min(start + Self.slotBatch, end), into: &waits)
+            }
+        }
+        return waits
+    }
+
     /// The entries by their domain. From memory alone.
     package func census(ageBounds: [Duration]) -> [Domain: EntryCensus] {
         let now = seams.clock.wallTime
@@ -93,7 +105,8 @@ extension Dispatcher {
             let slots = state.scheduler.slots(of: envelope.id)
             let resting = slots.first { state.scheduler.view($0).place == .waiting }
             let due = slots.first { state.scheduler.view($0).place == .ready }
-            var obstacle = state.orderObstacle(of: envelope) ?? resting.flatMap { state.lastFailure(of: $0) }
+            var obstacle = state.orderObstacle(of: envelope) ?? envelope.startObstacle(now: now + ahead)
+            if obstacle == nil, let resting { obstacle = state.lastFailure(of: resting) }
             if obstacle == nil, let slot = due ?? resting {
                 obstacle = state.paceObstacle(of: slot, now: now, ahead: ahead)
             }

@@ -44,6 +44,8 @@ struct EntryRecord: Sendable {
     var holdsWhenBack = false
     /// It waits untried because its site takes nothing, and not for a moment of its own.
     var restsWithSite = false
+    /// It waits for the start time that its client has set. Valid while the entry waits.
+    var isScheduled = false
 
     var id: QueueID { QueueID(high: idHigh, low: idLow) }
 

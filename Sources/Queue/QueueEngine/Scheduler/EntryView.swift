@@ -17,18 +17,23 @@ package struct EntryView: Sendable, Equatable {
     init(_ record: EntryRecord, domain: Domain) {
         id = record.id
         self.domain = domain
-        place =
-            switch record.place {
-            case .waiting: .waiting
-            case .ready: .ready
-            case .inFlight, .free: .inFlight
-            case .held: .held
-            }
+        place = Place(record.place)
         due = Timestamp(seconds: Int64(record.due))
         deadline = Timestamp(seconds: Int64(record.deadline))
         failures = Int(record.failures)
         sizeOctets = Int(record.sizeOctets)
         priority = record.priority
+    }
+}
+
+extension EntryView.Place {
+    init(_ place: EntryRecord.Place) {
+        switch place {
+        case .waiting: self = .waiting
+        case .ready: self = .ready
+        case .inFlight, .free: self = .inFlight
+        case .held: self = .held
+        }
     }
 }
 

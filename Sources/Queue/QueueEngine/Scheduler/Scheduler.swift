@@ -189,6 +189,9 @@ package struct Scheduler: Sendable {
         return remove(slot)
     }
 
+    /// Notes that a waiting entry waits for its start time. The note ends with the wait.
+    package mutating func markScheduled(_ slot: Slot) { table[slot].isScheduled = true }
+
     /// The delay notice was sent. No other entry of the message sends one.
     package mutating func noticeGiven(_ slot: Slot) {
         for entry in ring(of: slot) { table[entry].noticeAt = 0 }
@@ -262,6 +265,16 @@ package struct Scheduler: Sendable {
             oldest = oldest.map { min($0, accepted) } ?? accepted
         }
         return oldest
+    }
+
+    /// Adds the entries in these slots to `waits`.
+    package func count(in slots: Range<Int>, into waits: inout IntendedWaits) {
+        for slot in slots where table[Slot(slot)].place != .free {
+            let record = table[Slot(slot)]
+            let isPaused =
+                domains.stream(of: record.domain).map { domains.streams[$0].order?.stop != nil } ?? false
+            waits.add(record, isPaused: isPaused)
+        }
     }
 
     /// Adds the entries in these slots to `counts`, whose index is the domain's number in this scheduler.
@@ -395,8 +408,10 @@ package struct Scheduler: Sendable {
             guard table[slot].place == .waiting, let wallDue = table[slot].wallDue else { continue }
             let due = (Timestamp(seconds: Int64(wallDue)) - ahead).wholeSecondsUp
             guard due < table[slot].due else { continue }
+            let isScheduled = table[slot].isScheduled
             leave(slot)
             place(slot, waitingUntil: due)
+            table[slot].isScheduled = isScheduled
             // The clock may be corrected in several steps.
             table[slot].wallDue = wallDue
         }
@@ -485,6 +500,7 @@ package struct Scheduler: Sendable {
         table[slot].place = .waiting
         table[slot].due = due
         table[slot].wallDue = nil
+        table[slot].isScheduled = false
         heap.insert(slot, due: due, in: &table)
     }
 

@@ -168,6 +168,25 @@ struct StreamTests {
         }
     }
 
+    @Test("scheduled and paused entries are counted apart, and the start time is the cause of a wait")
+    func intendedWaits() async {
+        let orders = Orders()
+        orders.set(Self.paused, tenant: "acme")
+        await orders.fixture.run {
+            orders.accept("paused", tenant: "acme")
+            let later = orders.accept("later", tenant: "beta") {
+                $0.notBefore = $0.acceptedAt + .seconds(86_400)
+                $0.deadline = $0.acceptedAt + .seconds(172_800)
+            }
+            await orders.settle { orders.fixture.dispatcher.status.messages == 2 }
+            let waits = orders.fixture.dispatcher.intendedWaits
+            #expect(waits.scheduled == 1)
+            #expect(waits.paused.values.reduce(0, +) == 1)
+            #expect(waits.oldest != nil && waits.oldestOfOthers == nil)
+            #expect(orders.obstacle(later).contains("start time"))
+        }
+    }
+
     @Test("a move sends queued mail from the other pool")
     func move() async {
         let (old, new) = (address("203.0.113.1"), address("203.0.113.2"))
