@@ -11,14 +11,19 @@ LINES = ("421-4.7.28 Gmail has detected an unusual rate of mail originating from
          "421 4.7.28 your domain has been temporarily rate limited. - gsmtp")
 
 
-@pytest.mark.parametrize(("reply", "stage", "sender"), [(BLAME, "RCPT", RETURN_PATH), (LINES, "DATA", "news@acme.example")], ids=["RCPT", "DATA"])
+@pytest.mark.parametrize(("reply", "stage", "sender"), [(BLAME, "RCPT", RETURN_PATH), (LINES, "DATA", "news@acme.example")],
+                         ids=["RCPT", "DATA"])
 def test_three_replies_slow_only_the_authors_domain(world, monkeypatch, reply, stage, sender):
     node, _ = set_up(world)
     if stage == "RCPT":
         world.remote.refuse = lambda recipient: reply if "list" in recipient else None
     else:
         took = Talk.took
-        monkeypatch.setattr(Talk, "took", lambda talk, octets, by: talk.say(reply) if b"list" in octets.lower().partition(b"\nto:")[2][:8] else took(talk, octets, by))
+
+        def answer(talk, octets, by):
+            return talk.say(reply) if "list" in talk.recipients[0] else took(talk, octets, by)
+
+        monkeypatch.setattr(Talk, "took", answer)
     for number in range(3):
         submit(node, "acme", sender, f"list{number}@remote.example")
     assert wait_for(lambda: node.events(kind="pace", rule="google-domain"), "the rule")[0]["source"] == "the domain acme.example of acme"
