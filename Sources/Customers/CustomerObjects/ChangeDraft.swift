@@ -159,7 +159,10 @@ package struct ChangeDraft {
                 .refused, "the tenant's domains that forward to \(old.name) are too large for one change",
                 advice: "remove their aliases and catch-alls for it first")
         }
-        return ([old] + parts).map(\.removal) + marked.compactMap { $0 }
+        // It comes before the removals of the orders, because a large entry is applied in parts.
+        var all = [old.removal]
+        if let stopped = directory.stoppedMail(removing: old, with: parts, stamp) { all.append(stopped) }
+        return all + parts.map(\.removal) + marked.compactMap { $0 }
     }
 
     private func record(

@@ -44,6 +44,9 @@ package final class StoredObjects: Sendable {
 
     func item(_ key: ObjectRecord.Key) -> Item? { isEmpty ? nil : state.withLock { $0.table[key] } }
 
+    /// Also finds a record that has no `ObjectKind`, which `isEmpty` does not count.
+    func itemOfAnyKind(_ key: ObjectRecord.Key) -> Item? { state.withLock { $0.table[key] } }
+
     func items(of kind: ObjectKind) -> [Item] {
         state.withLock { $0.table.items[kind.rawValue] }.map { Array($0.values) } ?? []
     }

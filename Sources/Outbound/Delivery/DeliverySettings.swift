@@ -62,6 +62,10 @@ package struct DeliverySettings: Sendable {
     package var poolOfAlias: @Sendable (Mailbox) -> String? = { _ in nil }
     /// What the orders for tenants and mailings mean. After a change, call `Dispatcher.reviewOrders`.
     package var order: @Sendable (MailStream) -> StreamOrder = { _ in StreamOrder() }
+    /// `MailStream.period` for mail that was accepted at that time, and whether its tenant still exists.
+    package var period: @Sendable (MailStream, Timestamp) -> (start: Timestamp?, hasTenant: Bool) = { _, _ in
+        (nil, true)
+    }
     /// The pool that a tenant's message has while its tenant has none. Nil if a rule above the tenant's has chosen it.
     package var poolBelowTenant: @Sendable (Envelope) -> String? = { _ in nil }
     /// User and password by the name that a route gives.

@@ -1,5 +1,6 @@
 import AdminProtocol
 import CustomerSupport
+import MailValues
 import QueueEngine
 import Testing
 
@@ -40,6 +41,49 @@ struct MailingTests {
         #expect(asTenant("x", ["tenant": "beta", "paused": true]) == .forbidden)
         #expect(site.set(.mailing, "*", ["paused": true]) == .badRequest)
         #expect(asTenant(String(repeating: "x", count: Mailing.labelOctetsLongest + 1)) == .badRequest)
+    }
+
+    private func remove(_ tenant: String) {
+        var change = ObjectChange(.tenant, ObjectBody(["name": .text(tenant)]))
+        (change.isRemoval, change.removesAll) = (true, true)
+        #expect(site.apply(change) == nil)
+    }
+
+    /// The fixture makes all changes at the same time.
+    private func stop(of stream: MailStream, isOld: Bool = true) -> StreamOrder.Stop? {
+        var stream = stream
+        let time = Timestamp(seconds: isOld ? 1_699_999_999 : 1_700_000_001)
+        stream.period = site.directory.period(of: stream, acceptedAt: time).start
+        return site.directory.order(for: stream).stop
+    }
+
+    @Test("the removal of a tenant cancels the mail that was stopped, and no other")
+    func removal() {
+        var forward = MailStream()
+        forward.forwarder = "beta"
+        site.set(.mailing, "spring", ["tenant": "acme", "paused": true])
+        site.set(.tenant, "beta", ["suspended": true])
+        for name in ["acme", "beta"] { remove(name) }
+        #expect(
+            stop(of: MailStream(tenant: "acme", label: "spring"))
+                == .cancelled(tenant: "acme", label: "spring"))
+        #expect(stop(of: MailStream(tenant: "acme", label: "autumn")) == nil)
+        #expect(stop(of: MailStream(tenant: "unknown")) == nil)
+        site.set(.tenant, "beta")
+        for stream in [MailStream(tenant: "beta"), forward] {
+            #expect(stop(of: stream) == .cancelled(tenant: "beta", label: nil))
+            #expect(stop(of: stream, isOld: false) == nil)
+        }
+    }
+
+    @Test("orders do not apply to the mail of an earlier tenant with the same name")
+    func successor() {
+        remove("acme")
+        site.directory.lastRemoval.set { _ in Timestamp(seconds: 1_700_000_000) }
+        site.set(.tenant, "acme")
+        site.set(.mailing, "*", ["tenant": "acme", "cancelled": true])
+        #expect(stop(of: MailStream(tenant: "acme")) == nil)
+        #expect(stop(of: MailStream(tenant: "acme"), isOld: false) == .cancelled(tenant: "acme", label: nil))
     }
 
     @Test("a tenant cannot undo the provider's order, but can cancel the mailing")

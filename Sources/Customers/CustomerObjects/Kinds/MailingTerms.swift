@@ -25,6 +25,23 @@ struct MailingTerms: Sendable {
 extension CustomerDirectory {
     /// What the tenants of a stream and their mailings say about it.
     package func order(for stream: MailStream) -> StreamOrder {
+        var present = stream
+        if isOfEarlierTenant(stream.forwarder, at: stream.period) { present.forwarder = nil }
+        // Without its label, or the provider's order for that label would apply.
+        if isOfEarlierTenant(stream.tenant, at: stream.period) {
+            (present.tenant, present.label) = (nil, nil)
+        }
+        var order = orderOfPresentTenants(for: present)
+        order.periods = periods(of: stream)
+        if let stop = cancellation(ofRemoved: stream.tenant, label: stream.label, at: stream.period) {
+            (order.stop, order.namesLabel) = (stop, stream.label != nil)
+        } else if let stop = cancellation(ofRemovedForwarder: stream.forwarder, at: stream.period) {
+            order.stop = stop
+        }
+        return order
+    }
+
+    private func orderOfPresentTenants(for stream: MailStream) -> StreamOrder {
         let tenant = stream.tenant.flatMap(terms(ofTenant:))
         let labels = [stream.label, stream.tenant.map { _ in MailingTerms.all }].compactMap { $0 }
         let mailings = labels.compactMap { label in

@@ -38,6 +38,7 @@ extension NodePlan {
         settings.routeOfAlias = { [relay = intake.relay] in relay.senderRoute(ofAddress: $0) }
         settings.poolOfAlias = { [pools = intake.pools] in pools?.pool(of: $0.domain) }
         settings.order = configuration.directory.inForce.order(for:)
+        settings.period = configuration.directory.inForce.period(of:acceptedAt:)
         settings.poolBelowTenant = {
             [pools = intake.pools ?? PoolChoice(), directory = configuration.directory] in
             pools.poolBelowTenant(of: $0, hasOwnPool: directory.hasOwnPool)

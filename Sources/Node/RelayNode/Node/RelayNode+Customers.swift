@@ -82,8 +82,10 @@ extension RelayNode {
         let ordering = changes.compactMap { $0.new ?? $0.old }.filter {
             $0.kind == .tenant || $0.kind == .mailing
         }
-        guard !ordering.isEmpty else { return }
+        let removed = changes.compactMap { $0.new?.stoppedTenant }
+        guard !ordering.isEmpty || !removed.isEmpty else { return }
+        let owners: [String?] = ordering.map(\.tenant) + removed.map { Optional($0) }
         let labelling = changes.compactMap { $0.old == nil ? $0.new : nil }.filter(\.namesLabel)
-        dispatcher.reviewOrders(of: Set(ordering.map(\.tenant)), labelling: Set(labelling.map(\.tenant)))
+        dispatcher.reviewOrders(of: Set(owners), labelling: Set(labelling.map(\.tenant)))
     }
 }

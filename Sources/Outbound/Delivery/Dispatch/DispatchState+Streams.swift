@@ -17,7 +17,12 @@ extension DispatchState {
             return
         }
         var stream = MailStream(for: recipient, of: envelope)
-        if stream.tenant != nil, stream.poolOrigin == .sender, let pool = settings.poolBelowTenant(envelope) {
+        let period = settings.period(stream, envelope.firstID.time)
+        stream.period = period.start
+        // The mail of a removed tenant keeps the pool that it was accepted for.
+        if stream.tenant != nil, period.hasTenant, stream.poolOrigin == .sender,
+            let pool = settings.poolBelowTenant(envelope)
+        {
             stream.poolOrigin = .tenant
             terms.pool = PoolID(rawValue: UInt16(sources.number(of: pool)))
         }
@@ -81,6 +86,9 @@ extension DispatchState {
             let order = settings.order(row.stream)
             guard order != row.order else { continue }
             set(order, ofStream: number)
+            if let old = row.order, old.periods != order.periods, order.stop?.isCancellation != true {
+                sortAgain(row.domains)
+            }
             if order.pool != row.order?.pool { moved.formUnion(row.domains) }
             if order.stop == nil, row.order?.stop != nil { wakeLater(all: row.domains) }
         }

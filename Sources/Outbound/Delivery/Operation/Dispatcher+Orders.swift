@@ -34,7 +34,12 @@ extension DispatchState {
     func orderObstacle(of envelope: Envelope) -> HostFailure? {
         guard envelope.labels != nil || envelope.mailing.label != nil else { return nil }
         let waiting = envelope.recipients.filter { $0.progress.state == .waiting }
-        let streams = Set(waiting.map { MailStream(for: $0, of: envelope) })
+        let streams = Set(
+            waiting.map { recipient -> MailStream in
+                var stream = MailStream(for: recipient, of: envelope)
+                stream.period = settings.period(stream, envelope.firstID.time).start
+                return stream
+            })
         guard let text = streams.compactMap({ settings.order($0).stop?.text }).min() else { return nil }
         let reason =
             envelope.changesOwner ? "the tenant that sends or forwards it is paused or suspended" : text

@@ -37,6 +37,9 @@ package struct MailStream: Sendable, Hashable {
     package var label: String?
     /// The author's domain if the labels have it, or else that of the envelope sender.
     package var senderDomain: Domain?
+    /// Separates the mail of tenants that had the same name: the last time before its acceptance at which one of them
+    /// began or ended. Nil stands for mail that is accepted now.
+    package var period: Timestamp?
     package var rank = Rank.ordinary
     package var poolOrigin = PoolOrigin.sender
     /// The entries may have any label and any sender.
@@ -81,6 +84,8 @@ package struct StreamOrder: Sendable, Equatable {
     package var pool: String?
     /// An order names the stream's label.
     package var namesLabel = false
+    /// The times that `MailStream.period` is chosen from. If they change, the entries must be sorted again.
+    package var periods: [Timestamp] = []
 
     package init(stop: Stop? = nil, pool: String? = nil) { (self.stop, self.pool) = (stop, pool) }
 }

@@ -1,0 +1,32 @@
+"""What the removal of a tenant does to its queued mail."""
+
+from harness import wait_for
+from test_customers import DOMAIN, load
+from test_mail_orders import await_reason, customers, send
+
+
+def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(world):
+    first, second = nodes = customers(world, count=3)[:2]
+    world.remote.defer()
+    stopped, ordinary = [send(node, "acme") for node in nodes], send(first, "beta")
+    for node, sent in zip(nodes + [first], stopped + [ordinary]):
+        wait_for(lambda node=node, sent=sent: node.events(kind="deferral", id=sent.id), "a deferral")
+
+    # The second node misses both the suspension and the removal.
+    second.stop()
+    first.must("tenant", "set", "acme", "suspended=true")
+    await_reason(first, stopped[0], "the tenant acme is suspended")
+    for name in "acme", "beta":
+        first.must("tenant", "rm", name, "--all")
+    load(first, [{"kind": "tenant", "name": "beta", "paused": True}, DOMAIN | {"name": "beta.example", "tenant": "beta"}])
+    later = send(first, "beta")
+    first.must("mailing", "set", "*", "--tenant", "beta", "cancelled=true")
+    wait_for(lambda: first.events(by="cancellation", id=later.id), "the cancellation of the successor's mail")
+
+    world.remote.resume()
+    second.start().retry()
+    for node, sent in zip(nodes, stopped):
+        wait_for(lambda node=node, sent=sent: node.events(by="cancellation", id=sent.id), "the cancellation")
+    first.retry()
+    world.remote.wait(ordinary)
+    assert world.remote.missing(stopped) == stopped
