@@ -89,6 +89,18 @@ def test_the_figures_equal_the_receivers_counts_also_after_a_node_was_lost(world
     assert ask("tenant=acme")[0] == 403 and ask("tenants=acme")[0] == 400
 
 
+def test_a_strangers_mail_to_a_dead_alias_does_not_count_against_the_tenant(world):
+    node = world.node("tenant-watch: {min-recipients: 1}")
+    add_tenants(node)
+    load(node, [{"kind": "domain", "name": "old.example", "tenant": "acme", "aliases": {"anna": "gone@remote.example"}, "proof": "operator"}])
+    world.remote.refuse = lambda recipient: "550 5.1.1 unknown" if "gone@" in recipient else None
+    sent = node.send_until_final("anna@old.example")
+    assert wait_for(lambda: node.events(kind="bounce", id=sent.id), "the bounce")[0]["forwarded"]
+    send(node, "acme", "gone@remote.example")
+    wait_for(lambda: node.get("figures") and node.events(kind="tenant"), "the warning")
+    node.await_problem("(1 of 1 recipients)")
+
+
 def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
     settings = """
         bounces: {secret-file: bounces.secret, feedback-addresses: [fbl@demo.example]}
@@ -109,8 +121,8 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
         sent = to.send_until_final("fbl@demo.example", body=body, headers={"Content-Type": "multipart/report; report-type=feedback-report; boundary=b"})
         return wait_for(lambda: to.events(kind="feedback", report=sent.id), "the event of the report")[0]
 
-    def pool():
-        return node.get("figures") and node.get("tenants/acme").get("pool")
+    def is_moved():
+        return node.get("figures") and any(each.get("pool") == "doubtful" and each.get("locked") for each in node.get("mailings?tenant=acme")["items"])
 
     # This node has the secret, and no history.
     event = complain(stranger, arrived[0])
@@ -119,15 +131,15 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
 
     for _ in range(2):
         complain(node, arrived[0])
-    wait_for(lambda: not pool() and node.events(kind="tenant", action="warn"), "the warning")
+    wait_for(lambda: not is_moved() and node.events(kind="tenant", action="warn"), "the warning")
     node.await_problem("the tenant acme has 33.333% complaints (1 of 3 recipients)")
     complain(node, arrived[1])
-    wait_for(lambda: pool() == "doubtful", "the move")
+    wait_for(is_moved, "the move")
     node.await_problem("was moved to the pool doubtful")
 
-    node.must("tenant", "set", "acme", "pool=")
+    node.must("mailing", "set", "*", "--tenant", "acme", "pool=")
     wait_for(lambda: not any("acme" in each["what"] for each in node.get("status")["problems"]), "the end of the warning")
-    assert not pool()
+    assert not is_moved()
     assert [each["action"] for each in node.events(kind="tenant")] == ["warn", "move"]
 
     assert "receipts" in node.must("figures", "--tenant", "acme", "--by", "mailing", "--from", event["time"][:10])

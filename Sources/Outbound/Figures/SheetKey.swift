@@ -42,6 +42,13 @@ package struct SheetKey: Sendable, Hashable {
             + run.bigEndianOctets
     }
 
+    /// For the sheet of an hour: it counts mail that the tenant has submitted, and not what its aliases forward for others.
+    /// A run has a sheet for either, which differ in the lowest bit of `run`.
+    package var isSubmitted: Bool {
+        get { run & 1 == 1 }
+        set { run = newValue ? run | 1 : run & ~1 }
+    }
+
     package var group: Int { (kind == .tenant ? 0 : Self.groupsPerKind) + Int(Self.place(of: name)) }
 
     /// The same on all members.

@@ -32,7 +32,7 @@ package struct TenantStanding: Codable, Sendable, Equatable {
     /// Follows the tenant's present state, and returns the actions that are due.
     ///
     /// - Parameters:
-    ///   - pool: the tenant's own.
+    ///   - pool: the one that the provider has ordered for all mail of the tenant.
     ///   - hour: the number of the present hour.
     package mutating func review(
         _ hours: Hours, isPaused: Bool, pool: String?, by rule: TenantRule, hour: Int

@@ -173,7 +173,9 @@ struct FigureServiceTests {
     @Test("the counts of all members move a tenant once, and the operator can move it back")
     func move() async throws {
         site.set(.source, "192.0.2.9", ["pool": "doubtful"])
-        site.set(.tenant, "acme", ["title": "Acme"])
+        site.set(.tenant, "acme", ["pool": "default", "pools": ["default", "doubtful"]])
+        #expect(site.set(.mailing, "*", ["note": "own"], by: CustomerFixture.acme) == nil)
+        #expect(site.set(.mailing, "own", ["pool": "default"], by: CustomerFixture.acme) == nil)
         var rule = TenantRule()
         (rule.bounces.move, rule.pool, rule.recipientsLeast) = (Percentage(10), "doubtful", 20)
         let (first, second) = (node(0), node(1))
@@ -182,21 +184,41 @@ struct FigureServiceTests {
             try await first.fetch(from: cluster[1].ownMember.id)
             try await second.fetch(from: cluster[0].ownMember.id)
             for watch in watches + watches { await watch.check() }
-            return site.directory.record(.tenant, "acme")?.fields
+            return site.directory.record(.mailing, "*", tenant: "acme")?.fields
         }
         try await record(count: 15, on: first)
         try await bounce(4, on: second)
         #expect(try await check()?["pool"] == nil)
         try await bounce(1, on: second)
-        #expect(try await check() == ["pool": ["doubtful"], "title": ["Acme"]])
+        #expect(try await check() == ["pool": ["doubtful"], "note": ["own"], "locked": ["true"]])
+        #expect(site.directory.order(for: MailStream(tenant: "acme", label: "own")).pool == "doubtful")
         #expect(
             watches.allSatisfy { $0.problems.first?.what.hasSuffix("moved to the pool doubtful") == true })
-        site.set(.tenant, "acme")
+        site.set(.mailing, "*", ["tenant": "acme"])
         #expect(try await check()?["pool"] == nil)
         #expect(watches.allSatisfy { $0.problems.isEmpty })
         #expect(events.lines.count == 2)
         try await bounce(20, on: first)
         #expect(try await check()?["pool"] == ["doubtful"])
+    }
+
+    @Test("the rule does not count what a tenant's aliases forward for others")
+    func forwardsDoNotCount() async throws {
+        var rule = TenantRule()
+        rule.recipientsLeast = 1
+        let node = node(0)
+        let watch = watch(node, rule)
+        let (invalid, path) = (
+            Event.Value.text("invalid-recipient"), "beta:0\tacme:info@acme.example\t:0@gmail.com"
+        )
+        try await record(.bounce, on: node, ["class": invalid, "forwarded": .flag(true)])
+        try await record(.bounce, on: node, tenant: "beta", ["class": invalid, "paths": .list([path])])
+        await node.store()
+        await watch.check()
+        #expect(watch.problems.isEmpty)
+        try await bounce(1, on: node)
+        await watch.check()
+        #expect(watch.problems.first?.what.hasSuffix("(1 of 1 recipients)") == true)
     }
 
     @Test("the status says why a tenant cannot be moved, and lists only some of many tenants")

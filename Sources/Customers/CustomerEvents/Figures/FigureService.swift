@@ -187,8 +187,10 @@ package final class FigureService: Service, LedgerWatcher {
         var addressRow = event.row
         (addressRow.mailing, addressRow.address) = ("", "")
         let start = tenant.flatMap(directory.start)
+        var tenantKey = SheetKey(hour, .tenant, tenant ?? "", tenantStart: start, run: entry.run)
+        tenantKey.isSubmitted = isSender && EventLine.value("forwarded", in: entry.line) == nil
         let places = [
-            (SheetKey(hour, .tenant, tenant ?? "", tenantStart: start, run: entry.run), event.row),
+            (tenantKey, event.row),
             (SheetKey(hour, .address, event.row.address, run: entry.run), addressRow),
         ]
         for (key, _) in places where open.sheets[key] == nil {
@@ -222,7 +224,11 @@ package final class FigureService: Service, LedgerWatcher {
         let (hour, stored) = (Period(.hour, at: context.clock()), storedRound.load(ordering: .acquiring))
         guard open.closedAt < stored else { return }
         open.closedAt = stored
-        open.sheets = open.sheets.filter { $0.period == hour && $0.run == ownRun || $1.round > stored }
+        let run: UInt64 = ownRun | 1
+        open.sheets = open.sheets.filter { key, value in
+            let isOwn: Bool = (key.run | 1) == run
+            return key.period == hour && isOwn || value.round > stored
+        }
         open.rowCount = open.sheets.values.reduce(0) { $0 + $1.sheet.rows.count }
     }
 

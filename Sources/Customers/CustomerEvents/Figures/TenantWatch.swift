@@ -29,6 +29,7 @@ package final class TenantWatch: Service {
     }
 
     private static let author = ChangeAuthor(name: "tenant-watch", role: .administrator, tenant: nil)
+    private static let allMail = "*"
     /// Old hours leave the count without an event, and a failed action is tried again.
     private static let interval = Duration.seconds(60)
     /// Further tenants share one line of the status.
@@ -52,7 +53,8 @@ package final class TenantWatch: Service {
             "tenant-watch", cluster: context.cluster, store: context.store, clock: context.clock)
         announcer.answer { [weak self] _ in try await self?.act() }
         directory.watch { [changes = figures.changes] all in
-            if all.isEmpty || all.contains(where: { ($0.new ?? $0.old)?.kind == .tenant }) {
+            let kinds = all.compactMap { ($0.new ?? $0.old)?.kind }
+            if all.isEmpty || kinds.contains(.tenant) || kinds.contains(.mailing) {
                 changes.request()
             }
         }
@@ -109,7 +111,8 @@ package final class TenantWatch: Service {
                     ?? TenantStanding()
                 var standing = stored
                 let due = standing.review(
-                    hours, isPaused: tenant.fields.flag("paused"), pool: tenant.fields.text("pool"), by: rule,
+                    hours, isPaused: tenant.fields.flag("paused"), pool: lockedPool(of: tenant.name),
+                    by: rule,
                     hour: hour)
                 let excesses = rule.excesses(in: standing.counts(of: hours))
                 guard standing != stored || !excesses.isEmpty || !standing.causes.isEmpty else { return nil }
@@ -118,6 +121,14 @@ package final class TenantWatch: Service {
                 )
             }.sorted { $0.tenant.name < $1.tenant.name }
         }
+    }
+
+    /// The pool of the provider's order for all mail of the tenant.
+    private func lockedPool(of tenant: String) -> String? {
+        guard let fields = directory.record(.mailing, Self.allMail, tenant: tenant)?.fields,
+            fields.flag("locked")
+        else { return nil }
+        return fields.text("pool")
     }
 
     private static func name(_ tenant: String, _ start: Timestamp?) -> String {
@@ -134,6 +145,8 @@ package final class TenantWatch: Service {
             guard known[hour]?.checksum != checksum else { continue }
             var counts: [String: Counts] = [:]
             try figures.sheets.scan(SheetKey.prefix(hour, .tenant)) { key, octets in
+                // Anybody can send mail to an alias, so forwards must not count against its tenant.
+                guard key.isSubmitted else { return true }
                 counts[Self.name(key.name, key.tenantStart), default: Counts()].add(
                     Sheet.total(in: octets) ?? Counts())
                 return true
@@ -173,10 +186,20 @@ package final class TenantWatch: Service {
         guard var body = directory.record(.tenant, name)?.body() else { return nil }
         switch excess.action {
         case .warn: return nil
-        case .move: body.fields["pool"] = rule.withLock { $0.pool }.map(ObjectBody.Value.text)
+        case .move: return await move(name, reason: Self.text(of: excess))
         case .pause: body.fields["paused"] = .flag(true)
         }
         return await write(ObjectChange(.tenant, body), Self.author, Self.text(of: excess))
+    }
+
+    /// The tenant's field `pool` would not do: its own orders, accounts and domains override that.
+    private func move(_ name: String, reason: String) async -> AdminProblem? {
+        var body =
+            directory.record(.mailing, Self.allMail, tenant: name)?.body()
+            ?? ObjectBody(["name": .text(Self.allMail), "tenant": .text(name), "version": .number(0)])
+        body.fields["pool"] = rule.withLock { $0.pool }.map(ObjectBody.Value.text)
+        body.fields["locked"] = .flag(true)
+        return await write(ObjectChange(.mailing, body), Self.author, reason)
     }
 
     private func record(_ excess: TenantRule.Excess, of tenant: String) {
@@ -211,8 +234,9 @@ package final class TenantWatch: Service {
             (what, state) = ("\(what), and tenant-watch cannot \(action.rawValue) it: \(failure)", "failed")
         } else if causes.contains(where: { $0.action == .move }) {
             (what, state) = (
-                "\(what), and was moved to the pool \(review.tenant.fields.text("pool") ?? "")", "move"
+                "\(what), and was moved to the pool \(lockedPool(of: name) ?? "")", "move"
             )
+            advice += "; `chappe mailing set '*' --tenant \(name) pool=` ends the move"
         }
         return NodeStatus.Problem(.degraded, what, advice: advice, isAdvisory: true)
             .alerting(.tenantWatch, about: ["\(name) \(state)"])

@@ -51,6 +51,10 @@ struct AttemptPlace: Sendable, Equatable {
         envelope.describeLabels { event.add($0, $1) }
         if envelope.changesOwner {
             event.add(indices.map { envelope.eventPath(of: envelope.recipients[$0]) })
+        } else if envelope.tenant != nil, let first = indices.first, envelope.recipients[first].isAliasTarget,
+            let approach = envelope.recipients[first].approach, approach.sender == nil
+        {
+            event.add("forwarded", .flag(true))
         }
         return event
     }
