@@ -123,6 +123,13 @@ def test_a_complaint_spares_transactional_mail_and_suppressed_recipients_are_no_
     wait_for(lambda: {address for each in endpoint.taken() if each["type"] == "dropped" for address in each["data"]["rcpt_to"]} == {*gone, CARL}, "the report")
     assert node.metric("chappe_suppressed_recipients_total") == 2 + 25 + 26
 
+    node.must("mailing", "set", "late", "--tenant", "acme", "paused=true")
+    submit(node, ["dora@remote.example"], headers={"X-Mailing": "late"})
+    node.must("mailing", "set", "late", "--tenant", "acme", "cancelled=true")
+    [dropped] = wait_for(lambda: [each for each in endpoint.taken() if each["data"].get("by") == "cancellation"], "the last webhook")
+    assert (dropped["type"], dropped["data"]["reason"]) == ("dropped", "the mailing late is cancelled")
+    assert dropped["data"]["rcpt_to"] == ["dora@remote.example"]
+
 
 @pytest.mark.feature("HTTP injection")
 def test_a_repeated_injection_is_sent_once_at_any_node_and_after_a_death(world):

@@ -70,7 +70,8 @@ extension WebhookEvent {
         case .deferral?: return [.deferred]
         case .bounce?, .expiration?, .asyncBounce?: return [.bounced]
         case .feedback?: return [.complaint]
-        case .deletion?: return value("operation") == "suppress" ? [.dropped] : []
+        case .deletion?:
+            return value("operation") == "suppress" || value("by") == "cancellation" ? [.dropped] : []
         default: return []
         }
     }

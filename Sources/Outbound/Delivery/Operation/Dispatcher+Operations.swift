@@ -380,6 +380,7 @@ extension OperationOrder {
         event.add("operation", .text(operation.rawValue))
         event.add("via", (operation == .delete ? askingMember : member)?.printable(limit: 255))
         if operation == .delete, askingMember != nil { event.addRecoveryTime() }
+        if operation == .delete, by == "cancellation" { envelope.describeCancelled(in: &event) }
         if operation == .release, envelope.holds.count > 1 {
             event.add("still_held_by", .list(remainingHolds(of: envelope).map(\.by)))
         }
@@ -429,5 +430,18 @@ extension DispatchState {
         case .never, .resting: domains[Int(domain.rawValue)].kind = .unknown
         case .unknown: break
         }
+    }
+}
+
+extension Envelope {
+    /// Adds what a webhook needs: the owners, and the recipients that do not get the message.
+    fileprivate func describeCancelled(in event: inout Event) {
+        let waiting = recipients.filter { $0.progress.state == .waiting && !isArchiveCopy($0) }
+        event.add("from", reversePath.description)
+        event.add("rcpt_to", .list(Self.searched(waiting.map { shownAddress(of: $0) })))
+        describeLabels { event.add($0, $1) }
+        guard changesOwner else { return }
+        let paths: [EventPath] = waiting.map { eventPath(of: $0) }
+        event.add(Array(paths.prefix(max(1, Self.searched(paths.map(\.description)).count))))
     }
 }
