@@ -30,3 +30,11 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
     first.retry()
     world.remote.wait(ordinary)
     assert world.remote.missing(stopped) == stopped
+
+
+def test_an_order_for_a_removed_tenant_or_an_unknown_pool_names_the_cause(world):
+    node = world.node()
+    load(node, [{"kind": "tenant", "name": "acme"}])
+    assert "there is no pool slwo" in node.run("mailing", "set", "spring", "--tenant", "acme", "pool=slwo").stderr
+    node.must("tenant", "rm", "acme")
+    assert "there is no tenant acme" in node.run("mailing", "set", "spring", "--tenant", "acme", "paused=true").stderr

@@ -53,7 +53,7 @@ struct ObjectAccess {
             } catch {
                 // Scripts that add to one list in parallel must not lose an edit.
                 guard !isNew, attempt < 100, case .problem(let problem) = error, problem.code == .refused,
-                    case let current = try client.get(kind.reading, name, query: query()),
+                    case let current = try present(name),
                     current.fields["version"] != body.fields["version"]
                 else { throw error }
                 body = current
