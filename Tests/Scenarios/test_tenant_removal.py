@@ -27,8 +27,12 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
     second.start().retry()
     for node, sent in zip(nodes, stopped):
         wait_for(lambda node=node, sent=sent: node.events(by="cancellation", id=sent.id), "the cancellation")
-    first.retry()
-    world.remote.wait(ordinary)
+
+    def has_arrived():
+        first.retry()
+        return not world.remote.missing([ordinary])
+
+    wait_for(has_arrived, "the mail of the ordinary tenant")
     assert world.remote.missing(stopped) == stopped
 
 

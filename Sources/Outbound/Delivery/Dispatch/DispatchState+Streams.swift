@@ -17,7 +17,8 @@ extension DispatchState {
             return
         }
         var stream = MailStream(for: recipient, of: envelope)
-        let period = settings.period(stream, envelope.firstID.time)
+        // A recovered message counts as accepted again, so the removal of its tenant does not cancel it a second time.
+        let period = settings.period(stream, envelope.acceptedAt)
         stream.period = period.start
         // The mail of a removed tenant keeps the pool that it was accepted for.
         if stream.tenant != nil, period.hasTenant, stream.poolOrigin == .sender,

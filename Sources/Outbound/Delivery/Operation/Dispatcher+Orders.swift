@@ -37,7 +37,7 @@ extension DispatchState {
         let streams = Set(
             waiting.map { recipient -> MailStream in
                 var stream = MailStream(for: recipient, of: envelope)
-                stream.period = settings.period(stream, envelope.firstID.time).start
+                stream.period = settings.period(stream, envelope.acceptedAt).start
                 return stream
             })
         guard let text = streams.compactMap({ settings.order($0).stop?.text }).min() else { return nil }
