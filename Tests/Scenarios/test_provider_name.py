@@ -14,8 +14,9 @@ def set_up(world):
     node = world.machine()
     own = {name: node.settings[name] for name in ("data-directory", "user", "group", "admin", "events", "dns")}
     certificate(node.folder, "tls", "mx1.demo.example", days=365)
-    node.must("setup", "bulk", "--into", node.etc, "--replace", "--hostname", "mx1.demo.example", "--domain", DOMAIN, "--scanner", "none",
-              "--postmaster", "ops@remote.example", "--certificate", node.folder / "tls.crt", "--key", node.folder / "tls.key")
+    done = node.run("setup", "bulk", "--into", node.etc, "--replace", "--hostname", "mx1.demo.example", "--domain", DOMAIN, "--scanner", "none",
+                    "--postmaster", "ops@remote.example", "--certificate", node.folder / "tls.crt", "--key", node.folder / "tls.key")
+    assert done.returncode == 0 and "dkim new" not in done.stdout + done.stderr, done
     node.settings = parse(node.config.read_text())
     node.configure(own)
     assert node.shell("chown", "-R", "root:root", node.etc).returncode == 0

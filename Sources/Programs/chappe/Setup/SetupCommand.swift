@@ -54,7 +54,7 @@ struct SetupCommand: ScreenCommand {
                 try role.map { try first(for: $0, in: folder, on: screen) }
                 ?? renamed(isEdited ? present : nil, ask)
             try folder.finish(with: yaml)
-            try check(folder, on: screen)
+            try check(folder, createsKeys: role != nil, on: screen)
             if isEdited, role != nil { try keepOld() }
             guard rename(folder.configurationPath, path) == 0 else {
                 throw SmallFileError.system(errno: errno)
@@ -96,9 +96,13 @@ struct SetupCommand: ScreenCommand {
         return lines.joined(separator: "\n")
     }
 
-    private func check(_ folder: ImportFolder, on screen: Screen) throws {
+    private func check(_ folder: ImportFolder, createsKeys: Bool, on screen: Screen) throws {
         let report = ConfigurationCheck.report(on: folder.configurationPath)
         for finding in report.findings {
+            // This warning is about a missing key, which `finish` creates.
+            if createsKeys, finding.severity == .warning, finding.message.contains("`provider.domain`") {
+                continue
+            }
             // After an error the copies are removed, so a remedy must name the operator's own files.
             let message = folder.originals.reduce(finding.message) { $0.replacing($1.key, with: $1.value) }
             screen.warn(Table.harmless("\(finding.severity.rawValue): \(message)"))
