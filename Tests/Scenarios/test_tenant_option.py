@@ -25,4 +25,6 @@ def test_lists_show_only_what_belongs_to_the_tenant(world):
     assert [row["id"] for row in wait_for(lambda: listed("find")["messages"], "the history")] == [sent["acme"].id]
     assert listed("quarantine", "ls")["entries"] == [] and listed("learn", "ls")["lessons"] == []
     assert node.run("ip", "ls", "--tenant", "nobody").returncode != 0
+    unknown = node.run("figures", "--tenant", "acmee")
+    assert unknown.returncode != 0 and "there is no tenant acmee" in unknown.stderr
     assert node.run("find", "--tenant", "").returncode != 0

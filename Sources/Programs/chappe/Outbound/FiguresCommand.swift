@@ -1,6 +1,7 @@
 import AdminClient
 import AdminProtocol
 import ArgumentParser
+import CustomerObjects
 import Figures
 
 /// `chappe figures`
@@ -36,6 +37,10 @@ struct FiguresCommand: ReportingCommand {
         ]
         let report = try client.longRunning.get(
             Routes.figures, query: query.compactMap { name, value in value.map { (name, $0) } })
+        // A removed tenant keeps its figures. Without any, an unknown name is an error.
+        if report.groups.isEmpty, let tenant, !tenant.isEmpty, tenant != FigureQuery.none {
+            _ = try client.get(ObjectKind.tenant.reading, tenant)
+        }
         try screen.answer(
             form, report, rows: report.groups, brief: report.groups.map { Table.harmless($0.name) },
             page: page(report))
