@@ -30,6 +30,7 @@ struct PageRightsTests {
             ] + objects + objects.map { "\($0)/*" }
         ),
         ("put", "help-desk", ["sender-entries/*"]), ("delete", "help-desk", ["sender-entries/*"]),
+        ("patch", "help-desk", ["sender-entries/*"]), ("patch", "administrator", objects.map { "\($0)/*" }),
         ("put", "administrator", objects.map { "\($0)/*" }),
         ("delete", "administrator", objects.map { "\($0)/*" } + ["customers/replaced"]),
         ("get", "help-desk", ["quarantine/*/preview", "copies/lost"]),

@@ -41,7 +41,9 @@ package typealias Get<Answer> = AdminRoute<Never, Answer>
 
 /// An `AdminRoute` without its type parameters.
 package struct RouteOutline: Sendable {
-    package enum Method: String, Sendable { case get = "GET", post = "POST", put = "PUT", delete = "DELETE" }
+    package enum Method: String, Sendable {
+        case get = "GET", post = "POST", put = "PUT", patch = "PATCH", delete = "DELETE"
+    }
 
     package let method: Method
     package let path: String

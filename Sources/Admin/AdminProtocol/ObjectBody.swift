@@ -29,10 +29,11 @@ package struct ObjectOutline: Codable, Sendable {
 
     /// The fields that every object has.
     package static let common: [Field] = [
-        Field("name", .text, "The name. In a PUT, the path decides."),
+        Field("name", .text, "The name. In a PUT or PATCH, the path decides."),
         Field("tenant", .text, "The tenant that owns the object. Without one, the provider owns it."),
         Field(
-            "version", .number, "If a PUT has it, the object must still have this version; 0: it must be new."
+            "version", .number,
+            "If a PUT or PATCH has it, the object must still have this version; 0: it must be new."
         ),
         Field("changedAt", .text, "Time of the last change.", .shown),
         Field("changedBy", .text, "Author of the last change.", .shown),

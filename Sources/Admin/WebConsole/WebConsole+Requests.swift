@@ -60,7 +60,7 @@ extension WebConsole {
         switch request.method {
         case .get, .head:
             if let file = files.file(at: request.uri.path, isLoggedIn: visitor.user != nil) { return file }
-        case .post, .put, .delete:
+        case .post, .put, .patch, .delete:
             // Another site cannot set this field without the node's consent, so it cannot act with the user's login.
             // Nor can it make a browser send a token.
             guard request.headers["x-requested-with"] == "chappe" || visitor.user?.token != nil else {
@@ -70,8 +70,8 @@ extension WebConsole {
                 return .problem(403, "the field `X-Requested-With: chappe` is missing")
             }
         default:
-            var response = Response.problem(405, "the method must be GET, POST, PUT or DELETE")
-            response.headers[.allow] = "GET, HEAD, POST, PUT, DELETE"
+            var response = Response.problem(405, "the method must be GET, POST, PUT, PATCH or DELETE")
+            response.headers[.allow] = "GET, HEAD, POST, PUT, PATCH, DELETE"
             return response
         }
         guard request.uri.string.utf8.allSatisfy({ $0 < 0x7F && $0 != 0x23 }) else {

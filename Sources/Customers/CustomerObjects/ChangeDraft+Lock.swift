@@ -36,6 +36,11 @@ extension ChangeDraft {
         guard author.tenant != nil, let record = records.first(where: { $0.fields.flag(Self.lock) }) else {
             return
         }
+        guard record.kind != .mailing else {
+            throw AdminProblem(
+                .forbidden, "the provider has given the order for the mailing \(record.name)",
+                advice: "ask the provider to remove it")
+        }
         throw AdminProblem(
             .forbidden, "the provider has disabled the \(record.key.kind) \(record.name)",
             advice: "ask the provider to enable or remove it")

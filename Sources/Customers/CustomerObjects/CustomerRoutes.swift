@@ -19,8 +19,16 @@ extension ObjectKind {
 
     package var writing: AdminRoute<ObjectBody, ObjectBody> {
         AdminRoute(
-            method: .put, "\(outline.path)/:name?reason", role: writingRole, isForTenants: !isOnlyForProvider,
-            "Add or replace one \(rawValue).", object: outline)
+            method: .put, "\(outline.path)/:name?reason\(self == .mailing ? "&tenant" : "")",
+            role: writingRole,
+            isForTenants: !isOnlyForProvider, "Add or replace one \(rawValue).", object: outline)
+    }
+
+    package var patching: AdminRoute<ObjectPatch, ObjectBody> {
+        AdminRoute(
+            method: .patch, "\(outline.path)/:name?tenant&reason", role: writingRole,
+            isForTenants: !isOnlyForProvider, "Change some fields of one \(rawValue). Null removes a field.",
+            object: outline)
     }
 
     package var removing: AdminRoute<NoBody, ObjectBody> {

@@ -16,6 +16,9 @@ extension CustomerService {
     /// After this time, the answer to a change has the warnings that were found so far.
     private static let aliasReviewTime = Duration.seconds(20)
 
+    /// How often a patch is applied, if other changes of the object come between.
+    private static let patchAttemptsMost = 100
+
     package var operations: [AdminOperation] {
         ObjectKind.allCases.flatMap(operations(for:)) + [
             Routes.objectKinds.answer { _ in ObjectKind.allCases.map(\.outline) },
@@ -43,11 +46,13 @@ extension CustomerService {
                 var body = try await request.body(ObjectBody.self, octetsMost: AdminAPI.objectRequestOctets)
                 body.fields["name"] = .text(try request.required("name"))
                 body.dropRepeatedProof()
-                let object = try await self.change(ObjectChange(kind, body), request)
-                // A warning can depend on the aliases of other tenants.
-                guard kind == .domain, request.caller.tenant == nil else { return object }
-                return await self.withAliasWarnings(object)
+                // For the other kinds, clients rely on a PUT that ignores `?tenant`.
+                if kind == .mailing, let tenant = try Self.owner(in: request, body) {
+                    body.fields["tenant"] = .text(tenant)
+                }
+                return try await self.put(ObjectChange(kind, body), request)
             },
+            kind.patching.answer { try await self.patch(kind, $0) },
             kind.removing.answer { request in
                 guard try self.soleOrder(of: kind, request) == nil else {
                     throw AdminProblem(
@@ -64,6 +69,47 @@ extension CustomerService {
                 return try await self.change(change, request)
             },
         ]
+    }
+
+    /// The tenant in the query or in the body, or else that of the caller.
+    private static func owner(in request: any AdminRequest, _ body: ObjectBody) throws -> String? {
+        let inBody = body.text("tenant")?.lowercased()
+        guard inBody != nil || body.fields["tenant"] == nil else {
+            throw AdminProblem(.badRequest, "`tenant` must be a string")
+        }
+        let inQuery = request.parameter("tenant")?.lowercased() ?? ""
+        guard inQuery.isEmpty || inBody == nil || inBody == inQuery else {
+            throw AdminProblem(
+                .badRequest, "the query and the body name different tenants", advice: "name the tenant once")
+        }
+        return try request.caller.tenant(naming: inQuery.isEmpty ? inBody : inQuery)
+    }
+
+    private func put(_ change: ObjectChange, _ request: any AdminRequest) async throws -> ObjectBody {
+        let object = try await self.change(change, request)
+        // A warning can depend on the aliases of other tenants.
+        guard change.kind == .domain, request.caller.tenant == nil else { return object }
+        return await withAliasWarnings(object)
+    }
+
+    private func patch(_ kind: ObjectKind, _ request: any AdminRequest) async throws -> ObjectBody {
+        let edits = try await request.body(ObjectPatch.self, octetsMost: AdminAPI.objectRequestOctets)
+        let (name, tenant) = (try request.required("name"), try Self.owner(in: request, edits.values))
+        let isByTenant = request.caller.tenant != nil
+        var whole = try directory.change(
+            applying: edits, to: kind, named: name, of: tenant, isByTenant: isByTenant)
+        for _ in 1..<Self.patchAttemptsMost {
+            do {
+                return try await put(whole, request)
+            } catch let problem as AdminProblem where problem.code == .refused {
+                // After a refusal too, this node has waited for the writer's last change.
+                let next = try directory.change(
+                    applying: edits, to: kind, named: name, of: tenant, isByTenant: isByTenant)
+                guard next.body.fields["version"] != whole.body.fields["version"] else { throw problem }
+                whole = next
+            }
+        }
+        return try await put(whole, request)
     }
 
     private func change(_ change: ObjectChange, _ request: any AdminRequest) async throws -> ObjectBody {

@@ -18,7 +18,8 @@ final class Schemas {
         guard let type = type as? any Decodable.Type else { return ([:], nil) }
         if type == Bool.self { return (["type": "boolean"], false) }
         if type == String.self { return (["type": "string"], "") }
-        if type == ObjectBody.self { return (object.map(schema) ?? ["type": "object"], ObjectBody()) }
+        if type == ObjectBody.self { return (objectSchema(isPatch: false), ObjectBody()) }
+        if type == ObjectPatch.self { return (objectSchema(isPatch: true), ObjectPatch([:])) }
         if type == Moment.self {
             return (["type": "string", "format": "date-time"], Moment(Timestamp(seconds: 0)))
         }
@@ -43,7 +44,14 @@ final class Schemas {
         return (["$ref": "#/components/schemas/\(name)"], sample)
     }
 
-    private func schema(of object: ObjectOutline) -> JSONObject {
+    private static func orNull(_ schema: JSONObject) -> JSONObject {
+        let choices: [JSONObject] = [schema, ["type": "null"]]
+        return ["anyOf": choices]
+    }
+
+    /// In a patch, null removes a field or a row of a table.
+    private func objectSchema(isPatch: Bool) -> JSONObject {
+        guard let object else { return ["type": "object"] }
         var properties: [String: JSONObject] = [:]
         for field in ObjectOutline.common + object.fields {
             var schema: JSONObject =
@@ -54,19 +62,24 @@ final class Schemas {
                 case .list: ["type": "array", "items": ["type": "string"]]
                 case .table: ["type": "object", "additionalProperties": ["type": "string"]]
                 }
-            schema["description"] = field.help
             if let choices = field.choices {
                 schema[field.form == .list ? "items" : "enum"] =
                     field.form == .list ? ["type": "string", "enum": choices] as JSONObject : choices
             }
+            if isPatch, field.form == .table {
+                schema["additionalProperties"] = Self.orNull(["type": "string"])
+            }
+            if isPatch, field.access != .secret { schema = Self.orNull(schema) }
+            schema["description"] = field.help
             if field.access == .shown { schema["readOnly"] = true }
             properties[field.name] = schema
         }
-        named[object.kind] = [
+        let name = isPatch ? "\(object.kind)-patch" : object.kind
+        named[name] = [
             "type": "object", "description": object.summary, "properties": properties,
             "additionalProperties": false,
         ]
-        return ["$ref": "#/components/schemas/\(object.kind)"]
+        return ["$ref": "#/components/schemas/\(name)"]
     }
 }
 

@@ -100,7 +100,7 @@ extension RelayNode {
     var viewOperations: [AdminOperation] {
         QueueAction.allCases.map { messageOperation($0) } + [
             Get<QueuedMessages>(
-                "overview/queued?sender&recipient&domain&state&reply&tenant&cursor", role: .view,
+                "overview/queued?sender&recipient&domain&state&reply&mailing&tenant&cursor", role: .view,
                 isForTenants: true,
                 "List the queued mail of all members."
             ).answer { try await self.queuedMessages($0) },
@@ -119,7 +119,7 @@ extension RelayNode {
     }
 
     private func queuedMessages(_ request: any AdminRequest) async throws -> QueuedMessages {
-        let names = ["sender", "recipient", "domain", "state", "reply"]
+        let names = ["sender", "recipient", "domain", "state", "reply", "mailing"]
         let wanted = QueueRequest(
             filter: try QueueFilter(
                 pairs: request.query.filter { names.contains($0.name) && !$0.value.isEmpty }),
