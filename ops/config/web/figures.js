@@ -1,6 +1,7 @@
 // What became of outgoing mail, by tenant, mailing, provider, pool and address.
 import {count, empty, h, plainTable, table, text} from './dom.js';
 import {choice, field, get, link, panel, searchForm, tenantField, user} from './page.js';
+import {mailingActions, mailingOrders, mailingState} from './mailings.js';
 import {plot, share} from './plots.js';
 
 const titles = {
@@ -35,8 +36,16 @@ export function figures(given) {
       choice('Period', 'days', periods, given.days),
       choice('One row for each', 'by', dimensions, by),
     ),
-    panel(null, () => get('figures', parameters(given, by)), report => draw(report, given), 30),
+    panel(null, () => load(given, by), report => draw(report, given), 30),
   ];
+}
+
+/** The tenant of all rows, if the search names one. */
+const owner = given => user.tenant ?? (given.tenant === '(none)' ? '' : given.tenant);
+
+async function load(given, by) {
+  const [report, orders] = await Promise.all([get('figures', parameters(given, by)), by === 'mailing' && mailingOrders(owner(given))]);
+  return {...report, orders};
 }
 
 function parameters(given, by) {
@@ -81,12 +90,14 @@ function groupName({name, tenant}, by, given) {
   return h('a', {href: link('figures', {...narrowed, by: next ?? by})}, text(name || '(none)', 80));
 }
 
-function groups({by, groups, total}, given) {
+function groups({by, groups, total, orders}, given) {
+  const ofMailing = cell => ({name, tenant}) => orders && name && name !== '(other)' && cell(orders, name, tenant ?? owner(given));
   const number = (title, cell) => [title, row => cell(row.figures), 'number'];
   return [
     table([
       ['Tenant', row => text(row.tenant)],
       [titles[by], row => groupName(row, by, given)],
+      ['State', ofMailing(mailingState)],
       number('Sent', each => count(each.sent)),
       number('Deferred', each => count(each.deferred)),
       number('Bounced', each => count(each.bounced)),
@@ -94,6 +105,7 @@ function groups({by, groups, total}, given) {
       number('Complaints', each => count(each.complaints)),
       number('Complaint rate', each => percent(each.complaintPercent, 2)),
       number('Mean time', each => seconds(each.meanSecondsToDelivery)),
+      ['Action', ofMailing(mailingActions), 'short'],
     ], groups),
     groups.length > 1 &&
     h('p', {}, `All together: ${percent(total.bouncePercent, 1)} bounces, ${percent(total.complaintPercent, 2)} complaints.`),

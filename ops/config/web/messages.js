@@ -1,6 +1,7 @@
 // The search, held mail, and the story of one message.
 import {advice, badge, facts, fill, h, plainTable, plural, points, sender, size, table, text, time} from './dom.js';
 import {action, field, get, link, missing, panel, post, searchForm, teaching, tenantField, user} from './page.js';
+import {mailingActions, mailingOrders, mailingState} from './mailings.js';
 import {bar} from './plots.js';
 import {senderEntries} from './orders.js';
 import {step} from './timeline.js';
@@ -76,10 +77,11 @@ async function explain(id) {
   const original = first.listener === 'quarantine' && first.copy_of && await get(`explain/${first.copy_of}`).catch(() => null);
   const copies = own.events.filter(event => event.kind === 'release').flatMap(event => event.copies ?? []).slice(0, 10);
   const released = (await Promise.all(copies.map(copy => get(`explain/${copy}`).catch(() => null)))).filter(Boolean);
-  return {...own, released, header: original?.events?.[0] ?? first};
+  const orders = own.entry?.mailing && first.mailing && await mailingOrders(first.tenant);
+  return {...own, released, orders, header: original?.events?.[0] ?? first};
 }
 
-function story({id, entry, events, queuedOn, header, released}) {
+function story({id, entry, events, queuedOn, header, released, orders}) {
   const first = events[0] ?? {}, copies = events.flatMap(event => [event.copies ?? [], event.copy_of ?? []]).flat();
   const isQuarantined = first.held_by === 'quarantine' && !events.some(event => event.remaining === 0);
   // The filter remembers only incoming mail for teaching, and allow and block entries apply only to that.
@@ -93,11 +95,12 @@ function story({id, entry, events, queuedOn, header, released}) {
       ['From', text(header.header_from)], ['Envelope sender', sender(first.from)], ['To', text([first.to ?? []].flat().join(', '), 600)],
       ['Client', text([first.client, first.client_name, first.account && `account ${first.account}`].filter(Boolean).join(', '))],
       ['Tenant', !user.tenant && text(first.tenant)], ['Received by', text(first.received_by?.join(', ').replace('*', 'the provider'))],
-      ['Mailing', text(first.mailing)], ['Kind', text(first.mailing_kind)],
+      ['Mailing', first.mailing && [text(first.mailing), ' ', orders && mailingState(orders, first.mailing, first.tenant)]], ['Kind', text(first.mailing_kind)],
       ['Message-ID', text(header.message_id)], ['Id', h('code', {}, id)], ['Size', first.size && size(first.size)], ['Queued on', text(queuedOn)],
       [first.copy_of ? 'Copy of' : 'Copies', copies.length > 0 && copies.map(copy => [h('a', {href: link('message', {id: copy})}, h('code', {}, copy)), ' '])],
     ]),
-    h('div', {class: 'row'}, entry && changes(id, entry), isScored && [(isIncoming || isQuarantined) && teaching(id), isIncoming && first.from && senderEntries(first.from, judge)]),
+    h('div', {class: 'row'}, entry && changes(id, entry), orders && mailingActions(orders, first.mailing, first.tenant),
+      isScored && [(isIncoming || isQuarantined) && teaching(id), isIncoming && first.from && senderEntries(first.from, judge)]),
     isScored && scoreSheet(first),
     h('h3', {}, 'Time line'), h('ol', {class: 'timeline'}, all.map(step)),
   ];

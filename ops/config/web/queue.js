@@ -7,11 +7,12 @@ const cause = entry => entry.hold ? `${entry.hold.by}: ${entry.hold.reason}` : e
 
 export const queue = given => [
   searchForm('queue', field('Sender', 'sender', given.sender), field('Recipient', 'recipient', given.recipient), field('Text in the last reply', 'reply', given.reply),
-    choice('State', 'state', states, given.state), tenantField(given)),
+    field('Mailing', 'mailing', given.mailing), choice('State', 'state', states, given.state), tenantField(given)),
   panel(null, () => get('overview/queued', given), page => [
     table([
       ['Accepted', entry => h('a', {href: link('message', {id: entry.id})}, time(entry.acceptedAt))], ['State', entry => badge(entry.state, entry.state === 'active' ? 'good' : 'warn')],
       ['From', entry => sender(entry.sender, 60)], ['To', entry => text(entry.recipients.map(each => each.address).join(', '), 80)],
+      ['Mailing', entry => entry.mailing && h('a', {href: link('queue', {...given, mailing: entry.mailing, cursor: null})}, text(entry.mailing, 60))],
       ['Cause', entry => text(cause(entry))], ['Next attempt', entry => time(entry.nextAttempt)], ['Node', entry => text(page.nodes[entry.id]), 'short'],
     ], page.entries, Object.values(given).some(Boolean) ? 'No message was found.' : 'No mail is waiting.'),
     page.next && h('p', {}, h('a', {href: link('queue', {...given, cursor: page.next})}, 'Newer messages')),

@@ -1,5 +1,5 @@
 // What the tenants have used, and the overview of one tenant.
-import {count, h, size, table, text} from './dom.js';
+import {badge, count, h, size, table, text} from './dom.js';
 import {field, get, link, panel, query, searchForm, tenantField, user} from './page.js';
 import {plot} from './plots.js';
 
@@ -29,6 +29,8 @@ export function tenantOverview() {
   return [
     panel(null, () => get(`tenants/${user.tenant}`), tenant => [
       h('h2', {}, text(tenant.title ?? tenant.name)),
+      (tenant.suspended || tenant.paused) && h('p', {role: 'status'}, badge(tenant.suspended ? 'suspended' : 'paused', 'bad'),
+        tenant.suspended ? ' You cannot send mail, and your queued mail waits.' : ' Your outgoing mail is accepted, and waits in the queue.', ' Only the provider can end this.'),
       h('p', {}, h('a', {href: link('customers')}, 'Manage your domains, accounts and keys'), ', or ', h('a', {href: link('messages')}, 'find a message'), '.'),
       [['maxDomains', 'domains'], ['maxAccounts', 'accounts'], ['maxRecipientsPerDay', 'outgoing recipients a day']].filter(([name]) => tenant[name] != null)
         .map(([name, noun]) => h('p', {class: 'soft'}, `Quota: ${count(tenant[name])} ${noun}.`)),
