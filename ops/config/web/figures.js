@@ -105,7 +105,7 @@ function groups({by, groups, total, orders}, given) {
       number('Complaints', each => count(each.complaints)),
       number('Complaint rate', each => percent(each.complaintPercent, 2)),
       number('Mean time', each => seconds(each.meanSecondsToDelivery)),
-      ['Action', ofMailing(mailingActions), 'short'],
+      ['Action', ofMailing(mailingActions)],
     ], groups),
     groups.length > 1 &&
     h('p', {}, `All together: ${percent(total.bouncePercent, 1)} bounces, ${percent(total.complaintPercent, 2)} complaints.`),
