@@ -1,3 +1,4 @@
+import FilterValues
 import MailValues
 import MessageFormat
 import QueueEngine
