@@ -51,6 +51,15 @@ def test_coordinators_leave_until_two_members_do_without_etcd(world):
     assert not problems(nodes[0])
 
 
+def test_a_member_that_has_left_and_joins_again_brings_etcd_back(world):
+    first, second, _ = nodes = world.cluster(3)
+    world.await_etcd(nodes)
+    second.must("leave")
+    await_no_etcd([node for node in nodes if node != second])
+    world.join(second, first)
+    world.await_etcd(nodes)
+
+
 def test_a_daily_rate_holds_while_etcd_is_turned_on_and_off(world):
     nodes = world.cluster(3, limits("12/d") + "\ncoordinator: none")  # As in the file that 0.2.0 installed.
     for node in nodes:

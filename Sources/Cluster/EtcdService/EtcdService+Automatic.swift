@@ -45,6 +45,11 @@ extension EtcdService {
         }
     }
 
+    /// Call it when a node that has left joins again. It may then be chosen as a coordinator.
+    package func clusterRejoined() async {
+        try? await onDiskQueue { try self.change { if $0.wish == false { $0.wish = nil } } }
+    }
+
     /// Gives up this node's vote before it leaves the cluster. If that fails, the others remove it afterwards.
     package func depart() async {
         guard current?.card.mayVote == true else { return }

@@ -66,6 +66,7 @@ extension RelayNode: ClusterBackend {
         let wasGone = await cluster.hasLeft
         try await body()
         await noteLeave(isStarted: false)
+        if wasGone, !isFounding { await coordinator.ownEtcd.clusterRejoined() }
         // Leaving has closed the listeners.
         if wasGone || wasLeaving {
             try await drain(false, reason: "in a cluster again", by: caller.recordName)
