@@ -126,7 +126,7 @@ extension QueueEntry {
                 separator: "; and by ")
         }
             ?? offeredTo.map {
-                "leaving: offered to node \($0.prefix(Self.nodeDigitsShown)), which has not answered yet"
+                "a handover: offered to node \($0.prefix(Self.nodeDigitsShown)), which has not answered yet"
             }
     }
     /// Enough to tell nodes apart.

@@ -47,7 +47,8 @@ struct QueueCommandTests {
         ] {
             let run = try await CommandRun.of(arguments, backend)
             #expect(
-                run.output.contains("leaving: offered to node 0123456789abcdef, which has not answered yet"),
+                run.output.contains(
+                    "a handover: offered to node 0123456789abcdef, which has not answered yet"),
                 "\(arguments)")
         }
     }

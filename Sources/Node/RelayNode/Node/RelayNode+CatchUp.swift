@@ -137,7 +137,11 @@ extension RelayNode {
     @Sendable func fetchPauses() async {
         guard standing.delegation > 0 else { return }
         _ = await Timeout.run(within: Self.pausePatience) { [self] in
-            await fetchCustomers(of: standings().compactMapValues { $0 })
+            // The writer repeats a lost change only after some seconds, so this node fetches it.
+            let log = customers.service.log
+            for case (let id, let other?) in await standings() where !log.isLeading && other.head > log.head {
+                try? await log.fetch(from: id)
+            }
         }
     }
 

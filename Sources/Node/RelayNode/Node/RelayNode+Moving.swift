@@ -51,7 +51,7 @@ extension RelayNode {
             return NodeStatus.Problem(
                 .degraded,
                 "\(count) \(count == 1 ? "message waits" : "messages wait") for \(member.name), which stopped answering while the mail moved to it",
-                advice: "start \(member.name), or replace it; if it is evicted, this node sends the mail, "
+                advice: "start \(member.name); if you replace or evict it instead, this node keeps the mail, "
                     + "and some of it may arrive twice"
             ).alerting(.waitingMail, about: [member.name])
         }

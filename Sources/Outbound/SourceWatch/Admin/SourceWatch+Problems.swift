@@ -67,7 +67,7 @@ extension SourceWatch.State {
                     "pool \(name) has no source address on this node and no clean one on a working member, so its mail waits here",
                     advice: isAway
                         ? "its floating address returns by itself once this node is not drained and reaches the other members"
-                        : "see `chappe ip ls`; start, undrain or upgrade a member with one of its addresses, or add an address"
+                        : "`chappe ip ls` names the nodes of its addresses; start, undrain, upgrade or join one, or add an address"
                 ).alerting(.sourceAddress, about: ["pool \(name)"]))
         }
         return problems
