@@ -42,6 +42,7 @@ extension DispatchState {
         if quarantined.removeValue(forKey: id) != nil || dropped.removeValue(forKey: id) != nil {
             undeliverableBounces.remove(id)
             expendable.remove(id)
+            droppedShares.remove(id)
             quarantineTenants[id] = nil
             return true
         }

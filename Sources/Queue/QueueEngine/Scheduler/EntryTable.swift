@@ -42,10 +42,16 @@ struct EntryRecord: Sendable {
     var place: Place = .free
     /// It is in flight, and is to be held once that is over.
     var holdsWhenBack = false
-    /// It waits untried because its site takes nothing, and not for a moment of its own.
-    var restsWithSite = false
-    /// It waits for the start time that its client has set. Valid while the entry waits.
-    var isScheduled = false
+    var wait = Wait.retry
+
+    /// What a waiting entry waits for.
+    enum Wait: UInt8 {
+        case retry
+        /// It is untried, because its site accepts nothing.
+        case site
+        /// The start time that its client has set.
+        case start
+    }
 
     var id: QueueID { QueueID(high: idHigh, low: idLow) }
 

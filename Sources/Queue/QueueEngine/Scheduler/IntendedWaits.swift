@@ -16,7 +16,7 @@ package struct IntendedWaits: Sendable {
     mutating func add(_ record: EntryRecord, isPaused: Bool) {
         let accepted = record.id.time
         oldest = min(oldest ?? accepted, accepted)
-        if record.place == .waiting, record.isScheduled {
+        if record.place == .waiting, record.wait == .start {
             scheduled += 1
         } else if isPaused {
             paused[EntryView.Place(record.place), default: 0] += 1

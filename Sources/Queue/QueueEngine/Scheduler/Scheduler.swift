@@ -165,7 +165,7 @@ package struct Scheduler: Sendable {
     ) {
         leaveFlight(slot)
         table[slot].failures = UInt16(clamping: failures)
-        table[slot].restsWithSite = restsWithSite
+        table[slot].wait = restsWithSite ? .site : .retry
         if table[slot].holdsWhenBack {
             place(slot, held: ())
         } else {
@@ -190,7 +190,7 @@ package struct Scheduler: Sendable {
     }
 
     /// Notes that a waiting entry waits for its start time. The note ends with the wait.
-    package mutating func markScheduled(_ slot: Slot) { table[slot].isScheduled = true }
+    package mutating func markScheduled(_ slot: Slot) { table[slot].wait = .start }
 
     /// The delay notice was sent. No other entry of the message sends one.
     package mutating func noticeGiven(_ slot: Slot) {
@@ -344,7 +344,7 @@ package struct Scheduler: Sendable {
         for slot in slots {
             let slot = Slot(slot)
             let record = table[slot]
-            guard record.place == .waiting, record.restsWithSite || record.failures > 0 && !onlySuspended
+            guard record.place == .waiting, record.wait == .site || record.failures > 0 && !onlySuspended
             else { continue }
             let domain = DomainIndex(rawValue: record.domain)
             guard meant.contains(domain) else { continue }
@@ -408,10 +408,8 @@ package struct Scheduler: Sendable {
             guard table[slot].place == .waiting, let wallDue = table[slot].wallDue else { continue }
             let due = (Timestamp(seconds: Int64(wallDue)) - ahead).wholeSecondsUp
             guard due < table[slot].due else { continue }
-            let isScheduled = table[slot].isScheduled
             leave(slot)
             place(slot, waitingUntil: due)
-            table[slot].isScheduled = isScheduled
             // The clock may be corrected in several steps.
             table[slot].wallDue = wallDue
         }
@@ -500,7 +498,6 @@ package struct Scheduler: Sendable {
         table[slot].place = .waiting
         table[slot].due = due
         table[slot].wallDue = nil
-        table[slot].isScheduled = false
         heap.insert(slot, due: due, in: &table)
     }
 

@@ -162,6 +162,7 @@ struct StreamTests {
             let use = dispatcher.use(of: share)
             #expect(use.messages == 0 && use.octets > Cancellations.batch * 2 * QueueShare.Use.octetsPerEntry)
             #expect(use.isFull(roomOctets: use.octets, messagesMost: nil))
+            dispatcher.state.withLock { $0.isRebuilt = true }
             _ = try? await dispatcher.purge(
                 Array(dispatcher.dropped.keys), DropAuthor(by: "test", reason: "room"))
             #expect(dispatcher.queueShares.isEmpty)
