@@ -142,4 +142,4 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
     assert not is_moved()
     assert [each["action"] for each in node.events(kind="tenant")] == ["warn", "move"]
 
-    assert "receipts" in node.must("figures", "--tenant", "acme", "--by", "mailing", "--from", event["time"][:10])
+    assert "receipts" in node.must("figures", "--tenant", "acme", "--by", "mailing", "--from", event["at"][:10])

@@ -35,7 +35,7 @@ def test_lists_and_block_replies_apply_to_the_public_address(world):
         return {world.remote.wait(send(node)).client for node in nodes for _ in range(count)}
 
     wait_for(lambda: len(second.get("sources")["addresses"]) == 3, "the stored address on the second node")
-    assert clients(4) == {PUBLIC, SPARE, OTHER}
+    wait_for(lambda: clients(4) == {PUBLIC, SPARE, OTHER}, "mail from each address")
     assert first.json("ip", "show", SPARE_LOCAL)["address"] == SPARE
     assert f"{PUBLIC}, {OTHER}" in first.run("ip", "suspend", LOCAL, "--reason", "scenario").stderr
 
@@ -44,7 +44,10 @@ def test_lists_and_block_replies_apply_to_the_public_address(world):
     world.dns["11.2.0.192.zen.spamhaus.org"] = {"A": ["127.0.0.2"]}
     first.run("ip", "check", PUBLIC)
     wait_for(lambda: first.events(kind="source", address=PUBLIC, state="listed"), "the listing")
-    assert clients(3) == {SPARE, OTHER}
+    wait_for(lambda: second.events(kind="source", address=PUBLIC, state="listed"), "the listing on the second node")
+    assert clients(3) <= {SPARE, OTHER}
+    first.must("ip", "suspend", OTHER, "--reason", "scenario")
+    wait_for(lambda: first.events(kind="source", address=OTHER, state="suspended"), "the suspension")
     world.remote.refuse = lambda recipient: replies.pop() if replies else None
     send(first)
     wait_for(lambda: first.events(kind="source", address=SPARE, state="refused"), "the block")

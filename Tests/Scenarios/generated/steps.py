@@ -129,10 +129,7 @@ class Steps:
     # Members
 
     def join(self, at, node=None):
-        if not node:
-            node = self.world.machine()
-            node.configure(f"hostname: {node.name}.demo.example")
-            node.start(ready=False)
+        node = node or self.world.machine().start(ready=False)
         if self.promises.domains:
             self.promises.send(node)
         if line := at.run("join-cmd").stdout.split()[1:]:
@@ -142,6 +139,9 @@ class Steps:
             return False
         self.members.append(node.await_start(ready=False))
         holds_soon(lambda: node.is_ready, 10)
+        # It has joined with the unedited start file, and needs its name for its source address.
+        node.configure(f"hostname: {node.name}.demo.example")
+        self.command(node, "reload")
         return True
 
     def leave(self, node):
