@@ -47,7 +47,7 @@ def test_a_plan_of_10_sends_10(world, count):
             assert node.send_until_final("carl@remote.example", "anna@demo.example", HOST).accepted
 
     def is_used_up(node):
-        rows = [row for row in node.get("destinations")["rows"] if row["source"] == ADDRESS]
+        rows = [row for row in node.get("destinations?provider=mx.remote.example")["rows"] if row["source"] == ADDRESS]
         return rows and rows[0].get("warmUp") == {"rate": "10/d", "count": 10} and rows[0].get("waitsFor") and rows[0]["ready"] == 0
 
     wait_for(lambda: all(map(is_used_up, nodes)) and len(world.remote.messages) >= 10, "the end of the first day's mail")

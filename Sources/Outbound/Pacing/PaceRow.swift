@@ -23,7 +23,10 @@ package struct PaceRow: Sendable, Equatable, Codable {
     /// Entries that are due.
     package var ready = 0
     package var rates: [Use] = []
+    /// From this node's first message.
     package var warmUpDay: Int?
+    /// From the first message of any node.
+    package var clusterWarmUpDay: Int?
     /// The limit of that day, and the messages of all nodes. `rates` counts only those of this node.
     package var warmUp: Use?
     package var rules: [Rule] = []
@@ -49,20 +52,23 @@ extension Pacer {
 
     /// - Parameter ahead: How far the wall clock is ahead of `now`.
     package func row(_ key: PaceKey, now: Timestamp, ahead: Duration) -> PaceRow {
-        let (lane, limits) = (lanes[key] ?? PaceLane(), limits(for: key, now: now))
+        var own = self
+        own.showsOwnWarmUp = true
+        let (lane, limits) = (lanes[key] ?? PaceLane(), own.limits(for: key, now: now))
         var row = PaceRow(provider: key.provider, source: key.origin.description)
         (row.connectionLimit, row.messagesPerConnection) = (limits.connections, limits.messagesPerConnection)
         row.rates = limits.rates.map {
             .init(rate: "\($0)", count: lane.messages[$0]?.count(at: now.milliseconds) ?? 0)
         }
-        if let (day, use) = warmUpState(key, now: now) { (row.warmUpDay, row.warmUp) = (day, use) }
+        row.warmUpDay = own.ownWarmUp(key, lane, now: now)?.day
+        if let (day, use) = warmUpState(key, now: now) { (row.clusterWarmUpDay, row.warmUp) = (day, use) }
         row.rules = lane.restrictions.filter { $0.until > now }.map {
             .init(
                 name: $0.rule.name, reply: $0.reply.description.printable(limit: 500),
                 until: ($0.until + ahead).rfc3339)
         }
         row.waitsFor = obstacle(for: key, now: now, ahead: ahead)
-        row.sharedWith = Optional(holderNames(of: key)).flatMap { $0.isEmpty ? nil : $0 }
+        row.sharedWith = Optional(own.holderNames(of: key)).flatMap { $0.isEmpty ? nil : $0 }
         return row
     }
 

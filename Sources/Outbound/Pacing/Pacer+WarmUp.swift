@@ -2,11 +2,14 @@ package import MailValues
 
 /// How far the cluster is with the warm-up of one address at one provider.
 struct WarmUpProgress: Sendable, Equatable {
+    /// The first message of any member. Each member stores only its own first message.
+    let since: Timestamp
     var daysPassed: Int
     /// The messages of the other members in the last 24 hours.
     var countOfOthers = 0
 
     init(since: Timestamp, now: Timestamp) {
+        self.since = since
         daysPassed = Int(max(0, now.milliseconds - since.milliseconds) / Rate.day)
     }
 }
@@ -43,14 +46,10 @@ extension Pacer {
         func isAffected(_ key: PaceKey) -> Bool {
             if case .address(let address) = key.origin { addresses.contains(address) } else { false }
         }
-        for (key, start) in use.starts where isAffected(key) {
-            guard lanes[key]?.warmSince.map({ start < $0 }) ?? true else { continue }
-            lanes[key, default: PaceLane()].warmSince = start
-            unstored.insert(key)
-        }
+        let starts = use.starts.merging(sharedWarmUpStarts.map { ($0.key, $0.start) }, uniquingKeysWith: min)
         warmUpProgress = [:]
-        for (key, lane) in lanes where isAffected(key) {
-            warmUpProgress[key] = lane.warmSince.map { WarmUpProgress(since: $0, now: now) }
+        for (key, start) in starts where isAffected(key) {
+            warmUpProgress[key] = WarmUpProgress(since: start, now: now)
             warmUpProgress[key]?.countOfOthers = use.counts[key] ?? 0
         }
         return Set(
@@ -59,7 +58,16 @@ extension Pacer {
 
     /// The starts of the warm-ups that several nodes follow, also of those that have ended.
     var sharedWarmUpStarts: [(key: PaceKey, start: Timestamp)] {
-        lanes.compactMap { key, lane in lane.warmSince.flatMap { sharesWarmUp(key) ? (key, $0) : nil } }
+        lanes.compactMapValues(\.warmSince).merging(warmUpProgress.mapValues(\.since), uniquingKeysWith: min)
+            .filter { sharesWarmUp($0.key) }.map { ($0.key, $0.value) }
+    }
+
+    /// Also those that only other members have used.
+    package var sharedWarmUpKeys: [PaceKey] { warmUpProgress.keys.filter { sharedWarmUp($0) != nil } }
+
+    /// Whether the plan is the daily limit of several nodes.
+    func isLimitedByPlan(_ key: PaceKey) -> Bool {
+        sharedWarmUp(key).map { wholeLimits(for: key).rates.contains($0.rate) } ?? false
     }
 
     func isInWarmUp(_ key: PaceKey) -> Bool {
@@ -89,7 +97,9 @@ extension Pacer {
         {
             wait.cause = .warmUp(rate, day: day)
         }
-        if case .warmUp(_, let day) = wait.cause, let since = lanes[key]?.warmSince {
+        if case .warmUp(_, let day) = wait.cause,
+            let since = warmUpProgress[key]?.since ?? lanes[key]?.warmSince
+        {
             wait.until = min(wait.until, since + .milliseconds(Int64(day) * Rate.day))
         }
         return wait
@@ -111,7 +121,7 @@ extension Pacer {
         guard case .address(let address) = key.origin, settings.warmUpAddresses.contains(address) else {
             return false
         }
-        return sharing != .alone && !settings.nodeAddresses.contains(address)
+        return sharing != .alone && !showsOwnWarmUp && !settings.nodeAddresses.contains(address)
     }
 
     private func planned(afterDays passed: Int) -> (rate: Rate, day: Int)? {

@@ -29,6 +29,8 @@ package struct Pacer: Sendable {
     var grants: [PaceKey: Grant] = [:]
     var grantTerm = GrantTerm()
     var warmUpProgress: [PaceKey: WarmUpProgress] = [:]
+    /// Set only on the copy that fills the fields of a `PaceRow` about this node alone.
+    var showsOwnWarmUp = false
 
     package init(_ settings: PaceSettings) {
         self.settings = settings

@@ -67,21 +67,34 @@ struct SharedWarmUpTests {
         _ = burst(&pacers, at: start)
         exchangeCounts(&pacers, at: start)
         let rows = pacers.map { $0.row(key, now: start, ahead: .zero) }
-        #expect(rows.allSatisfy { $0.warmUpDay == 1 && $0.warmUp == .init(rate: "10/d", count: 10) })
-        #expect(rows.flatMap(\.rates).map(\.count) == [10])
+        #expect(rows.allSatisfy { $0.clusterWarmUpDay == 1 && $0.warmUp == .init(rate: "10/d", count: 10) })
+        #expect(rows.flatMap(\.rates).map(\.count).sorted() == [0, 0, 10])
         #expect(rows.count { $0.waitsFor?.contains("warm-up limit of 10/d") == true } == 1)
     }
 
-    @Test("a member that has never sent knows the day after its restart")
+    @Test("the other members keep the day if the first sender has lost its store")
     func restart() throws {
         var pacers = members()
-        let idle = try #require(burst(&pacers, at: start).firstIndex(of: 0))
+        let sender = try #require(burst(&pacers, at: start).firstIndex(of: 10))
         exchangeCounts(&pacers, at: start)
-        var (restarted, now) = (members()[idle], start + day * 2)
-        for case (let name, let note?) in pacers[idle].takeNotes(ahead: .zero) {
-            restarted.restore(key: name, note: note, ahead: .zero, now: now)
+        pacers[sender] = members()[sender]
+        exchangeCounts(&pacers, at: start + day * 2)
+        #expect(burst(&pacers, at: start + day * 2) == [99, 99, 99])
+    }
+
+    @Test("the next holder does not wait for a count that the evicted one has never reported")
+    func evicted() throws {
+        var pacers = members()
+        let holder = try #require(burst(&pacers, at: start).firstIndex(of: 10))
+        let rest = books.filter { $0.own != books[holder].own }
+        var survivors = rest.map { old in
+            var (book, pacer) = (old, Pacer(pacers[0].settings))
+            book.adopt(own: old.own, members: Set(rest.map(\.own)), wallTime: start)
+            for member in rest { book.confirm(60_000, by: member.own) }
+            _ = pacer.adopt(book.shares)
+            return pacer
         }
-        #expect(restarted.wait(for: key, now: now) == nil)
+        #expect(burst(&survivors, at: start).sorted() == [0, 10])
     }
 
     @Test("of the plan and a daily rate, the lower one holds", arguments: [4, 400])

@@ -33,7 +33,7 @@ function sources(overview) {
 function destinations({members, warmUpPlan, warmUpAddresses}) {
   const rows = Object.entries(members).flatMap(([node, overview]) => overview.rows.map(row => ({...row, node})));
   const groups = Map.groupBy(rows.filter(row => row.warmUpDay != null), row => `${row.source} ${row.provider}`);
-  const warming = [...groups.values()].map(group => ({...group[0], group, warmUpDay: Math.max(...group.map(row => row.warmUpDay))}));
+  const warming = [...groups.values()].map(group => ({...group[0], group, warmUpDay: Math.max(...group.map(row => row.clusterWarmUpDay ?? row.warmUpDay))}));
   const planned = row => warmUpPlan[Math.min(row.warmUpDay, warmUpPlan.length) - 1];
   // `warmUp` has the count of all nodes. A member of version 0.3.0 has only its own.
   const uncounted = group => group.filter(row => !row.warmUp).reduce((sum, row) => sum + (row.rates.find(use => use.rate.endsWith('/d'))?.count ?? 0), 0);

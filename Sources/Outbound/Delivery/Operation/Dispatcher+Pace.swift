@@ -19,7 +19,8 @@ extension Dispatcher {
             ($0.pacer, $0.paceLoads, $0.unshared.keys.compactMap(\.share))
         }
         let name = provider.map(SourceTable.Target.name)
-        let rows = Set(pacer.keys + loads.keys).union(unshared).filter { name ?? $0.provider == $0.provider }
+        let rows = Set(pacer.keys + loads.keys).union(unshared + (name == nil ? [] : pacer.sharedWarmUpKeys))
+            .filter { name ?? $0.provider == $0.provider }
             .map { key in
                 var row = pacer.row(key, now: now, ahead: ahead)
                 (row.connections, row.ready) = loads[key] ?? (0, 0)

@@ -54,7 +54,10 @@ extension Pacer {
     }
 
     func part(of key: PaceKey, by shares: MemberShares) -> PaceLimits? {
-        (waivedProviders.contains(key.provider) ? shares.withoutEarlierCounts : shares).part(
+        // One member has a whole plan. If its count is lost with it, the mail must not wait for a day.
+        let isWaived =
+            waivedProviders.contains(key.provider) || shares.earlierUse == nil && isLimitedByPlan(key)
+        return (isWaived ? shares.withoutEarlierCounts : shares).part(
             of: wholeLimits(for: key), for: key, holdersMost: holdersMost(key),
             least: staysOnNode(key) ? 1 : 0)
     }

@@ -109,7 +109,9 @@ struct DestinationCommand: ParsableCommand {
 extension PaceRow {
     fileprivate var connectionText: String { "\(connections)" + (connectionLimit.map { " of \($0)" } ?? "") }
     fileprivate var warmUpText: String? {
-        warmUpDay.map { "day \($0)" + (warmUp.map { ", \($0.count) of \($0.rate) on all nodes" } ?? "") }
+        (warmUp == nil ? warmUpDay : clusterWarmUpDay).map {
+            "day \($0)" + (warmUp.map { ", \($0.count) of \($0.rate) on all nodes" } ?? "")
+        }
     }
     fileprivate var rateText: String { rates.map { "\($0.count) of \($0.rate)" }.joined(separator: ", ") }
 }
