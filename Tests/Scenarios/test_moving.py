@@ -55,7 +55,7 @@ def test_a_kill_during_the_move_loses_nothing(world):
     for victim in giver, receiver:
         receiver.slow_disk(0.3)
         sent += send(giver, 8)
-        wait_for(lambda: giver.get("status")["queue"]["offered"] or not world.remote.missing(sent), "a move")
+        wait_for(lambda sent=sent: giver.get("status")["queue"]["offered"] or not world.remote.missing(sent), "a move")
         victim.kill()
         receiver.slow_disk(0)
         victim.start()

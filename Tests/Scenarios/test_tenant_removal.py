@@ -9,7 +9,7 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
     first, second = nodes = customers(world, count=3)[:2]
     world.remote.defer()
     stopped, ordinary = [send(node, "acme") for node in nodes], send(first, "beta")
-    for node, sent in zip(nodes + [first], stopped + [ordinary]):
+    for node, sent in zip(nodes + [first], stopped + [ordinary], strict=True):
         wait_for(lambda node=node, sent=sent: node.events(kind="deferral", id=sent.id), "a deferral")
 
     # The second node misses both the suspension and the removal.
@@ -25,7 +25,7 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
 
     world.remote.resume()
     second.start().retry()
-    for node, sent in zip(nodes, stopped):
+    for node, sent in zip(nodes, stopped, strict=True):
         wait_for(lambda node=node, sent=sent: node.events(by="cancellation", id=sent.id), "the cancellation")
 
     def has_arrived():
