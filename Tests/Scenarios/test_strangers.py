@@ -31,6 +31,9 @@ def test_only_the_mail_to_further_strangers_waits_until_one_command_releases_it(
     first, second = world.cluster(2)
     endpoint = Endpoint(world, first, owner=())
     world.mailboxes.wait(first.send_until_final(ANNA))
+    # Contacts are stored once a second, and at a stop. The kill below can come sooner.
+    first.stop()
+    world.settle([first.start(), second])
 
     def send(node, to):
         sent = node.send_until_final(to, sender=ANNA, source=HOST)
