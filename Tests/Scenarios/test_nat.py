@@ -45,7 +45,9 @@ def test_lists_and_block_replies_apply_to_the_public_address(world):
     first.run("ip", "check", PUBLIC)
     wait_for(lambda: first.events(kind="source", address=PUBLIC, state="listed"), "the listing")
     wait_for(lambda: second.events(kind="source", address=PUBLIC, state="listed"), "the listing on the second node")
-    assert clients(3) <= {SPARE, OTHER}
+    used = set()
+    wait_for(lambda: used.update(clients(3)) or used >= {SPARE, OTHER}, "mail from both clean addresses")
+    assert used == {SPARE, OTHER}
     first.must("ip", "suspend", OTHER, "--reason", "scenario")
     wait_for(lambda: first.events(kind="source", address=OTHER, state="suspended"), "the suspension")
     world.remote.refuse = lambda recipient: replies.pop() if replies else None
