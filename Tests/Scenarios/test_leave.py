@@ -97,7 +97,8 @@ def test_a_member_that_cannot_leave_says_why(world):
     assert leave.wait(PATIENCE) == 0
 
 
-def test_a_returning_owner_holds_the_mail_that_a_leaver_took_over(world):
+@pytest.mark.parametrize("is_delivered", [False, True])
+def test_a_returning_owner_holds_only_what_no_member_has_of_the_mail_that_a_leaver_took_over(world, is_delivered):
     heir, owner, leaver = world.cluster(3)
     sent = []
 
@@ -110,14 +111,20 @@ def test_a_returning_owner_holds_the_mail_that_a_leaver_took_over(world):
     wait_for(lambda: "has left" in leaver.run("leave", "--no-wait").stdout, "the leave")
     wait_for(lambda: "DL " in heir.run("members").stdout, "the news of the leave")
     leaver.kill()
+    wait_for(lambda: {each.id for each in sent} <= set(heir.run("queue", "ls", "-q").stdout.split()), "all mail at the heir")
+    if is_delivered:
+        world.mailboxes.resume()
+        wait_for(lambda: heir.retry() or not queued(heir), "the deliveries")
     owner.start()
 
     def holds_all():
         held = owner.run("queue", "ls", "-q", "--held-by", "take-over").stdout.split()
         return held and len(held) == queued(owner)
 
-    wait_for(holds_all, "the hold")
-    wait_for(lambda: {each.id for each in sent} <= set(heir.run("queue", "ls", "-q").stdout.split()), "all mail at the heir")
+    def has_dropped_all():
+        return len(owner.run("dropped", "ls", "-q").stdout.split()) >= len(sent) and not queued(owner)
+
+    wait_for(holds_all if is_delivered else has_dropped_all, "the owner's decision")
 
 
 def test_a_holder_that_was_down_during_a_leave_takes_nothing_over(world):

@@ -3,6 +3,7 @@
 import collections
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 import spaces
 from harness import HOST, wait_for
 
@@ -63,6 +64,32 @@ def test_a_kill_during_the_move_loses_nothing(world):
     wait_for(lambda: not world.remote.missing(sent), "all messages")
     assert {arrival.client for each in sent for arrival in world.remote.arrivals(each)} == {receiver.host}
     wait_for(lambda: not any(node.get("status")["queue"]["messages"] for node in (giver, receiver)), "empty queues")
+
+
+@pytest.mark.parametrize("fault", ["kill", "freeze"])
+def test_mail_goes_on_by_itself_and_arrives_once_if_its_receiver_fails_during_the_move(world, fault):
+    giver, receiver, _ = nodes = start(world, 3, {1: 1, 2: 1})
+    world.await_etcd(nodes)
+    giver.must("ip", "suspend", receiver.host, "--reason", "scenario")
+    world.remote.defer()
+    sent = send(giver, 8)
+    wait_for(lambda: giver.get("status")["queue"]["deferred"] == 8, "the first attempts")
+    giver.must("ip", "resume", receiver.host)
+    receiver.slow_disk(1.5)
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(giver.run, "ip", "suspend", giver.host, "--reason", "scenario")
+        wait_for(lambda: (queue := giver.get("status")["queue"])["offered"] or not queue["messages"], "the move")
+        getattr(receiver, fault)()
+    receiver.slow_disk(0)
+    giver.run("ip", "resume", giver.host)
+    world.remote.resume()
+    wait_for(lambda: giver.retry() or not world.remote.missing(sent), "all messages")
+
+    receiver.start() if fault == "kill" else receiver.thaw()
+    world.settle(nodes)
+    wait_for(lambda: receiver.host in sources(world, send(giver, 4)), "the next move")
+    wait_for(lambda: not any(node.retry() or node.get("status")["queue"]["messages"] for node in nodes), "empty queues")
+    assert sources(world, sent) == {giver.host: 8}
 
 
 def test_a_queue_command_says_that_it_means_one_node_and_can_act_on_all(world):

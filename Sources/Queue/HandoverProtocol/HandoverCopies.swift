@@ -5,6 +5,9 @@ package import QueueEngine
 ///
 /// Calls come from any thread. Those that are not `async` may read the disk.
 package protocol HandoverCopies: Sendable {
+    /// Gets the messages that a receiver claims, and their mark. Returns those that were taken back, or nil for "ask again".
+    typealias ClaimAnswer = @Sendable ([QueueID], Envelope.Handover) async -> Set<QueueID>?
+
     /// The node's store without copying: a change that is committed here does not reach the holder.
     var localStore: any QueueStore { get }
 
@@ -28,6 +31,18 @@ package protocol HandoverCopies: Sendable {
 
     /// Calls `completion` when the holders of these messages have stored them, or have failed.
     func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void)
+
+    /// Tells the giver that these messages are stored here. What it does not confirm at once is claimed later.
+    func claim(_ receipts: [Receipt], from giver: NodeID) async
+
+    /// † These stored messages are not delivered until the giver confirms them, or is down. Those that it has taken back
+    /// are dropped.
+    func claimLater(_ receipts: [Receipt], from giver: NodeID)
+
+    func answerClaims(_ answer: @escaping ClaimAnswer)
+
+    /// The messages that a member has taken over from the receiver. Nil while that can still change, or without a majority.
+    func takenOver(of pass: LeavingNode.StrandedPass) async -> Set<QueueID>?
 }
 
 /// The parts of an offer that a holder reads from its copy.

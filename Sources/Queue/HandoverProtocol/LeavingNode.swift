@@ -4,9 +4,9 @@ package import QueueEngine
 /// The sending side of a handover: moves every queued message to another node.
 ///
 /// Before a message is offered it gets a *mark* on disk that names the receiver, and this node stops
-/// delivering it. † Only three things release a mark: the receiver's reply, a reply from the keeper of its
-/// receipts, or its eviction. A timeout never does (`cluster/models/`). A message that was handed over also
-/// stays in this store, so it is on two disks until the leave ends.
+/// delivering it. † In a leave, only three things release a mark: the receiver's reply, a reply from the keeper
+/// of its receipts, or its eviction. A timeout never does (`cluster/models/`). A message that was handed over
+/// also stays in this store, so it is on two disks until the leave ends.
 ///
 /// The machine also resolves the marks that remain from a cancelled or interrupted leave, and passes single
 /// messages to other members.
@@ -103,6 +103,12 @@ package struct LeavingNode: Sendable {
         case arrived(Message)
         /// Move these messages to one of `passReceivers`. Some or all of them may stay.
         case pass([Message], to: NodeID)
+        /// The receiver of the pass with this mark will claim its messages. One of version 0.3.0 does not.
+        case expectClaims(Envelope.Handover)
+        /// The receiver has stored these messages, and wants to deliver them.
+        case claimed([QueueID], Envelope.Handover)
+        /// The members have taken over these messages of the pass, and have no copy of the others.
+        case located(StrandedPass, takenOver: Set<QueueID>)
         case epochWritten
         /// The marks are on disk, except for messages being delivered (`busy`) or no longer queued (`gone`).
         case marked(NodeID, [QueueID], busy: [QueueID], gone: [QueueID])
@@ -169,6 +175,9 @@ package struct LeavingNode: Sendable {
             phase = .sending
         case (.arrived, _): break
         case (.pass(let messages, let receiver), _): beginPass(messages, to: receiver, now: now)
+        case (.expectClaims(let mark), _): receivers[mark.node]?.claimingEpoch = mark.epoch
+        case (.claimed(let ids, let mark), _): claimed(ids, mark)
+        case (.located(let pass, let takenOver), _): located(pass, takenOver: takenOver, &actions)
         case (.epochWritten, _): epochState = .written
         case (.marked(let receiver, let ids, let busy, let gone), _):
             marked(receiver, ids, busy: busy, gone: gone, now: now)

@@ -32,6 +32,8 @@ package struct ReceiverState: Sendable {
     var awaitedUntil: Uptime?
     /// It was chosen for some messages because it has their copies.
     var isHolder = false
+    /// The epoch of its last pass, if it claims those messages before it delivers them.
+    var claimingEpoch: UInt64?
 
     package struct Mark: Sendable {
         package enum Status: Sendable, Equatable {
@@ -208,11 +210,12 @@ package struct ReceiverState: Sendable {
         isConfirmed = false
     }
 
-    /// Frees all marks. Returns how many of the messages the receiver had stored, or may have.
+    /// Frees all marks but those of a stranded pass. Returns how many of the messages the receiver had stored, or may have.
     mutating func reclaimAll() -> Int {
         var uncertain = 0
         for (id, mark) in marks {
             switch mark.status {
+            case .unknown where mark.epoch == claimingEpoch: break
             case .unknown, .offered, .taken:
                 uncertain += 1
                 free(id)

@@ -1,6 +1,7 @@
 package import AdminProtocol
 package import ClusterInterface
 package import MailValues
+import QueueEngine
 import Synchronization
 
 extension CopyService {
@@ -27,7 +28,8 @@ extension CopyService {
         let note = NodeStatus.Problem(
             .ok, "\(uncopied) queued messages have no second copy",
             advice: "they get one when a member can take it; see `chappe copies`")
-        return refusals + waitingMessages + waitingCopies + takeOvers + (uncopied == 0 ? [] : [note])
+        return [refusals, waitingMessages, unclaimedMessages, waitingCopies, takeOvers].flatMap { $0 }
+            + (uncopied == 0 ? [] : [note])
     }
 
     /// The name of the message's holder, if that may have taken it over. A change on this node then does not count.
@@ -79,6 +81,16 @@ extension CopyService {
                 advice:
                     "start that member or most of the others, or repair the link; if several are lost for good, see runbooks/copies.md"
             ).alerting(.waitingMail, about: [context.name(of: holder)])
+        }
+    }
+
+    private var unclaimedMessages: [NodeStatus.Problem] {
+        let givers = store.state.withLock { Set($0.unclaimed.keys.map(\.node)) }
+        return context.cluster.otherMembers.filter { !$0.isAlive && givers.contains($0.id) }.map {
+            NodeStatus.Problem(
+                .degraded, "mail that has just moved here waits, because \($0.name) may have taken it back",
+                advice: "start that member or most of the others, or repair the link"
+            ).alerting(.waitingMail, about: [$0.name])
         }
     }
 

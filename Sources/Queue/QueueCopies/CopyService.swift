@@ -28,6 +28,7 @@ package final class CopyService: Service {
     /// The result of a slow comparison, and until when it stands for the next ones.
     let verified = Mutex<(doubled: Int?, until: ContinuousClock.Instant)?>(nil)
     private let links = Mutex<[(wakeup: Wakeup, turn: Slots)]>([])
+    let claims = Wakeup()
     private let lingering = Wakeup()
     private let waitingClients = Wakeup()
     private let isWithdrawn = Atomic(false)
@@ -51,6 +52,7 @@ package final class CopyService: Service {
         }
         answerReportCalls()
         answerSuccessorCalls()
+        answerMoveCalls()
         answerLapseCalls()
         answerReleaseCalls()
         answerLeaveCalls()
@@ -136,6 +138,7 @@ package final class CopyService: Service {
         }
         await withDiscardingTaskGroup { group in
             group.addTask { await self.holder.watch.run() }
+            group.addTask { await self.claims.run(pause: Self.tick) { await self.stepClaims() } }
             group.addTask { await self.lingering.run(pause: .zero) { await self.wakeLinks() } }
             group.addTask { await self.holder.wakeup.run(pause: Self.tick) { await self.watchOwners() } }
             group.addTask { [self] in

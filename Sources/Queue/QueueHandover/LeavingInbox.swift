@@ -15,6 +15,7 @@ final class LeavingInbox: Lane {
         case written(LeavingWrite, Result<Void, StoreError>)
         /// The unmarked messages that the final scan found. Nil if the scan failed.
         case finalScanDone([LeavingNode.Message]?, obstacle: String?)
+        case located(LeavingNode.StrandedPass, takenOver: Set<QueueID>?)
     }
 
     private struct State {

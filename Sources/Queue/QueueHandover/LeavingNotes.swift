@@ -20,6 +20,7 @@ enum LeavingNotes {
     private static let receiptPrefix = prefix + "receipt/".utf8
     /// Receipt transfers. The key is part of the stored format.
     private static let transferPrefix = prefix + "testament/".utf8
+    private static let takenBackPrefix = prefix + "taken-back/".utf8
     private static let nodesOctets = 2 * NodeID.sizeOctets
 
     // MARK: Reading
@@ -92,7 +93,25 @@ enum LeavingNotes {
         return ids
     }
 
+    /// The messages of the last pass that this node took back from a receiver, with the epoch of their mark.
+    static func takenBack(
+        from receiver: NodeID, in store: any QueueStore
+    ) throws(StoreError) -> [QueueID: UInt64] {
+        let start = takenBackPrefix + receiver.octets
+        var epochs: [QueueID: UInt64] = [:]
+        try store.notes(under: start) { key, value in
+            if let id = QueueID(octets: key.dropFirst(start.count)) { epochs[id] = number(value) }
+            return true
+        }
+        return epochs
+    }
+
     // MARK: Writing
+
+    /// Without an epoch, the note is deleted.
+    static func takeBack(_ id: QueueID, from receiver: NodeID, epoch: UInt64?) -> QueueChange {
+        .note(key: takenBackPrefix + receiver.octets + id.octets, value: epoch?.bigEndianOctets)
+    }
 
     static func epoch(_ epoch: UInt64) -> QueueChange { .note(key: epochKey, value: epoch.bigEndianOctets) }
 

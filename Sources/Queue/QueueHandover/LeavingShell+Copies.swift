@@ -87,9 +87,9 @@ extension LeavingShell {
                 inbox.put(.written(write, .failure(.sick(detail: "\(error)"))))
                 continue
             }
-            // † A member that stays deletes its message at the answer, so the new copy must exist by then.
-            copies.awaitCopies(of: dispatcher.isStaying(commit.owner) ? ids : []) { [inbox] in
-                inbox.put(.written(write, .success(())))
+            // † A member that stays deletes its message at the claim, so the new copy must exist by then.
+            copies.awaitCopies(of: dispatcher.isStaying(commit.owner) ? ids : []) { [questions] in
+                questions.continuation.yield(.claim(commit))
             }
         }
     }

@@ -135,6 +135,7 @@ extension LeavingShell {
                 let isTaken = try LeavingNotes.receipt(id, subject, in: store) == adoption.receipt.epoch
                 if isTaken, let envelope = try store.envelope(id) {
                     seams.writeEvent(line(adoption, now: seams.wallTime()))
+                    seams.copies?.claimLater([adoption.receipt], from: adoption.leavingNode)
                     schedule(envelope, content: [])
                 }
                 adopting.remove(id)

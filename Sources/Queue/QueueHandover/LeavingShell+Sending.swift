@@ -94,6 +94,9 @@ extension LeavingShell {
     private func mark(_ ids: [QueueID], _ mark: Envelope.Handover, isAgain: Bool) {
         var marking = LeavingWrite.Marking(receiver: mark.node, ids: ids)
         var candidates = ids
+        if phase == .staying, seams.copies != nil, takesCopies(mark.node) {
+            handle(.leavingNode(.expectClaims(mark)))
+        }
         if !isAgain {
             // A pass has no final scan, so a message that cannot be read must stay in the schedule.
             let kept = Set(ids.filter { !seams.hasRight($0) || phase == .staying && read([$0]) == nil })
@@ -138,11 +141,12 @@ extension LeavingShell {
     private func unmark(_ ids: [QueueID]) {
         for id in ids { shortOffers[id] = nil }
         guard var envelopes = read(ids) else { return handle(.leavingNode(.unmarkFailed(ids))) }
+        let notes = takeBackNotes(for: envelopes)
         for index in envelopes.indices {
             envelopes[index].offered = nil
             for hold in seams.holds(envelopes[index]) { envelopes[index].add(hold) }
         }
-        commit(envelopes.map { .amend($0) }, .unmark(ids, envelopes))
+        commit(envelopes.map { .amend($0) } + notes, .unmark(ids, envelopes))
     }
 
     func unmarked(_ ids: [QueueID], _ envelopes: [Envelope], isDone: Bool) {

@@ -74,6 +74,7 @@ package actor LeavingShell {
     private nonisolated let jobs: AsyncStream<Job>
     private nonisolated let jobsIn: AsyncStream<Job>.Continuation
     nonisolated let adoptionCommits = AsyncStream.makeStream(of: AdoptionCommit.self)
+    nonisolated let questions = AsyncStream.makeStream(of: Question.self)
     private nonisolated let executor = LeavingExecutor()
     package nonisolated var unownedExecutor: UnownedSerialExecutor { executor.asUnownedSerialExecutor() }
     private nonisolated let published: Mutex<LeavingProgress>
@@ -106,6 +107,11 @@ package actor LeavingShell {
     var uncertain: [HandoverReceiver.Adoption] = []
     /// Messages with a chunk that may be on disk although its write failed.
     var uncertainChunks: Set<QueueID> = []
+    /// The receivers about whose stranded pass the members are being asked.
+    var locating: Set<NodeID> = []
+    /// The last pass that was taken back from each receiver.
+    var takenBackEpochs: [NodeID: UInt64] = [:]
+    private(set) var isRunning = false
 
     /// Loads the stored handover state. Blocks while it reads the disk.
     ///
@@ -132,6 +138,7 @@ package actor LeavingShell {
         guard !found.hasLeft else { return }
         for (subject, receipts) in found.receipts {
             events.append(.receiver(.found(subject, number: found.transfers[subject], receipts)))
+            if subject.receiver == me { seams.copies?.claimLater(receipts, from: subject.leavingNode) }
         }
         for (subject, number) in found.transfers where found.receipts[subject] == nil {
             events.append(.receiver(.found(subject, number: number, [])))
@@ -191,12 +198,16 @@ package actor LeavingShell {
     /// have missed it.
     package func run() async {
         guard progress.phase != .left else { return seams.hasLeft() }
+        seams.copies?.answerClaims { [weak self] in await self?.answerClaim($0, $1) }
         await withTaskGroup(of: Void.self) { group in
+            group.addTask { await self.askMembers() }
             group.addTask { await self.keepTime() }
             group.addTask { await self.replaceCopies() }
             group.addTask(executorPreference: seams.diskExecutor) { await self.work() }
             work(on: [])
+            isRunning = true
             for await _ in inbox.signals { work(on: inbox.takeAll()) }
+            isRunning = false
             group.cancelAll()
         }
     }
@@ -226,7 +237,7 @@ package actor LeavingShell {
 
     func begin(_ job: Job) { jobsIn.yield(job) }
 
-    private func work(on inputs: [LeavingInbox.Input]) {
+    func work(on inputs: [LeavingInbox.Input]) {
         handleAll()
         for input in inputs { take(input) }
         resolveUncertainWrites()
@@ -290,6 +301,7 @@ package actor LeavingShell {
             handle(event)
             guard case .tick = event else { return }
             checkForEmptyQueue()
+            locateStrandedMail()
             if exchange(&mustRemoveLeft, with: false) { commit([LeavingNotes.left(false)], .notLeft) }
         case .frame(let octets, let node):
             for body in unpackers[node, default: HandoverUnpacker(limits: limits)].take(octets) ?? [] {
@@ -303,6 +315,7 @@ package actor LeavingShell {
             if machine.leavingNode.phase == .staying { handle(.receiver(.close(!isOpen))) }
         case .written(let write, let result): written(write, result)
         case .finalScanDone(let messages, let obstacle): finalScanDone(messages, obstacle)
+        case .located(let pass, let takenOver): located(pass, takenOver: takenOver)
         }
     }
 
@@ -340,6 +353,7 @@ package actor LeavingShell {
     package var now: Uptime { Uptime(milliseconds: (ContinuousClock.now - began).wholeMilliseconds) }
     package var phase: LeavingNode.Phase { machine.leavingNode.phase }
     var isEverythingTaken: Bool { machine.leavingNode.isEverythingTaken }
+    var leavingNode: LeavingNode { machine.leavingNode }
     var receiver: HandoverReceiver { machine.receiver }
 
     func takesCopies(_ node: NodeID) -> Bool { unpackers[node]?.takesCopies == true }

@@ -16,6 +16,7 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     checkEqual(CopyRequest.self)
     checkEqual(CopyOperation.self)
     checkEqual(SuccessorRequest.self)
+    checkEqual(MoveRequest.self)
     checkEqual(SuccessorAnswer.self)
     checkEqual(ReplacedTerm.self)
     checkEqual(Lapse.self)

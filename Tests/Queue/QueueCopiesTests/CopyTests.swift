@@ -22,6 +22,7 @@ struct CopyTests {
         let verdicts: TermVerdicts
         let patience = Mutex<Duration?>(.seconds(5))
         let wanted = Mutex(CopyPolicy.prefer)
+        let received = Mutex<Set<QueueID>>([])
 
         init(
             _ index: Int, of cluster: FakeCluster, zone: String?, disk: MemoryQueue = MemoryQueue(),
@@ -53,7 +54,7 @@ struct CopyTests {
         func schedule(_ envelope: Envelope, content: [[UInt8]]) {}
         func relinquish(_ ids: [QueueID]) -> [QueueID] { [] }
         func hold(_ ids: [QueueID], reason: String) {}
-        func hasReceived(_ id: QueueID, from node: NodeID) -> Bool { false }
+        func hasReceived(_ id: QueueID, from node: NodeID) -> Bool { received.withLock { $0.contains(id) } }
         var takeOverTerms: TakeOverTerms { TakeOverTerms(patience: patience.withLock { $0 }) }
         func decide(_ wish: TermVerdict, about other: NodeID, usesEtcd: Bool) async throws(Undecided) -> Bool
         {

@@ -34,6 +34,11 @@ struct FakeCopies: HandoverCopies {
 
     func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void) { completion() }
 
+    func claim(_ receipts: [Receipt], from giver: NodeID) {}
+    func claimLater(_ receipts: [Receipt], from giver: NodeID) {}
+    func answerClaims(_ answer: @escaping ClaimAnswer) {}
+    func takenOver(of pass: LeavingNode.StrandedPass) -> Set<QueueID>? { [] }
+
     func commit(_ changes: [QueueChange], replacingCopies ids: [QueueID], of owner: NodeID) async throws {
         try await localStore.commit(changes)
         all.byID.withLock { for id in ids where $0[id]?.holder == node { $0[id] = nil } }

@@ -39,7 +39,7 @@ extension RelayNode {
         return isClosed ? .closed : .open
     }
 
-    /// Only the receiver knows whether it has stored a message, so this node must not send it meanwhile.
+    /// The receiver or its holder may have the messages, so they wait until the members have answered.
     private var unconfirmedMoves: [NodeStatus.Problem] {
         guard let progress = leaving.withLock({ $0 })?.progress, progress.phase == .staying else { return [] }
         return cluster.sharing.otherMembers.compactMap { member in
@@ -51,8 +51,7 @@ extension RelayNode {
             return NodeStatus.Problem(
                 .degraded,
                 "\(count) \(count == 1 ? "message waits" : "messages wait") for \(member.name), which stopped answering while the mail moved to it",
-                advice: "start \(member.name); if you replace or evict it instead, this node keeps the mail, "
-                    + "and some of it may arrive twice"
+                advice: "if this lasts, start \(member.name), or replace it if its disk is lost"
             ).alerting(.waitingMail, about: [member.name])
         }
     }

@@ -8,6 +8,7 @@ enum CopyCall {
     /// Witnesses answer the calls that begin with `lapse` too.
     static let (lapse, readLapse, working) = ("copies/lapse", "copies/lapse/read", "copies/lapse/working")
     static let (queued, successors, replaced) = ("copies/queued", "copies/successors", "copies/replaced")
+    static let (claim, moved) = ("copies/claim", "copies/moved")
     /// With `prefer`, a client waits this long for the copy. A holder that needs longer is slow.
     static let clientWait = Duration.seconds(1)
     /// For an owner's calls to a holder, and to a slow one. They end sooner if the link to the holder breaks.

@@ -27,14 +27,24 @@ extension CopyHolder {
     ) async throws -> Int {
         try await withTaskExecutorPreference(DiskExecutor.shared) {
             var (changes, messages, done, octets) = ([QueueChange](), [NewMessage](), [QueueID](), 0)
+            var moves: [QueueID: Envelope.Handover] = [:]
             for id in ids where octets < Self.octetsAtOnce {
                 let key = source == .void ? HeldCopy.voidKey(owner, id) : HeldCopy.key(owner, id)
                 done.append(id)
                 guard let copy = try context.store.record(HeldCopy.self, key), !copy.isReceipt else {
                     continue
                 }
+                let isHandedOver = await isHandedOver(id, copy, by: owner)
+                guard isHandedOver != true else {
+                    // It is not taken over, so it leaves no receipt. An owner that returns asks the receiver.
+                    changes += [copy.place.removal, .copyRecord(key: key, value: nil)]
+                    continue
+                }
                 do {
-                    if let (message, history) = try await message(id, copy, from: owner, host) {
+                    if let (message, history) = try await message(
+                        id, copy, from: owner, mayBeHandedOver: isHandedOver == nil, host)
+                    {
+                        moves[id] = message.envelope.adopted
                         messages.append(message)
                         octets += message.envelope.sizeOctets
                         changes +=
@@ -51,7 +61,8 @@ extension CopyHolder {
                 }
             }
             try await commit(changes, for: owner, through: own)
-            state.withLock { [done, messages] state in
+            state.withLock { [done, messages, moves] state in
+                for (id, move) in moves { state.pairs[owner]?.tookOver(id, after: move) }
                 for id in done {
                     if source == .void {
                         state.dropVoidCopy(id, of: owner)
@@ -70,9 +81,17 @@ extension CopyHolder {
         }
     }
 
-    /// Nil if this node or another one has the message already. The chunks of a large one are written here.
+    /// Nil if the receiver does not answer.
+    private func isHandedOver(_ id: QueueID, _ copy: HeldCopy, by owner: NodeID) async -> Bool? {
+        guard let receiver = copy.receiver else { return false }
+        let answer = try? await context.cluster.call(
+            CopyCall.received, on: receiver, id.octets + owner.octets, timeout: CopyCall.timeout)
+        return answer.map { $0 == [1] }
+    }
+
+    /// Nil if this node has the message already. The chunks of a large one are written here.
     private func message(
-        _ id: QueueID, _ copy: HeldCopy, from owner: NodeID, _ host: any CopyHost
+        _ id: QueueID, _ copy: HeldCopy, from owner: NodeID, mayBeHandedOver: Bool, _ host: any CopyHost
     ) async throws -> (NewMessage, history: [[UInt8]])? {
         let store = context.store
         let own = try store.envelope(id)
@@ -86,15 +105,10 @@ extension CopyHolder {
             let first = try store.contentPiece(copy.place.slot, number: 0)
         else { throw StoreError.damaged(detail: "the copy of \(id)") }
         guard envelope.recipients.contains(where: { $0.progress.state == .waiting }) else { return nil }
-        if let receiver = copy.receiver {
-            let answer = try? await context.cluster.call(
-                CopyCall.received, on: receiver, id.octets + owner.octets, timeout: CopyCall.timeout)
-            if answer == [1] { return nil }
+        if mayBeHandedOver {
             let reason =
                 "it was being handed over to a member that does not answer: it may have been delivered"
-            if answer != [0] {
-                envelope.add(Envelope.Hold(by: "take-over", reason: reason, since: context.clock()))
-            }
+            envelope.add(Envelope.Hold(by: "take-over", reason: reason, since: context.clock()))
         }
         if standing == .doubtful {
             let reason =

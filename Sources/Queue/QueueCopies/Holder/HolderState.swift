@@ -7,6 +7,13 @@ struct HolderState {
     struct Pair {
         var term: HolderTerm
         var copies = HeldCopies()
+        /// By giver: what was taken over of its last move to this owner. The giver may lack the owner's answer.
+        private(set) var lastMoves: [NodeID: (epoch: UInt64, ids: Set<QueueID>)] = [:]
+
+        mutating func tookOver(_ id: QueueID, after move: Envelope.Handover) {
+            if lastMoves[move.node]?.epoch ?? 0 < move.epoch { lastMoves[move.node] = (move.epoch, []) }
+            if lastMoves[move.node]?.epoch == move.epoch { lastMoves[move.node]?.ids.insert(id) }
+        }
     }
 
     var isLoaded = false

@@ -64,9 +64,7 @@ extension CopyingStore {
             try await handle(.verdict(verdict ?? .undecided, isHolderGone: isGone(index)), index)
         case .learnOfTakeOver(let term, let cursor):
             try await learnOfTakeOver(index, term, from: cursor, scheduledHost())
-        case .holdMessages:
-            let reason = "a member took it over and has left the cluster since: it may have been delivered"
-            try await scheduledHost().hold(state.withLock { $0.ids(of: index) }, reason: reason)
+        case .holdMessages: try await settleAfterLostHolder(index, scheduledHost())
         case .end(let isVoid): try await endTerm(index, isVoid: isVoid)
         }
     }

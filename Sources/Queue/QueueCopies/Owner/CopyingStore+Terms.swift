@@ -28,9 +28,8 @@ extension CopyingStore {
         }
         loaded.isLoaded = true
         state.withLock { [loaded] state in
-            let drained = state.drained
-            state = loaded
-            state.drained = drained
+            let old = exchange(&state, with: loaded)
+            (state.drained, state.unclaimed) = (old.drained, old.unclaimed)
         }
     }
 
@@ -140,12 +139,42 @@ extension CopyingStore {
         context.record("copies-were-taken-over", about: holder, count: count)
     }
 
+    /// The holder has taken the messages over, and is no member any more.
+    ///
+    /// Those that have gone on to another member are dropped. The others may have been delivered, so they are held.
+    func settleAfterLostHolder(_ index: Int, _ host: any CopyHost) async throws {
+        let (holder, now) = (link(index, \.holder), context.uptime())
+        let end = state.withLock { state in
+            state.links[index].searchEnd = min(state.links[index].searchEnd, now + HolderTerm.verdictPatience)
+            return state.links[index].searchEnd
+        }
+        for page in state.withLock({ $0.ids(of: index) }).batches(of: CopyCall.idsPerPage) {
+            let members = context.cluster.livingOthers
+            let answers = await context.cluster.call(
+                CopyCall.successors, onEach: members,
+                SuccessorRequest(owner: holder, ids: Array(page)).octets,
+                timeout: CopyCall.holderTimeout
+            ).values.compactMap { (try? $0.get()).flatMap(SuccessorAnswer.init(octets:)) }
+            let elsewhere = Set(answers.flatMap(\.replaced))
+            try await drop(
+                page.filter(elsewhere.contains), for: holder,
+                because: "it has taken the message over, and another member has continued", host)
+            guard now >= end || answers.count(where: { $0.pending.isSubset(of: elsewhere) }) == members.count
+            else { throw CallFailure("a member may still take the messages over") }
+        }
+        let reason = "a member took it over and has left the cluster since: it may have been delivered"
+        try await host.hold(state.withLock { $0.ids(of: index) }, reason: reason)
+    }
+
     /// † A member must not be able to destroy mail, so each message stays as a dropped one. That has a new id, because the
     /// old one may come back.
-    private func drop(
-        _ ids: [QueueID], for holder: NodeID, because reason: String, _ host: any CopyHost
+    ///
+    /// - Parameter isHolder: The member has used its copies up, so it need not be told to drop them.
+    func drop(
+        _ ids: [QueueID], for member: NodeID, isHolder: Bool = true, because reason: String,
+        _ host: any CopyHost
     ) async throws {
-        let (name, store) = (context.name(of: holder), context.store)
+        let (name, store) = (context.name(of: member), context.store)
         for ids in ids.batches(of: 64) {
             let (busy, now) = (Set(host.relinquish(ids)), context.clock())
             let free = ids.filter { !busy.contains($0) }
@@ -179,7 +208,9 @@ extension CopyingStore {
             }
             // One that has a copy at another holder keeps its entry, so that this copy is dropped too.
             let own = state.withLock { state in
-                free.filter { id in state.entries[id].map { state.links[$0.link].holder } == holder }
+                free.filter { id in
+                    isHolder && state.entries[id].map { state.links[$0.link].holder } == member
+                }
             }
             try await commit(changes + own.map { HolderName.change($0, to: nil) })
             let duplicates = finished.intersection(own).count
@@ -188,7 +219,7 @@ extension CopyingStore {
                 state.possibleDuplicates += duplicates
             }
             for copy in kept { host.schedule(copy, content: []) }
-            if duplicates > 0 { context.record("possible-duplicates", about: holder, count: duplicates) }
+            if duplicates > 0 { context.record("possible-duplicates", about: member, count: duplicates) }
             guard busy.isEmpty else { throw CallFailure("a message is being delivered") }
         }
     }

@@ -57,6 +57,8 @@ struct HolderLink {
     var altered: Set<QueueID> = []
     /// Until the first comparison, the holder may lack changes of an earlier process.
     var wasCompared = false
+    /// Until when the owner looks for the messages of a holder that took them over and is gone.
+    var searchEnd = Timestamp.forever
     var reported = Reported.nothing
     /// The last request that the holder has answered had `stops`.
     var knowsOfStop = false

@@ -25,6 +25,9 @@ struct OwnerState {
     var unwritten: Set<QueueID> = []
     /// Changes that must not reach a holder before the copy of the new message that they have caused.
     var blocked: [QueueID: [QueueID]] = [:]
+    /// Adopted messages that their giver may have taken back, by giver and epoch.
+    var unclaimed: [Envelope.Handover: Set<QueueID>] = [:]
+    var giverDownSince: [Envelope.Handover: Timestamp] = [:]
     var possibleDuplicates = 0
     /// When mail with `copies: require` last found no holder.
     var refusedAt = Timestamp.longAgo
@@ -45,7 +48,7 @@ struct OwnerState {
     ///
     /// Nil if the right has no end.
     func rightUntil(_ id: QueueID) -> Timestamp? {
-        guard isLoaded else { return .longAgo }
+        guard isLoaded, !unclaimed.values.contains(where: { $0.contains(id) }) else { return .longAgo }
         return entries[id].flatMap { $0.mayBeAtHolder ? links[$0.link].term.rightUntil : nil }
     }
 
