@@ -32,6 +32,7 @@ struct Chapped: ParsableCommand {
     static func main() {
         InspectionWorker.runIfRequested()
         Signals.ignoreRequests()
+        RelayNode.sizeSharedThreads()
         main(nil)
     }
 
