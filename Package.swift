@@ -436,7 +436,7 @@ let services: [Target] = [
         7, "FilterService",
         on: [
             "CustomerObjects", "ClusterInterface", "MailValues", "SMTPProtocol", "MessageFormat",
-            "DNSRecords", "FilterValues",
+            "DNSRecords", "DNSResolution", "FilterValues",
             "Telemetry",
             "AdminProtocol", "MailAuthentication", "MessageAnalysis", "BlockLists", "SenderPolicy",
             "VirusProtocols", "Reputation", "RoutingPolicy", "QueueEngine", "ContentRules", "SpamModel",

@@ -76,6 +76,7 @@ package final class NodeMetrics: Sendable {
 
     package let lookups: Counter
     package let lookupFailures: Counter
+    package let lookupsOverloaded: Counter
     package let operatorActions: Counter
     package let eventsDropped: Counter
     package let draining: Gauge
@@ -247,6 +248,9 @@ package final class NodeMetrics: Sendable {
 
         lookups = r.counter("chappe_dns_lookups_total", "DNS lookups that were not answered from the cache.")
         lookupFailures = r.counter("chappe_dns_failures_total", "DNS lookups without a usable answer.")
+        lookupsOverloaded = r.counter(
+            "chappe_dns_overloaded_total",
+            "DNS lookups that delayed a check because the resolver was overloaded.")
         operatorActions = r.counter("chappe_operator_actions_total", "Changes made through the admin socket.")
         eventsDropped = r.counter(
             "chappe_events_dropped_total",

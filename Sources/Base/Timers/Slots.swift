@@ -2,6 +2,8 @@ import Synchronization
 
 /// Limits how many tasks do something at once. The others wait in order, without a thread.
 package final class Slots: Sendable {
+    private static let pollInterval = Duration.milliseconds(50)
+
     private let state: Mutex<(free: Int, waiting: [AsyncStream<Void>.Continuation])>
 
     package init(_ count: Int) { state = Mutex((count, [])) }
@@ -14,12 +16,17 @@ package final class Slots: Sendable {
     }
 
     /// Spreads out a burst. `body` runs without a slot if none was free in time, and goes on without it if it is slow.
+    ///
+    /// - Parameter isPaused: While it is true, the task keeps its slot and goes on waiting.
     package func with<Value: Sendable>(
-        waitingAtMost wait: Duration, holdingAtMost hold: Duration, _ body: () async -> Value
+        waitingAtMost wait: Duration, holdingAtMost hold: Duration, isPaused: () -> Bool = { false },
+        _ body: () async -> Value
     ) async -> Value {
+        let start = ContinuousClock.now
         if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire() }) {
             return await body()
         }
+        while isPaused(), .now - start < wait, await SharedTimer.pause(about: Self.pollInterval) {}
         let end = Latch { self.release() }
         defer { end.open() }
         return await SharedTimer.open(end, after: hold, during: body)

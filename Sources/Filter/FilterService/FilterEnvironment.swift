@@ -14,6 +14,10 @@ package import TransportSecurity
 package struct FilterEnvironment: Sendable {
     /// Nil in `chappe score --offline`: then no part uses the network or a virus scanner.
     package var resolver: (any DNSResolver)?
+    /// Whether so many lookups wait that further messages should not start theirs.
+    package var resolverHasBacklog: @Sendable () -> Bool = { false }
+    /// Messages whose lookups run at once. With more, the lookups would time out in the resolver's queue.
+    package var queryingMost = 100
     /// For the downloads of local lists. Nil in `chappe score`.
     package var web: (any WebClient)?
     /// The addresses of a Service of Kubernetes or Docker Compose. Empty for other names.

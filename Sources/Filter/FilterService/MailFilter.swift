@@ -28,8 +28,6 @@ package struct Assessment: Sendable {
 package final class MailFilter: Service {
     /// `chappe status` reports DNS trouble after this many messages in a row without SPF and DMARC results.
     static let dnsFailuresReported = 20
-    /// Messages whose lookups run at once. With more, the lookups would time out in the resolver's queue.
-    static let queryingMost = 100
     /// After this time a message waits for a slow server, not for this node, and no longer counts as querying.
     static let queryingLongest = Duration.seconds(1)
 
@@ -48,7 +46,7 @@ package final class MailFilter: Service {
     let campaigns: CampaignPart
     let environment: FilterEnvironment
     private let senders: SenderPart
-    private let querying = Slots(queryingMost)
+    private let querying: Slots
     private let adopted = Mutex<FilterPlan?>(nil)
 
     /// - Parameter more: parts that only a node has.
@@ -64,6 +62,7 @@ package final class MailFilter: Service {
 
     init(_ environment: FilterEnvironment, parts: [any FilterPart], senders: SenderPart) {
         self.environment = environment
+        querying = Slots(environment.queryingMost)
         (learning, campaigns) = (LearningPart(environment), CampaignPart(environment))
         history = HistoryPart(environment, learning: learning)
         reports = ReportPart(environment, learning: learning)
@@ -191,7 +190,7 @@ package final class MailFilter: Service {
 
     private enum Answer: Sendable {
         case part(CheckResult)
-        case sender(SenderFacts)
+        case sender((value: SenderFacts, isOverloaded: Bool))
     }
 
     /// Runs everything that may wait, concurrently.
@@ -209,13 +208,18 @@ package final class MailFilter: Service {
         }
         guard !jobs.isEmpty else { return sender }
         let start = ContinuousClock.now
-        let answers = await querying.with(waitingAtMost: limit / 2, holdingAtMost: Self.queryingLongest) {
+        let answers = await querying.with(
+            waitingAtMost: limit / 2, holdingAtMost: Self.queryingLongest,
+            isPaused: environment.resolverHasBacklog
+        ) {
             await Timeout.run(jobs, within: limit - min(.now - start, limit / 2))
         }
         for answer in answers {
             switch answer {
             case .part(let found): result.merge(found)
-            case .sender(let facts): sender = facts
+            case .sender(let facts):
+                sender = facts.value
+                if facts.isOverloaded { result.skipped.append(SenderCheck.overloaded) }
             }
         }
         return sender

@@ -27,6 +27,9 @@ package enum DNSError: Error, Sendable, Equatable {
     case bogus(detail: String)
     /// The name cannot be asked for (label or name too long).
     case badName
+
+    /// The node or its resolver has too many lookups. It says nothing about the name's own servers.
+    package static let overloaded = temporary(detail: "the DNS resolver is overloaded")
 }
 
 extension DNSError: CustomStringConvertible {

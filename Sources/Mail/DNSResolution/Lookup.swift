@@ -27,6 +27,18 @@ enum Records: Sendable, Equatable {
         }
     }
 
+    /// About the memory that they use.
+    var sizeOctets: Int {
+        let overhead = 64
+        return switch self {
+        case .mx(let values): values.reduce(0) { $0 + overhead + $1.exchange.utf8.count }
+        case .addresses(let values): values.count * MemoryLayout<IPAddress>.stride
+        case .names(let values): values.reduce(0) { $0 + overhead + $1.utf8.count }
+        case .texts(let values): values.reduce(0) { $0 + overhead + $1.count }
+        case .tlsa(let values): values.reduce(0) { $0 + overhead + $1.association.count }
+        }
+    }
+
     var isEmpty: Bool {
         switch self {
         case .mx(let values): values.isEmpty
@@ -45,6 +57,14 @@ struct LookupOutcome: Sendable {
     var canonicalName: String?
     /// From the moment of the answer.
     var timeToLive: Duration = .zero
+    /// It failed, and overload can be the reason.
+    var isFromOverload = false
+
+    /// The places that it takes in the cache. An answer can have 64 KiB.
+    var weight: Int {
+        guard case .success(let records) = result else { return 1 }
+        return 1 + records.sizeOctets / ResolverLimits.answerOctets
+    }
 
     /// The name does not exist, or has no record of this type.
     var isNegative: Bool {
@@ -55,7 +75,7 @@ struct LookupOutcome: Sendable {
         }
     }
 
-    static func temporary(_ detail: String) -> LookupOutcome {
-        LookupOutcome(result: .failure(.temporary(detail: detail)))
+    static func temporary(_ detail: String, isFromOverload: Bool = false) -> LookupOutcome {
+        LookupOutcome(result: .failure(.temporary(detail: detail)), isFromOverload: isFromOverload)
     }
 }

@@ -24,11 +24,18 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private var unknownWaiting = FIFO<ID>()
     private var failingWaiting = FIFO<ID>()
     private var lastStarted = History.unknown
+    /// While queries are being lost, only a quarter of the prompt tier is used.
+    var isThrottled = false
 
     init(limits: ResolverLimits) { self.limits = limits }
 
     var waitingCount: Int { provenWaiting.count + unknownWaiting.count + failingWaiting.count }
     var runningCount: Int { promptCount + slowCount + failingCount }
+
+    /// More lookups wait than can run, not counting those that wait behind dead names.
+    var hasBacklog: Bool { provenWaiting.count + (hasManyDead ? 0 : unknownWaiting.count) > promptMost }
+
+    private var promptMost: Int { isThrottled ? (limits.promptLookups + 3) / 4 : limits.promptLookups }
 
     mutating func request(_ id: ID, history: History) -> Admission {
         if mayRun(history) && waiting(history).isEmpty { return .run(occupy(history)) }
@@ -92,8 +99,8 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
 
     private func mayRun(_ history: History) -> Bool {
         switch history {
-        case .proven: promptCount < limits.promptLookups
-        case .unknown: promptCount < limits.promptLookups && slowCount < limits.slowLookups
+        case .proven: promptCount < promptMost
+        case .unknown: promptCount < promptMost && slowCount < limits.slowLookups
         case .failing: failingCount < limits.failingLookups
         }
     }

@@ -4,6 +4,8 @@
 struct RecentMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private var young: [Key: Value] = [:]
     private var old: [Key: Value] = [:]
+    /// What the young values weigh beyond one place each. It counts until the generation ends.
+    private var excess = 0
     private let generationSize: Int
 
     init(capacity: Int) {
@@ -15,11 +17,12 @@ struct RecentMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     func value(_ key: Key) -> Value? { young[key] ?? old[key] }
 
-    mutating func set(_ key: Key, _ value: Value) {
-        if young.count >= generationSize && young[key] == nil {
-            old = young
-            young = [:]
+    /// - Parameter weight: The value counts as this many keys.
+    mutating func set(_ key: Key, _ value: Value, weight: Int = 1) {
+        if young.count + excess + weight > generationSize && (weight > 1 || young[key] == nil) {
+            (old, young, excess) = (young, [:], 0)
         }
+        excess += weight - 1
         old[key] = nil
         young[key] = value
     }

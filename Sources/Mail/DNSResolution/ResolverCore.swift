@@ -3,7 +3,7 @@ import MailValues
 import Synchronization
 import Threads
 
-/// The state of a resolver and the thread that runs libunbound.
+/// One thread of a resolver, which runs libunbound, and the state of its part of the names.
 ///
 /// A running lookup is a *flight*, which all callers with the same query share. After a timeout the callers
 /// get an error, but the flight counts against the limits until libunbound finishes it.
@@ -25,9 +25,11 @@ final class ResolverCore: Sendable {
         var deadline: Instant
         /// A DNS list has its own health test, so its countless names need no history.
         let isOfList: Bool
+        let zone: Int
         var phase: Phase
         var waiters: [Waiter]
-        var isOverdue = false
+        /// What callers get after the timeout.
+        var overdue: LookupOutcome?
     }
 
     private struct Timer: Sendable {
@@ -39,6 +41,7 @@ final class ResolverCore: Sendable {
     private struct State: Sendable {
         var flights: [LookupKey: Flight] = [:]
         var gate: LookupGate<LookupKey>
+        var load: ResolverLoad
         var cache: RecentMap<LookupKey, (outcome: LookupOutcome, expires: Instant)>
         /// True: the name's last look-up was answered; false: it failed.
         var answered: RecentMap<String, Bool>
@@ -64,7 +67,9 @@ final class ResolverCore: Sendable {
         self.limits = limits
         state = Mutex(
             State(
-                gate: LookupGate(limits: limits), cache: RecentMap(capacity: limits.cachedAnswers),
+                gate: LookupGate(limits: limits),
+                load: ResolverLoad(burstLookups: limits.burstLookups, now: .now),
+                cache: RecentMap(capacity: limits.cachedAnswers),
                 answered: RecentMap(capacity: limits.rememberedNames)))
     }
 
@@ -79,6 +84,8 @@ final class ResolverCore: Sendable {
             return statistics
         }
     }
+
+    var hasBacklog: Bool { state.withLock { $0.gate.hasBacklog && $0.load.isUp(now: .now) } }
 
     // MARK: Asking
 
@@ -100,18 +107,41 @@ final class ResolverCore: Sendable {
     }
 
     /// Starts the lookups that are neither cached nor running.
-    func ask(_ keys: [LookupKey], isOfList: Bool = false) -> LookupBatch {
-        let batch = LookupBatch(count: keys.count)
+    func ask(_ keys: [(index: Int, key: LookupKey)], for batch: LookupBatch, isOfList: Bool) {
         let mustWake = state.withLock { state in
             let (now, lastNumber) = (Instant.now, state.flightNumber)
-            for (index, key) in keys.enumerated() {
+            for (index, key) in keys {
                 let outcome = admit(key, (batch, index), isOfList: isOfList, in: &state, now: now)
                 if let outcome { batch.finish(index, with: outcome) }
             }
             return state.flightNumber != lastNumber && exchange(&state.needsWakeUp, with: false)
         }
         if mustWake { context.wake() }
-        return batch
+    }
+
+    /// The outcome for a caller that has stopped waiting.
+    func abandoned(_ key: LookupKey) -> LookupOutcome {
+        state.withLock { state in
+            let now = Instant.now
+            return Self.cached(key, in: &state, now: now)
+                ?? .temporary(
+                    "the DNS lookup was cancelled",
+                    isFromOverload: state.flights[key].map { isHeldUp($0, state.load, now: now) }
+                        ?? state.load.isOverloaded(now: now))
+        }
+    }
+
+    /// Whether overload can be the reason why the flight has no answer.
+    private func isHeldUp(
+        _ flight: Flight, _ load: ResolverLoad, hasEnded: Bool = false, now: Instant
+    ) -> Bool {
+        let stage: ResolverLoad.Lookup.Stage =
+            switch flight.phase {
+            case .waiting: flight.history == .failing ? .failed : .queued
+            case .running(.prompt): hasEnded ? .refused : .young
+            case .running: hasEnded ? .failed : .slow(since: flight.deadline - limits.timeout)
+            }
+        return load.explains(.init(zone: flight.zone, isOfList: flight.isOfList, stage: stage), now: now)
     }
 
     /// Returns nil if the waiter gets the outcome later.
@@ -120,21 +150,24 @@ final class ResolverCore: Sendable {
     ) -> LookupOutcome? {
         if state.isStopping { return .temporary("the resolver is closed") }
         if let outcome = Self.cached(key, in: &state, now: now) { return outcome }
-        if let isOverdue = state.flights[key]?.isOverdue {
-            if isOverdue { return .temporary("DNS lookup of \(key.name) timed out") }
+        if let index = state.flights.index(forKey: key) {
+            if let outcome = state.flights.values[index].overdue { return outcome }
             state.statistics.joined += 1
-            state.flights[key]?.waiters.append(waiter)
+            state.flights.values[index].waiters.append(waiter)
             return nil
         }
         let history = isOfList ? .proven : Self.history(of: key.name, in: state)
         state.flightNumber += 1
         var flight = Flight(
             number: state.flightNumber, history: history, deadline: now + limits.timeout, isOfList: isOfList,
-            phase: .waiting, waiters: [waiter])
-        switch state.gate.request(key, history: history) {
+            zone: NameGroup.zone(of: key.name), phase: .waiting, waiters: [waiter])
+        let admission = state.gate.request(key, history: history)
+        state.load.asked(mustWait: history != .failing && admission != .run(.prompt), now: now)
+        switch admission {
         case .refuse:
             state.statistics.overLimit += 1
-            return .temporary("too many DNS lookups are waiting")
+            return .temporary(
+                "too many DNS lookups are waiting", isFromOverload: isHeldUp(flight, state.load, now: now))
         case .wait: state.timeouts.append(Timer(due: flight.deadline, key: key, number: flight.number))
         case .run(let place): begin(key, &flight, at: place, in: &state, now: now)
         }
@@ -178,6 +211,17 @@ final class ResolverCore: Sendable {
             preconditionFailure("a running lookup is missing from the table")
         }
         state.gate.finished(place)
+        var outcome = outcome
+        if case .failure(.temporary) = outcome.result {
+            if place == .prompt { state.load.stalled(zone: flight.zone, now: now) }
+            var flight = flight
+            // A name gets one more try. Those of lists stay in the prompt tier, also after a failure.
+            if state.answered.value(key.name) == false { flight.phase = .running(.failing) }
+            outcome.isFromOverload =
+                flight.overdue?.isFromOverload ?? isHeldUp(flight, state.load, hasEnded: true, now: now)
+        } else {
+            state.load.answered(zone: flight.zone, isPrompt: place == .prompt, now: now)
+        }
         file(key, outcome, remembers: !flight.isOfList, in: &state, now: now)
         return (flight.waiters, outcome)
     }
@@ -186,29 +230,33 @@ final class ResolverCore: Sendable {
         _ key: LookupKey, _ outcome: LookupOutcome, remembers: Bool, in state: inout State, now: Instant
     ) {
         let kept: Duration
+        // A check that is repeated must find its earlier answers, or it may never have all at once.
+        let lifetime = max(
+            outcome.timeToLive, state.load.isOverloaded(now: now) ? ResolverLoad.memory : .zero)
         switch outcome.result {
         case .success(let records):
-            kept = min(outcome.timeToLive, records.isEmpty ? limits.negativeLongest : limits.cacheLongest)
+            kept = min(lifetime, records.isEmpty ? limits.negativeLongest : limits.cacheLongest)
             remember(key.name, answered: true, in: &state)
         case .failure(.noSuchName):
-            kept = min(outcome.timeToLive, limits.negativeLongest)
+            kept = min(lifetime, limits.negativeLongest)
             if remembers { remember(key.name, answered: true, in: &state) }
         case .failure(.bogus(let detail)):
             kept = limits.failureHold
             if DNSError.bogus(detail: detail).isForWantOfSignatures {
-                state.statistics.lacksSignatures = true
+                state.statistics.signatures = .init(areMissing: true, at: now)
             }
             state.statistics.bogus += 1
         case .failure(.temporary), .failure(.badName):
-            kept = limits.failureHold
+            kept = min(
+                limits.failureHold, outcome.isFromOverload ? DNSOverload.roundShortest : limits.failureHold)
             state.statistics.failures += 1
             remember(key.name, answered: false, in: &state)
         }
         if outcome.isSecure {
             state.statistics.secure += 1
-            state.statistics.lacksSignatures = false
+            state.statistics.signatures = .init(areMissing: false, at: now)
         }
-        if kept > .zero { state.cache.set(key, (outcome, now + kept)) }
+        if kept > .zero { state.cache.set(key, (outcome, now + kept), weight: outcome.weight) }
     }
 
     private func remember(_ name: String, answered: Bool, in state: inout State) {
@@ -217,6 +265,7 @@ final class ResolverCore: Sendable {
     }
 
     private func beginNext(in state: inout State, now: Instant) {
+        state.gate.isThrottled = state.load.losesQueries(now: now)
         while let next = state.gate.next() {
             guard var flight = state.flights[next.id], case .waiting = flight.phase else {
                 preconditionFailure("a queued lookup is missing from the table")
@@ -229,14 +278,15 @@ final class ResolverCore: Sendable {
     // MARK: Time
 
     /// Handles the timers that are due. It drops those of finished flights early, so that they wake nothing.
-    private func tick(in state: inout State, now: Instant) -> Reply {
-        var waiters: [Waiter] = []
+    private func tick(in state: inout State, now: Instant) -> [Reply] {
+        var replies: [Reply] = []
         while let timer = state.patience.first {
             if let flight = state.flights[timer.key], flight.number == timer.number,
                 case .running(let place) = flight.phase
             {
                 guard timer.due <= now else { break }
                 state.flights[timer.key]?.phase = .running(state.gate.slowed(place))
+                if place == .prompt { state.load.stalled(zone: flight.zone, now: now) }
             }
             _ = state.patience.popFirst()
         }
@@ -245,15 +295,16 @@ final class ResolverCore: Sendable {
                 flight.deadline == timer.due
             {
                 guard timer.due <= now else { break }
-                waiters += expire(timer.key, flight, in: &state, now: now)
+                replies.append(expire(timer.key, flight, in: &state, now: now))
             }
             _ = state.timeouts.popFirst()
         }
-        return (waiters, .temporary("the DNS lookup timed out"))
+        return replies
     }
 
-    private func expire(_ key: LookupKey, _ flight: Flight, in state: inout State, now: Instant) -> [Waiter] {
+    private func expire(_ key: LookupKey, _ flight: Flight, in state: inout State, now: Instant) -> Reply {
         state.statistics.timeouts += 1
+        let isFromOverload = isHeldUp(flight, state.load, hasEnded: true, now: now)
         switch flight.phase {
         case .waiting:
             // Our own crowd, no fault of the name: nothing is remembered.
@@ -261,19 +312,21 @@ final class ResolverCore: Sendable {
             state.flights[key] = nil
         case .running:
             state.flights[key]?.waiters = []
-            state.flights[key]?.isOverdue = true
+            let outcome = LookupOutcome.temporary(
+                "DNS lookup of \(key.name) timed out", isFromOverload: isFromOverload)
+            state.flights[key]?.overdue = outcome
+            guard !isFromOverload else { break }
             remember(key.name, answered: false, in: &state)
-            state.cache.set(
-                key, (.temporary("DNS lookup of \(key.name) timed out"), now + limits.failureHold))
+            state.cache.set(key, (outcome, now + limits.failureHold))
         }
-        return flight.waiters
+        return (flight.waiters, .temporary("the DNS lookup timed out", isFromOverload: isFromOverload))
     }
 
     // MARK: The thread
 
     /// Starts the thread; it holds the core until `stop()`.
-    func run() {
-        WorkerThread(name: "dns") { [self] in
+    func run(as name: String) {
+        WorkerThread(name: name) { [self] in
             while let (keys, timeout) = nextTurn() {
                 for key in keys { context.resolve(key) }
                 let answers = context.process(timeout: timeout)
@@ -301,7 +354,7 @@ final class ResolverCore: Sendable {
             let now = Instant.now
             state.needsWakeUp = false
             var replies = answers.map { finish($0.key, $0.outcome, in: &state, now: now) }
-            replies.append(tick(in: &state, now: now))
+            replies += tick(in: &state, now: now)
             beginNext(in: &state, now: now)
             return replies
         }

@@ -51,12 +51,19 @@ package struct ResolverSettings: Sendable {
     /// Whether servers are asked over IPv6.
     package var usesIPv6 = true
     package var limits = ResolverLimits()
+    /// Each thread has its own part of the names, with its own lock and caches.
+    package var threadCount = 1
 
     package init() {}
 }
 
 /// Limits and timeouts of lookups.
 package struct ResolverLimits: Sendable, Equatable {
+    /// An answer takes one more place in the cache for each time that it has this size.
+    static let answerOctets = 256
+    /// The default of `promptLookups` grows so that each thread has this many.
+    package static let promptLookupsPerThread = 64
+
     /// Look-ups in flight that have not shown to be slow.
     package var promptLookups = 256
     /// Look-ups that passed `patience`; beyond them no name is asked for that has not answered before.
@@ -80,6 +87,12 @@ package struct ResolverLimits: Sendable, Equatable {
     package var negativeLongest: Duration = .seconds(300)
     /// Names whose last answer or failure is remembered.
     package var rememberedNames = 131_072
+    /// The size of libunbound's three caches together.
+    package var libraryCacheOctets = 28 << 20
+    /// Name servers whose response time libunbound remembers.
+    package var rememberedServers = 50_000
+    /// Fewer lookups than this in `ResolverLoad.interval` overload no resolver.
+    package var burstLookups = 128
 
     package init() {}
 
@@ -88,6 +101,19 @@ package struct ResolverLimits: Sendable, Equatable {
         var limits = ResolverLimits()
         (limits.promptLookups, limits.slowLookups, limits.failingLookups) = (64, 64, 32)
         (limits.cacheLongest, limits.negativeLongest, limits.failureHold) = (.zero, .zero, .zero)
+        return limits
+    }
+
+    /// The limits for one of `count` threads.
+    ///
+    /// The places for slow and failing lookups are not divided: the names of one dead zone can all meet in one thread.
+    func divided(by count: Int) -> ResolverLimits {
+        var limits = self
+        let totals: [WritableKeyPath<Self, Int>] = [
+            \.promptLookups, \.waitingLookups, \.cachedAnswers, \.rememberedNames, \.libraryCacheOctets,
+            \.rememberedServers, \.burstLookups,
+        ]
+        for total in totals { limits[keyPath: total] = max(1, self[keyPath: total] / count) }
         return limits
     }
 

@@ -119,10 +119,10 @@ final class UnboundContext: @unchecked Sendable {
         try set("num-queries-per-thread:", "\(limits.socketCount)")
         try set("outgoing-num-tcp:", "64")
         // In a library context these have one mebibyte each.
-        try set("msg-cache-size:", "8m")
-        try set("rrset-cache-size:", "16m")
-        try set("key-cache-size:", "4m")
-        try set("infra-cache-numhosts:", "50000")
+        try set("msg-cache-size:", "\(limits.libraryCacheOctets / 7 * 2)")
+        try set("rrset-cache-size:", "\(limits.libraryCacheOctets / 7 * 4)")
+        try set("key-cache-size:", "\(limits.libraryCacheOctets / 7)")
+        try set("infra-cache-numhosts:", "\(limits.rememberedServers)")
         // It asks a DNS list once for each label of a name, and the list counts each query against its limit.
         try set("qname-minimisation:", "no")
         try set("do-ip6:", settings.usesIPv6 ? "yes" : "no")

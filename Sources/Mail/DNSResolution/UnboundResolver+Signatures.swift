@@ -5,7 +5,7 @@ import MailValues
 extension UnboundResolver {
     /// What keeps every answer from being validated, and the remedy; nil: nothing that we know of.
     package var signatureProblem: (what: String, remedy: String)? {
-        guard core.statistics.lacksSignatures else { return nil }
+        guard statistics.lacksSignatures else { return nil }
         let off = "set `dns.trust-anchor: none` to turn validation off"
         guard !forwarders.isEmpty else {
             return (

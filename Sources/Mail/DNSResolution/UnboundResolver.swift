@@ -1,10 +1,12 @@
 package import DNSRecords
 import Glibc
 package import MailValues
+import Synchronization
 
 /// The validating resolver: libunbound with a cache, concurrency limits and timeouts.
 package final class UnboundResolver: DNSResolver {
-    let core: ResolverCore
+    private let cores: [ResolverCore]
+    private let overloadedCount = Atomic<UInt64>(0)
     private let hosts: HostsFile
     /// Who is asked in place of the authoritative servers.
     let forwarders: [ResolverSettings.Server]
@@ -17,19 +19,34 @@ package final class UnboundResolver: DNSResolver {
         warnings = Self.mend(&settings)
         hosts = settings.hosts
         if case .forward(let servers) = settings.mode { forwarders = servers } else { forwarders = [] }
-        core = ResolverCore(try UnboundContext(settings), limits: settings.limits)
-        core.run()
+        var contexts: [UnboundContext] = []
+        do throws(ResolverOpenError) {
+            for _ in 0..<settings.threadCount { contexts.append(try UnboundContext(settings)) }
+        } catch {
+            for context in contexts { context.delete() }
+            throw error
+        }
+        cores = contexts.map { [limits = settings.limits] in ResolverCore($0, limits: limits) }
+        for (number, core) in cores.enumerated() { core.run(as: "dns-\(number)") }
     }
 
-    deinit { core.stop() }
+    deinit { for core in cores { core.stop() } }
 
-    /// Everybody who waits hears "later"; returns when the thread has ended.
+    /// Everybody who waits hears "later"; returns when the threads have ended.
     package func close() async {
-        core.stop()
-        await core.stopped()
+        for core in cores { core.stop() }
+        for core in cores { await core.stopped() }
     }
 
-    package var statistics: ResolverStatistics { core.statistics }
+    package var statistics: ResolverStatistics {
+        var sum = ResolverStatistics()
+        for core in cores { sum.add(core.statistics) }
+        sum.overloaded = overloadedCount.load(ordering: .relaxed)
+        return sum
+    }
+
+    /// Whether new work should wait. One busy zone fills only one thread's queue, so half of them must be long.
+    package var hasBacklog: Bool { cores.count(where: \.hasBacklog) * 2 >= cores.count }
 
     /// What is missing costs something, and is said, but does not stop a relay.
     private static func mend(_ settings: inout ResolverSettings) -> [String] {
@@ -41,14 +58,17 @@ package final class UnboundResolver: DNSResolver {
                     + "Install the package dns-root-data, or name another file in dns.trust-anchor.")
         }
         var files = rlimit()
-        if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files) == 0 {
-            let fitting = settings.limits.fitting(descriptors: Int(clamping: files.rlim_cur))
-            if fitting != settings.limits {
-                settings.limits = fitting
-                warnings.append(
-                    "dns: this process may open only \(files.rlim_cur) files, so DNS lookups are limited to "
-                        + "\(fitting.socketCount) sockets. Raise the limit (LimitNOFILE, ulimit -n).")
-            }
+        let isKnown = getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files) == 0
+        let descriptors = isKnown ? Int(clamping: files.rlim_cur) : .max
+        settings.threadCount = max(
+            1, min(settings.threadCount, descriptors / 2 / settings.limits.socketCount))
+        settings.limits = settings.limits.divided(by: settings.threadCount)
+        let fitting = settings.limits.fitting(descriptors: descriptors)
+        if fitting != settings.limits {
+            settings.limits = fitting
+            warnings.append(
+                "dns: this process may open only \(files.rlim_cur) files, so DNS lookups are limited to "
+                    + "\(fitting.socketCount) sockets. Raise the limit (LimitNOFILE, ulimit -n).")
         }
         return warnings
     }
@@ -101,7 +121,17 @@ package final class UnboundResolver: DNSResolver {
                 hosts.addresses(of: $0) == nil ? LookupKey(name: $0, type: .a) : nil
             }
         }
-        var outcomes = await core.ask(keys.compactMap { $0 }, isOfList: true).outcomes().makeIterator()
+        var shares = [[(index: Int, key: LookupKey)]](repeating: [], count: cores.count)
+        var count = 0
+        for case let key? in keys {
+            shares[NameGroup.thread(of: key.name, among: cores.count)].append((count, key))
+            count += 1
+        }
+        let batch = LookupBatch(count: count)
+        for (core, share) in zip(cores, shares) where !share.isEmpty {
+            core.ask(share, for: batch, isOfList: true)
+        }
+        var outcomes = await batch.outcomes().makeIterator()
         return keys.map { $0 != nil && outcomes.next()??.isNegative == true }
     }
 
@@ -129,12 +159,18 @@ package final class UnboundResolver: DNSResolver {
             return DNSAnswer(
                 values: values(records), isSecure: outcome.isSecure, timeToLive: outcome.timeToLive,
                 canonicalName: outcome.canonicalName)
-        case .failure(let error): throw explained(error)
+        case .failure(let error):
+            guard outcome.isFromOverload, DNSOverload.report() else { throw explained(error) }
+            overloadedCount.add(1, ordering: .relaxed)
+            throw .overloaded
         }
     }
 
     private func outcome(of key: LookupKey) async -> LookupOutcome {
+        let core = cores[NameGroup.thread(of: key.name, among: cores.count)]
         if let outcome = core.cached(key) { return outcome }
-        return await core.ask([key]).outcomes()[0] ?? .temporary("the DNS lookup was cancelled")
+        let batch = LookupBatch(count: 1)
+        core.ask([(0, key)], for: batch, isOfList: false)
+        return await batch.outcomes()[0] ?? core.abandoned(key)
     }
 }

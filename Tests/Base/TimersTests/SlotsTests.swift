@@ -20,6 +20,23 @@ struct SlotsTests {
         #expect(counts.count == 200 && counts.allSatisfy { $0 <= 3 })
     }
 
+    @Test("a pause delays a task until it ends, or until the limit of the wait")
+    func pause() async {
+        var polls = 0
+        func isPaused() -> Bool {
+            polls += 1
+            return polls < 3
+        }
+        let afterPause = await Slots(1).with(waitingAtMost: never, holdingAtMost: never, isPaused: isPaused) {
+            polls
+        }
+        polls = 0
+        let atLimit = await Slots(1).with(waitingAtMost: .zero, holdingAtMost: never, isPaused: isPaused) {
+            polls
+        }
+        #expect(afterPause == 3 && atLimit == 1)
+    }
+
     @Test("a task that does not end delays the next only until one of the limits", arguments: [true, false])
     func slow(isWaitShort: Bool) async {
         let slots = Slots(1)

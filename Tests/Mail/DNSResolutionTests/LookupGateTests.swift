@@ -57,6 +57,16 @@ import Testing
         #expect(gate.waitingCount == 6)
     }
 
+    @Test("while queries are being lost, a quarter of the lookups run, and the others are a backlog")
+    func throttled() {
+        var gate = LookupGate<Int>(limits: Self.limits)
+        gate.isThrottled = true
+        #expect((0..<3).map { gate.request($0, history: .proven) } == [.run(.prompt), .wait, .wait])
+        #expect(gate.hasBacklog && gate.next() == nil)
+        gate.isThrottled = false
+        #expect(!gate.hasBacklog && gate.next()?.id == 1)
+    }
+
     @Test("on a busy node, newer lookups cannot keep an unknown name waiting")
     func busy() {
         var gate = LookupGate<Int>(limits: Self.limits)

@@ -163,9 +163,12 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
-    @Test("a batch reports the names without an address, and a silent list does not delay a hit")
-    func batch() async throws {
+    @Test(
+        "a batch reports the names without an address, and a silent list does not delay a hit",
+        arguments: [1, 4])
+    func batch(threads: Int) async throws {
         try await withResolver {
+            $0.threadCount = threads
             $0.hosts.insert("own.example", .v4(0x7F00_0002))
             $0.limits.timeout = .seconds(600)
         } asking: { resolver, server in

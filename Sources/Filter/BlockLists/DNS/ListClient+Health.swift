@@ -52,6 +52,9 @@ extension ListClient {
     }
 
     package func record(test fault: ListFault?) {
+        // Overload says nothing about the list, so its state stays.
+        let fault =
+            fault == .overloaded ? state.withLock { $0.tests.current.map(\.fault) ?? .noAnswer } : fault
         let result = TestResult(fault: fault, at: clock(), by: cluster?.ownMember.id)
         let lifetime = settings.testInterval * 2 + TestSchedule.retryInterval
         cluster?.publish(result.octets, key: tableKey, in: .listHealth, lifetime: lifetime)

@@ -113,7 +113,7 @@ package final class ListClient: Sendable {
         if let known = earlier.answer, known.records == records { return try known.result.get() }
         let result: Result<[Listing], ListFault>
         do throws(ListFault) { result = .success(try await verified(answer.values)) } catch {
-            if error == .noAnswer { throw error }
+            if error == .noAnswer || error == .overloaded { throw error }
             result = .failure(error)
         }
         // A wrong answer stays in the resolver's cache after the list recovers, so its result is kept as long.
@@ -185,6 +185,7 @@ package final class ListClient: Sendable {
             switch error {
             case .noSuchName, .badName: break
             case .temporary, .bogus:
+                if error == .overloaded { throw .overloaded }
                 countTimeout()
                 throw .noAnswer
             }

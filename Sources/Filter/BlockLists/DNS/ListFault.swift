@@ -1,3 +1,4 @@
+import DNSRecords
 import MailValues
 
 /// Why a list's answers do not count. The text follows the name of the list, and never contains its key.
@@ -11,6 +12,7 @@ package struct ListFault: Error, Sendable, Hashable, CustomStringConvertible {
         "near its daily query limit, so it is asked only about mail from unknown hosts")
     static let overLimit = Self("daily query limit reached; queries resume at 00:00 UTC")
     package static let noAnswer = Self("no answer from DNS")
+    package static let overloaded = Self("\(DNSError.overloaded)")
     static let listsEverybody = Self("lists everybody")
     static let hitRateJumped = Self("suddenly lists far more than usual")
     static let hitsStopped = Self("suddenly lists nobody")

@@ -1,4 +1,5 @@
 import DNSRecords
+import DNSResolution
 import FilterValues
 import Intake
 import MailAuthentication
@@ -39,6 +40,7 @@ final class SenderCheck: Sendable {
     static let lifetime = Duration.seconds(2)
     /// While DNS fails, only one message of a sender in this time waits for the timeout (RFC 2308 §7).
     static let lifetimeAfterFailure = Duration.seconds(30)
+    static let overloaded = SkippedCheck("sender checks", reason: "\(DNSError.overloaded)", action: .tempfail)
 
     private struct Key: Hashable {
         let session: SessionIdentity
@@ -61,16 +63,20 @@ final class SenderCheck: Sendable {
         return entry.valid.contains(clock()) ? entry.facts : nil
     }
 
-    func facts(for message: ExaminedMessage) async -> SenderFacts {
-        let facts = await Timeout.run(within: judge.timeout) { await self.check(message) }
-        guard !Task.isCancelled, let key = Self.key(message) else { return facts }
+    func facts(for message: ExaminedMessage) async -> (value: SenderFacts, isOverloaded: Bool) {
+        let (facts, isOverloaded) = await DNSOverload.outlast {
+            await Timeout.run(within: judge.timeout) { await self.check(message) }
+        }
+        guard !Task.isCancelled, !isOverloaded, let key = Self.key(message) else {
+            return (facts, isOverloaded)
+        }
         let hasFailure = facts.hasDNSFailure || facts.results.iprev.status == .temperror
         let now = clock()
         recent.withLock {
             if $0.count >= Self.recentMost { $0.removeAll(keepingCapacity: true) }
             $0[key] = (facts, now..<now + (hasFailure ? Self.lifetimeAfterFailure : Self.lifetime))
         }
-        return facts
+        return (facts, false)
     }
 
     private func check(_ message: ExaminedMessage) async -> SenderFacts {

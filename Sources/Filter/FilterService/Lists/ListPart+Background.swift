@@ -1,5 +1,6 @@
 import BlockLists
 import ClusterInterface
+import DNSResolution
 import FilterValues
 import Glibc
 import HostSystem
@@ -27,15 +28,19 @@ extension ListPart {
             group.addTask { await self.watchHealth() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.watchFiles() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.watchDownloads() }
-            await connections.run {
-                _ = await self.answers(to: self.questions(about: [.host($0)], isDoubtful: false))
+            await connections.run { host in
+                _ = await DNSOverload.outlast(atMost: .zero) {
+                    await self.answers(to: self.questions(about: [.host(host)], isDoubtful: false))
+                }
             }
         }
     }
 
     func test(_ clients: [ListClient]) async {
-        let faults = await Timeout.map(clients, within: plan.settings.timeout * Self.testTimeoutFactor) {
-            await $0.test()
+        let (faults, _) = await DNSOverload.outlast {
+            await Timeout.map(clients, within: plan.settings.timeout * Self.testTimeoutFactor) {
+                await $0.test()
+            }
         }
         // A node that stops must not report its cancelled queries as a fault of the list.
         guard !Task.isCancelled else { return }

@@ -1,6 +1,7 @@
 import BlockLists
 import ClusterInterface
 import DNSRecords
+import DNSResolution
 import FilterPolicy
 package import FilterValues
 package import MailValues
@@ -120,10 +121,14 @@ package final class ListPart: FilterPart {
             let questions =
                 questions(about: subjects, isDoubtful: isDoubtful)
                 + questions(about: hostNames, isDoubtful: isDoubtful).filter(\.client.list.hasHostNames)
-            for (question, answer) in zip(questions, await answers(to: questions)) {
+            let answers = await DNSOverload.outlast { await self.answers(to: questions) }.value
+            for (question, answer) in zip(questions, answers) {
                 switch answer {
                 case .success(let hits): add(hits, in: context, to: &result)
-                case .failure(let fault): Self.skip(question.client.list.name, "\(fault)", in: &result)
+                case .failure(let fault):
+                    let list = question.client.list
+                    let defers = fault == .overloaded && list.mode == .on && plan.settings.mode == .on
+                    Self.skip(list.name, "\(fault)", action: defers ? .tempfail : .accept, in: &result)
                 }
             }
             if questions.contains(where: { $0.client.list.kind == .domains }) {
@@ -186,10 +191,13 @@ package final class ListPart: FilterPart {
         }
     }
 
-    private static func skip(_ list: String, _ reason: String, in result: inout CheckResult) {
+    private static func skip(
+        _ list: String, _ reason: String, action: FilterAction = .accept, in result: inout CheckResult
+    ) {
         let check = "list.\(list)"
-        if !result.skipped.contains(where: { $0.check == check }) {
-            result.skipped.append(SkippedCheck(check, reason: reason))
+        if !result.skipped.contains(where: { $0.check == check && (action == .accept || $0.action == action) }
+        ) {
+            result.skipped.append(SkippedCheck(check, reason: reason, action: action))
         }
     }
 
@@ -239,8 +247,10 @@ package final class ListPart: FilterPart {
         let plan = plan
         found(plan.replicas.compactMap { $0.hit(for: .host(host)) }.filter(plan.counts))
         let questions = questions(about: host.isPubliclyDialable ? [.host(host)] : [], isDoubtful: true)
-        _ = await Timeout.map(questions, within: plan.settings.timeout) { client, subject in
-            if let hits = try? await client.hits(for: subject) { found(hits.filter(plan.counts)) }
+        _ = await DNSOverload.outlast(atMost: .zero) {
+            await Timeout.map(questions, within: plan.settings.timeout) { client, subject in
+                if let hits = try? await client.hits(for: subject) { found(hits.filter(plan.counts)) }
+            }
         }
     }
 }

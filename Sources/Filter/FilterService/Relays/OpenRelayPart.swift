@@ -1,5 +1,6 @@
 import BlockLists
 import DNSRecords
+import DNSResolution
 package import FilterValues
 import MailValues
 import MessageAnalysis
@@ -59,9 +60,11 @@ package final class OpenRelayPart: FilterPart {
             RelayedHop(message.view, message.context) != nil
         else { return nil }
         return { [self] in
-            let hosts = await Timeout.map([domain], within: lists.plan.settings.timeout) {
-                await MailExchangers(of: $0, resolver: resolver)
-            }[0]
+            let (hosts, _) = await DNSOverload.outlast {
+                await Timeout.run(within: lists.plan.settings.timeout) {
+                    await MailExchangers(of: domain, resolver: resolver)
+                }
+            }
             exchangers.withLock { known in
                 if known.count >= Self.exchangerDomainsMost { known = [:] }
                 known[domain] = (hosts ?? known[domain]?.hosts, now + Self.exchangersLifetime)

@@ -277,7 +277,7 @@ package struct NodePlan: Sendable {
 
     // MARK: Settings that apply only at start
 
-    package static func resolver(_ configuration: DNSConfiguration) -> ResolverSettings {
+    package static func resolver(_ configuration: DNSConfiguration, threads: Int = 1) -> ResolverSettings {
         func server(_ endpoint: SocketEndpoint) -> ResolverSettings.Server {
             ResolverSettings.Server(endpoint.address, port: endpoint.port)
         }
@@ -292,12 +292,16 @@ package struct NodePlan: Sendable {
             for address in addresses { settings.hosts.insert(name.name, address) }
         }
         settings.trustAnchor = configuration.trustAnchorFile.map { .file($0) } ?? .none
-        if let limit = configuration.lookupsInFlight { settings.limits.promptLookups = limit }
+        settings.threadCount = threads
+        settings.limits.promptLookups =
+            configuration.lookupsInFlight
+            ?? max(settings.limits.promptLookups, threads * ResolverLimits.promptLookupsPerThread)
         return settings
     }
 
     package static func store(_ configuration: QueueConfiguration) -> StoreOptions {
         var options = StoreOptions()
+        options.backgroundThreads = Cores.usable.storeThreads
         if let octets = configuration.ledgerOctets { options.ledgerOctets = octets }
         if let age = configuration.ledgerAge { options.ledgerAge = age }
         if let octets = configuration.logOctets { options.logOctetsLargest = octets }
@@ -313,7 +317,7 @@ extension Configuration {
         MailAuthenticationJudge(filter.authentication, hostname: hostname) { limit, checks in
             // Crafted signatures take milliseconds to check, which is too long for an event loop.
             await withTaskExecutorPreference(globalConcurrentExecutor) {
-                await Timeout.run(within: limit, checks)
+                await DNSOverload.outlast { await Timeout.run(within: limit, checks) }.value
             }
         }
     }

@@ -37,7 +37,10 @@ package struct DNSConfiguration: Sendable, Equatable {
             }
             Setting(
                 "lookups", optional: \.lookupsInFlight, .count(16...65_536), default: lookups,
-                "Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: \(lookups).",
+                """
+                Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: \(lookups), \
+                growing to 1024 from 16 to 64 cores.
+                """,
                 .example("\(lookups)"))
             Setting(
                 "trust-anchor", \.trustAnchorFile,

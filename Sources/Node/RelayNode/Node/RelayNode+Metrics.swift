@@ -33,6 +33,7 @@ extension RelayNode {
         var store = StoreStatistics()
         var lookups: UInt64 = 0
         var lookupFailures: UInt64 = 0
+        var lookupsOverloaded: UInt64 = 0
         var eventsDropped: UInt64 = 0
         var refusals = ClusterRefusals()
         var links = TransportStatistics()
@@ -124,12 +125,15 @@ extension RelayNode {
             defer {
                 reported.lookups = resolver.lookups
                 reported.lookupFailures = failures
+                reported.lookupsOverloaded = resolver.overloaded
                 reported.eventsDropped = dropped
             }
             return reported
         }
         metrics.lookups.increment(by: Int(resolver.lookups - before.lookups))
         metrics.lookupFailures.increment(by: Int(failures - before.lookupFailures))
+        metrics.lookupsOverloaded.increment(
+            by: Int(max(resolver.overloaded, before.lookupsOverloaded) - before.lookupsOverloaded))
         metrics.eventsDropped.increment(by: Int(dropped - before.eventsDropped))
         metrics.intakeOctetsInFlight.set(intake.budget.inUse)
         metrics.draining.set(inForce.withLock { $0.isDraining } ? 1 : 0)

@@ -24,7 +24,6 @@ import Intake
 import LDAPClient
 import MailValues
 import MilterAndRspamd
-import NIOCore
 import NodeConfiguration
 import OAuth
 import Pacing
@@ -150,12 +149,15 @@ package final class RelayNode: Sendable {
         (store, clusterContent) = try Self.openStore(configuration, sockets, now: now)
         unreadableRecordsKnown = Set(Self.unreadableRecords(in: store))
         ClockService.resume(from: store, lastWrite: lastWrite)
-        do { resolver = try UnboundResolver(NodePlan.resolver(configuration.dns)) } catch {
+        let dns = NodePlan.resolver(configuration.dns, threads: Cores.usable.resolverThreads)
+        do { resolver = try UnboundResolver(dns) } catch {
             throw .part("dns", error)
         }
-        for warning in resolver.warnings { NodeLog.say("warning: \(warning)") }
+        for warning in resolver.warnings + [Cores.warning].compactMap(\.self) {
+            NodeLog.say("warning: \(warning)")
+        }
 
-        lanes = EventLoopLanes(count: configuration.eventLoopCount ?? System.coreCount)
+        lanes = EventLoopLanes(count: configuration.eventLoopCount ?? Cores.usable.eventLoops)
         tokens = AccessTokens(
             folder: configuration.dataDirectory, send: OAuthRequest.overHTTP, clock: Self.monotonicClock)
         var dialing = DialerSettings()
@@ -175,7 +177,7 @@ package final class RelayNode: Sendable {
                 SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing), tokens: tokens),
             events: events,
             clock: SystemDeliveryClock())
-        let (own, system) = (NodePlan.resolver(configuration.dns).hosts, SystemHostsFile())
+        let (own, system) = (dns.hosts, SystemHostsFile())
         seams.hostsFile = { name in
             // What `dns.hosts` says of a name counts more, and the resolver knows it.
             DNSName.normalized(name).flatMap(own.addresses(of:)) == nil ? system.addresses(of: name) : nil
@@ -222,7 +224,8 @@ package final class RelayNode: Sendable {
         var logins = AuthenticationSettings()
         logins.offersChannelBinding = configuration.authentication.mechanisms.contains("SCRAM-SHA-256-PLUS")
         authenticator = Authenticator(
-            accounts: plan.accounts, settings: logins, serverSecret: secret, workers: PasswordPool())
+            accounts: plan.accounts, settings: logins, serverSecret: secret,
+            workers: PasswordPool(threads: Cores.usable.passwordThreads))
         knowledge = SharedKnowledge(
             node: SharedKnowledge.nobody, settings: SharedKnowledge.Settings(configuration),
             clock: SharedKnowledge.systemClock())
@@ -236,6 +239,8 @@ package final class RelayNode: Sendable {
         (environment.store, environment.cluster, environment.events) = (queue, context.cluster, events)
         (environment.metrics, environment.resolver, environment.web) = (context.metrics, resolver, web)
         (environment.relayBlocks, environment.campaigns) = (knowledge, knowledge)
+        environment.resolverHasBacklog = { [resolver] in resolver.hasBacklog }
+        environment.queryingMost *= max(1, dns.limits.promptLookups / ResolverLimits().promptLookups)
         environment.serviceAddresses = seams.serviceAddresses
         environment.settledTime = WallClock.settledTime
         environment.customers = start.customers

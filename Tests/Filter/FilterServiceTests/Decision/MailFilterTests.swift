@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterInterface
+import DNSResolution
 import FilterPolicy
 import FilterValues
 import MailAuthentication
@@ -54,6 +55,17 @@ struct MailFilterTests {
         #expect([resolver.questionCount, filter.problems.count] == [questions, 1])
         scene.context.direction = .outgoing
         #expect(await !scene.judged(by: filter).contains("not_checked"))
+    }
+
+    @Test("if the resolver stays overloaded, each message is deferred, and none is accepted without SPF")
+    func overloadedDNS() async throws {
+        let scene = DecisionScene(["set timeout 1s"])
+        let filter = try scene.filter(
+            resolver: ZoneResolver({ $0 = scene.zone }, asked: { _ in _ = DNSOverload.report() }))
+        for _ in 0..<2 {
+            let page = await scene.judged(by: filter)
+            #expect(page.contains("reply: 451") && page.contains("the DNS resolver is overloaded"), "\(page)")
+        }
     }
 
     @Test("results are shared only for the same unsigned sender, and only briefly")

@@ -103,6 +103,25 @@ private struct ListNode {
 
 @Suite("Lists and open relays")
 struct ListsAndRelaysTests {
+    @Test(
+        "a lasting overload defers mail unless the list is only watched, and pauses no list",
+        arguments: ["on", "watch"])
+    func overload(mode: String) async throws {
+        let node = try await ListNode(dbl: mode)
+        node.resolver.change { zone in
+            for name in ["sender.example", "dbltest.com"] {
+                zone.errors["\(name).dbl.spamhaus.org"] = .overloaded
+            }
+        }
+        await node.lists.test(node.lists.plan.clients)
+        let octets = MessageOctets(Array("Subject: x\r\n\r\n".utf8))
+        let message = ExaminedMessage(context: node.context, octets: octets, view: MessageView(octets))
+        for _ in 0..<30 {
+            let result = await node.lists.query(for: message)?()
+            #expect(result?.skipped.map(\.action) == [mode == "on" ? .tempfail : .accept])
+        }
+    }
+
     @Test("mail from another provider's home user gets no points for its first hop")
     func firstHop() async throws {
         #expect(try await ListNode(zen: "").receive() == [])

@@ -1,0 +1,34 @@
+import Synchronization
+import Timers
+
+/// Repeats a check whose lookups failed because the resolver was overloaded.
+package final class DNSOverload: Sendable {
+    /// How long the checks of a message are repeated.
+    package static let patience = Duration.seconds(60)
+    static let roundShortest = Duration.seconds(1)
+
+    @TaskLocal private static var current: DNSOverload?
+    private let wasMet = Atomic(false)
+
+    /// Runs `check` until none of its lookups fails with `DNSError.overloaded`, the time is up, or the task is cancelled.
+    ///
+    /// Each round has its own timeout in `check`, and finds the answers of the earlier ones in the cache.
+    package static func outlast<Value>(
+        atMost limit: Duration = patience, _ check: () async -> Value
+    ) async -> (value: Value, isOverloaded: Bool) {
+        let start = ContinuousClock.now
+        while true {  // ends: at the limit
+            let (round, begun) = (DNSOverload(), ContinuousClock.now)
+            let value = await $current.withValue(round) { await check() }
+            guard round.wasMet.load(ordering: .relaxed) else { return (value, false) }
+            guard .now - start < limit else { return (value, true) }
+            if .now - begun < roundShortest { await SharedTimer.pause(about: roundShortest) }
+            if Task.isCancelled { return (value, true) }
+        }
+    }
+
+    /// Reports that a lookup of this task failed from overload. Returns false if the task is not in `outlast`.
+    package static func report() -> Bool {
+        current?.wasMet.store(true, ordering: .relaxed) != nil
+    }
+}

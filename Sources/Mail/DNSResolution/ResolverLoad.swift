@@ -1,0 +1,101 @@
+/// Tells lookups that fail from overload from those whose name servers are dead.
+///
+/// A dead zone fails alone and stays silent. An overloaded resolver loses queries of many zones that have just answered.
+struct ResolverLoad: Sendable {
+    typealias Instant = ContinuousClock.Instant
+
+    /// What is known of a lookup that has no answer.
+    struct Lookup {
+        enum Stage {
+            case queued
+            /// It has run for less than `patience`.
+            case young
+            case slow(since: Instant)
+            /// It failed within `patience`, and the name had not failed before.
+            case refused
+            case failed
+        }
+        var zone: Int
+        var isOfList: Bool
+        var stage: Stage
+    }
+
+    static let interval = Duration.seconds(2)
+    /// How long a sign of load, or an answer of a zone, counts.
+    static let memory = Duration.seconds(15)
+    /// After this time without any answer, DNS is down. Waiting would not help.
+    static let silenceLongest = Duration.seconds(60)
+    /// Queries are being lost if this many zones stop answering in one interval,
+    static let stalledZonesLeast = 3
+    /// and if at most this many zones have answered for each of them.
+    static let answeringPerStalled = 16
+    static let zonesMost = 4096
+
+    private let burstLookups: Int
+    private var zones = RecentMap<Int, (answeredAt: Instant, hasStalled: Bool)>(capacity: zonesMost)
+    private var start: Instant
+    private var (lookupCount, answeringCount) = (0, 0)
+    private var stalled: Set<Int> = []
+    private var lastAnswer, lastBurst, lastQueue, lastLoss: Instant?
+
+    init(burstLookups: Int, now: Instant) { (self.burstLookups, start) = (burstLookups, now) }
+
+    mutating func asked(mustWait: Bool, now: Instant) {
+        advance(to: now)
+        lookupCount += 1
+        if lookupCount >= burstLookups { lastBurst = now }
+        if mustWait { lastQueue = now }
+    }
+
+    mutating func answered(zone: Int, isPrompt: Bool, now: Instant) {
+        lastAnswer = now
+        guard isPrompt else { return }
+        advance(to: now)
+        if zones.value(zone).map({ $0.answeredAt < start }) ?? true { answeringCount += 1 }
+        zones.set(zone, (now, false))
+    }
+
+    /// A lookup has become slow or has failed. A zone counts only once until it answers again.
+    mutating func stalled(zone: Int, now: Instant) {
+        guard let known = zones.value(zone), !known.hasStalled, isRecent(known.answeredAt, now) else {
+            return
+        }
+        zones.set(zone, (known.answeredAt, true))
+        advance(to: now)
+        stalled.insert(zone)
+        let needed = max(Self.stalledZonesLeast, answeringCount / Self.answeringPerStalled)
+        if stalled.count >= needed, isRecent(lastBurst, now) { lastLoss = now }
+    }
+
+    func isUp(now: Instant) -> Bool { isRecent(lastAnswer, now, within: Self.silenceLongest) }
+    func losesQueries(now: Instant) -> Bool { isRecent(lastLoss, now) }
+    func isOverloaded(now: Instant) -> Bool { isRecent(lastQueue, now) || losesQueries(now: now) }
+
+    /// Whether overload can be the reason why the lookup has no answer.
+    func explains(_ lookup: Lookup, now: Instant) -> Bool {
+        guard isUp(now: now) else { return false }
+        let answeredAt = zones.value(lookup.zone)?.answeredAt
+        // All mail asks the lists, so a list that works answers some queries also during an overload.
+        if losesQueries(now: now), !lookup.isOfList || isRecent(answeredAt, now) { return true }
+        switch lookup.stage {
+        case .queued: return true
+        case .young: return isOverloaded(now: now)
+        case .slow(let since):
+            if now - since < Self.interval, isOverloaded(now: now) { return true }
+            return lookup.isOfList && isRecent(lastBurst, now)
+                && isRecent(answeredAt, now, within: min(now - since, Self.interval))
+        case .refused:
+            return isRecent(lastBurst, now)
+                && (!lookup.isOfList || isRecent(answeredAt, now, within: Self.interval))
+        case .failed: return false
+        }
+    }
+
+    private func isRecent(_ time: Instant?, _ now: Instant, within span: Duration = memory) -> Bool {
+        time.map { now - $0 < span } ?? false
+    }
+
+    private mutating func advance(to now: Instant) {
+        if now - start >= Self.interval { (start, lookupCount, answeringCount, stalled) = (now, 0, 0, []) }
+    }
+}

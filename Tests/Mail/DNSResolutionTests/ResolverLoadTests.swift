@@ -1,0 +1,92 @@
+import Testing
+
+@testable import DNSResolution
+
+@Suite("Resolver load") struct ResolverLoadTests {
+    private let start = ContinuousClock.now
+
+    /// Zones from 0 on have answered at the start, and some of them stall a second later.
+    private func load(lookups: Int = 200, zones: Int = 20, stalled: [Int] = []) -> ResolverLoad {
+        var load = ResolverLoad(burstLookups: 128, now: start)
+        for number in 0..<lookups {
+            load.asked(mustWait: false, now: start)
+            load.answered(zone: number % zones, isPrompt: true, now: start)
+        }
+        for zone in stalled { load.stalled(zone: zone, now: at(1)) }
+        return load
+    }
+
+    private func at(_ seconds: Int) -> ContinuousClock.Instant { start + .seconds(seconds) }
+
+    @Test("queries count as lost only if several working zones stall in a burst")
+    func loss() {
+        #expect(load(stalled: [1, 2, 3]).losesQueries(now: at(2)))
+        #expect(!load(stalled: [1, 2, 3]).losesQueries(now: at(1) + ResolverLoad.memory))
+        #expect(!load(stalled: [1, 2, 1, 2, 1]).losesQueries(now: at(2)))
+        #expect(!load(stalled: Array(100..<200)).losesQueries(now: at(2)))
+        #expect(!load(lookups: 127, stalled: [1, 2, 3]).losesQueries(now: at(2)))
+        #expect(!load(zones: 200, stalled: [1, 2, 3]).losesQueries(now: at(2)))
+    }
+
+    @Test("nobody waits for a dead list, also during an overload")
+    func lists() {
+        func slow(_ zone: Int) -> ResolverLoad.Lookup {
+            .init(zone: zone, isOfList: true, stage: .slow(since: start))
+        }
+        #expect(load(stalled: [1, 2, 3]).explains(slow(1), now: at(2)))
+        #expect(!load(stalled: [1, 2, 3]).explains(slow(99), now: at(2)))
+        var one = load(stalled: [1])
+        #expect(!one.explains(slow(1), now: at(2)))
+        one.answered(zone: 1, isPrompt: true, now: at(1))
+        #expect(one.explains(slow(1), now: at(2)))
+    }
+
+    @Test("a sender's dead server is no overload, but a lookup that never started is, unless DNS is down")
+    func senders() {
+        func explains(_ stage: ResolverLoad.Lookup.Stage, at time: ContinuousClock.Instant) -> Bool {
+            load(stalled: [99]).explains(.init(zone: 99, isOfList: false, stage: stage), now: time)
+        }
+        #expect(![.young, .slow(since: start), .failed].contains { explains($0, at: at(2)) })
+        #expect(explains(.refused, at: at(2)) && !explains(.refused, at: at(20)))
+        #expect(explains(.queued, at: at(20)) && !explains(.queued, at: start + ResolverLoad.silenceLongest))
+    }
+
+    @Test("a check is repeated until it meets no overload, or until the time is up")
+    func outlast() async {
+        for (limit, expected) in [(Duration.zero, (1, true)), (.seconds(3600), (2, false))] {
+            var rounds = 0
+            let result = await DNSOverload.outlast(atMost: limit) {
+                rounds += 1
+                if rounds == 1 { #expect(DNSOverload.report()) }
+                return rounds
+            }
+            #expect(result == expected)
+        }
+        #expect(!DNSOverload.report())
+    }
+
+    @Test("the names of a sender share a thread, and those of a list or a country use all")
+    func threads() {
+        func count(_ names: [String]) -> Int { Set(names.map { NameGroup.thread(of: $0, among: 8) }).count }
+        for domain in ["example.org", "example.co.uk"] {
+            #expect(count(["", "_dmarc.", "s._domainkey."].map { $0 + domain }) == 1)
+        }
+        #expect(count(["1.2.0.192.zen.one.example", "1.2.0.192.bl.two.example"]) == 1)
+        #expect(count(["localhost"]) == 1)
+        for end in [".org.dbl.one.example", ".co.uk", ".0.192.in-addr.arpa"] {
+            #expect(count((0..<1000).map { "\($0)\(end)" }) == 8)
+        }
+    }
+
+    @Test("neither large answers nor more threads make the caches larger")
+    func memory() {
+        let (whole, part) = (ResolverLimits(), ResolverLimits().divided(by: 8))
+        #expect(part.libraryCacheOctets * 8 == whole.libraryCacheOctets)
+        let large = LookupOutcome(result: .success(.texts([Array(repeating: 0x61, count: 60_000)])))
+        var cache = RecentMap<Int, LookupOutcome>(capacity: part.cachedAnswers)
+        for key in 0..<200 {
+            cache.set(key, large, weight: large.weight)
+            #expect(8 * cache.count * 60_000 <= 16 << 20 && cache.value(key) != nil)
+        }
+    }
+}
