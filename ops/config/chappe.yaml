@@ -948,6 +948,7 @@ outbound:
     #lists: [zen, dbl]             # shipped lists, or names from `filter.lists.dns`; default: the lists that the filter
     #                              # uses
     domains: []                    # sending domains to look up, besides the `sender-domains` of the pools
+    domain-limit: 1024             # how many are looked up at most; each costs a query per list and interval
     interval: 5m                   # time between two lookups
     confirm-after: 3s              # a listing begins or ends only if a second lookup after this time agrees
     jump-wait: 1h                  # how long a list is distrusted if it suddenly lists most addresses

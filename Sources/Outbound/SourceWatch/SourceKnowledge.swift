@@ -22,6 +22,9 @@ struct SourceKnowledge: Sendable {
     private(set) var uses: [IPAddress: [(origin: NodeID, record: UseRecord)]] = [:]
     private(set) var orders: [IPAddress: [(order: SourceOrder, entry: OrderedEntry)]] = [:]
 
+    /// Ended listings count until their records expire.
+    var domainRecordCount: Int { listings.reduce(0) { $0 + ($1.key.isHost ? 0 : $1.value.count) } }
+
     /// - Parameter index: the list and the subject of each key that the settings lead to.
     init(
         _ cluster: any ClusterAccess, index: [[UInt8]: (list: DNSList, subject: ListSubject)], now: Timestamp

@@ -5,9 +5,8 @@ package import SourceAddresses
 
 /// The source addresses of the whole cluster, and how they are watched.
 package struct SourceSettings: Sendable, Equatable {
-    /// The shared tables have room for each address in two lists, and for each domain in one.
+    /// The shared tables have room for each address in two lists.
     package static let addressesMost = 1024
-    package static let domainsMost = 1024
 
     package struct Address: Sendable, Equatable {
         /// The host name of the node that uses it; nil means every node.
@@ -26,6 +25,8 @@ package struct SourceSettings: Sendable, Equatable {
     package var lists: [DNSList] = []
     /// A listed domain is reported, and changes nothing.
     package var domains: [Domain] = []
+    /// Each domain costs a query to each list in each interval, and lists limit the queries.
+    package var domainsMost = 1024
     package var interval = Duration.seconds(300)
     /// A listing begins or ends only if a second answer after this time agrees.
     package var confirmAfter = Duration.seconds(3)

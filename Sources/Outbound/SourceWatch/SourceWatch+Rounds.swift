@@ -70,6 +70,10 @@ extension SourceWatch {
             {
                 switch change {
                 case .listed(let subject, let entry):
+                    if !subject.isHost, record(subject) == nil {
+                        guard state.domainRecordCount < ListingRecord.domainRecordsMost else { continue }
+                        state.domainRecordCount += 1
+                    }
                     publish(
                         .init(points: entry.points, text: entry.text, at: now, after: record(subject)),
                         subject, list)

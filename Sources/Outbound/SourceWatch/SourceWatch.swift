@@ -23,6 +23,7 @@ package final class SourceWatch: Service, MailRestriction {
         /// Those of the addresses that the last reload removed. Delivery gets its new pools only afterwards.
         var formerConditions: [IPAddress: SourceCondition] = [:]
         var listedDomains: Set<String> = []
+        var domainRecordCount = 0
         var triggers: [IPAddress: Set<Timestamp>] = [:]
         /// Addresses of this node that its host does not have.
         var missing: Set<IPAddress> = []
@@ -143,6 +144,7 @@ package final class SourceWatch: Service, MailRestriction {
             if sharingCounts || !isRecent { shareCounts(&state, now: now) }
             let knowledge = SourceKnowledge(context.cluster, index: state.index, now: now)
             copyRecords(knowledge, &state)
+            state.domainRecordCount = knowledge.domainRecordCount
             var conditions: [IPAddress: SourceCondition] = [:]
             for address in state.settings.addresses.keys {
                 conditions[address] = knowledge.condition(of: address, state.settings)

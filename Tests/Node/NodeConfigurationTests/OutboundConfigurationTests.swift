@@ -31,6 +31,19 @@ struct OutboundConfigurationTests {
     }
 
     @Test(
+        "the limit on watched domains can be raised, and a warning comes before it",
+        arguments: [
+            (921, "", 921, 0), (922, "", 922, 1), (1100, "", 1024, 1), (1100, "domain-limit: 2000,", 1100, 0),
+        ])
+    func domainLimit(count: Int, setting: String, watched: Int, warnings: Int) throws {
+        let names = (0..<count).map { "d\($0).example" }.joined(separator: ", ")
+        let configuration = try ConfigurationFixture.parse(
+            text("watch: {\(setting) lists: [], domains: [\(names)]}"))
+        #expect(configuration.outbound.sources.domains.count == watched)
+        #expect(configuration.warnings.count { $0.message.contains("domain-limit") } == warnings)
+    }
+
+    @Test(
         "comments and white space in the SRS file are no part of a secret",
         arguments: [
             ("# replaced in December\r\n 0123456789abcdef \r\n", "SRS0=pgtxYP21=LB=example.net=Anna"),

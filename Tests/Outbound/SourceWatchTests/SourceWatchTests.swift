@@ -257,6 +257,20 @@ struct SourceWatchTests {
                 && fixture.unused().isEmpty)
     }
 
+    @Test("listed domains leave room in the table for the addresses, and the limit is reported")
+    func manyDomains() async {
+        let names = (0...ListingRecord.domainRecordsMost).map { "d\($0).org" }
+        let fixture = WatchFixture { settings in
+            (settings.lists[0].kind, settings.domains) = (.domains, names.map { Domain($0) })
+        }
+        fixture.zone { zone in
+            for name in names + ["test"] { zone.addresses["\(name).bl.example"] = [.v4(0x7F00_0102)] }
+        }
+        await fixture.run(6, step: 3)
+        #expect(fixture.watches[1].overview.domains.count == ListingRecord.domainRecordsMost)
+        #expect(fixture.problems().contains { $0.contains("reports no new ones") })
+    }
+
     @Test("the largest records fit their tables")
     func sizes() {
         let (long, late) = (String(repeating: "x", count: 1000), Timestamp(milliseconds: 1 << 47))

@@ -90,6 +90,9 @@ package struct OutboundConfiguration: Sendable {
             Setting(
                 "domains", list: \.domains, .domain,
                 "sending domains to look up, besides the `sender-domains` of the pools")
+            Setting(
+                "domain-limit", \.domainsMost, .count(1...50_000),
+                "how many are looked up at most; each costs a query per list and interval")
             Setting("interval", \.interval, .duration(from: "1s", to: "1d"), "time between two lookups")
             Setting(
                 "confirm-after", \.confirmAfter, .duration(from: "1s", to: "10m"),
@@ -112,22 +115,27 @@ package struct OutboundConfiguration: Sendable {
             times.embedded(at: \Configuration.outbound.sources)
             Setting<Configuration>(step: { section, configuration in
                 let known = configuration.filter.lists
+                configuration.outbound.chooseDomains(section)
                 configuration.outbound.chooseLists(section, known: known)
             })
         }
     }
 
-    private mutating func chooseLists(_ section: Section, known: ListConfiguration) {
+    private mutating func chooseDomains(_ section: Section) {
+        var known = Set(sources.domains)
         for (pattern, _) in choice.senderDomains.entries.sorted(by: { $0.pattern < $1.pattern }) {
             let domain = Domain(pattern.drop { $0 == "." })
-            if !sources.domains.contains(domain) { sources.domains.append(domain) }
+            if known.insert(domain).inserted { sources.domains.append(domain) }
         }
-        if sources.domains.count > SourceSettings.domainsMost {
-            section.warning(
-                "domains",
-                "and the pools name more than \(SourceSettings.domainsMost) domains; only these are watched")
-            sources.domains.removeLast(sources.domains.count - SourceSettings.domainsMost)
-        }
+        let (count, limit) = (sources.domains.count, sources.domainsMost)
+        guard 10 * count > 9 * limit else { return }
+        let effect = count > limit ? "only the first \(limit) are" : "at most \(limit) can be"
+        section.warning(
+            "domains", "and the pools name \(count) domains, and \(effect) watched; raise `domain-limit`")
+        sources.domains.removeLast(max(count - limit, 0))
+    }
+
+    private mutating func chooseLists(_ section: Section, known: ListConfiguration) {
         if section.has("lists") {
             let all = known.dns.isEmpty && !listNames.isEmpty ? ListCatalogue(for: section).lists : known.dns
             watchLists = all.filter { listNames.contains($0.name) }

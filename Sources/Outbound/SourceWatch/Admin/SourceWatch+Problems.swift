@@ -91,6 +91,12 @@ extension SourceWatch.State {
         let domains = NodeStatus.Problem(
             .degraded, "sending domains on a block list: \(brief(listedDomains.sorted()))",
             advice: "see `chappe ip ls`")
+        let most = ListingRecord.domainRecordsMost
+        let records = NodeStatus.Problem(
+            .degraded,
+            "the watch remembers \(domainRecordCount) listings of domains, and reports no new ones beyond \(most)",
+            advice: "remove domains that no longer send from `outbound.watch.domains` and from the pools",
+            isAdvisory: true)
         return [
             problem(.degraded, "source addresses on a block list", show) { $1.listedPoints > 0 },
             problem(
@@ -102,6 +108,7 @@ extension SourceWatch.State {
             problem(.ok, "suspended source addresses", show) { $1.isSuspended && !missing.contains($0) },
             problem(.ok, "source addresses that a provider blocks", show) { !$1.refusedBy.isEmpty },
             listedDomains.isEmpty ? nil : domains,
+            10 * domainRecordCount > 9 * most ? records : nil,
         ].compactMap { $0 }
     }
 }

@@ -10,6 +10,8 @@ import ReplicatedFacts
 struct ListingRecord: Sendable, Equatable {
     static let textOctetsLongest = 140
     static let lifetime = Duration.seconds(90 * 86_400)
+    /// Records about domains. A full table drops its oldest records, and those about addresses must stay.
+    static let domainRecordsMost = 1536
 
     /// The weight of the entry in tenths of a point; 0 after the listing has ended.
     var points: Int
