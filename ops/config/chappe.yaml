@@ -1144,6 +1144,7 @@ check-records: []
 queue:                             # [restart]
   ledger-size: 1GiB                # disk space for the message history that `chappe explain` shows
   ledger-age: 14d                  # how long that history is kept
+  #ledger-disk-percent: 25         # its largest share of the file system, up to 50; default: a sixteenth
 
   # Size of the store's write-ahead log, from 4MiB to 128MiB. The store writes new mail to this log first. When the log
   # is full, the store moves its data to table files, so this does not limit the size of the queue. With a smaller log

@@ -9,6 +9,7 @@ package struct LedgerReach: Sendable, Equatable {
     /// The setting, or less on a small disk.
     package var octetsMost: Int
     package var age: Duration
+    package var isLimitedByDisk = false
     /// One more table may displace the oldest.
     var isFull = false
 
@@ -17,12 +18,20 @@ package struct LedgerReach: Sendable, Equatable {
         guard isFull, let since, octets > 0 else { return false }
         return (now - since) / age < Double(octets) / Double(octetsMost)
     }
+
+    /// How far it will reach when it is full, at the rate so far. Nil until it is half full, because a burst would mislead.
+    package func expectedReach(now: Timestamp) -> Duration? {
+        guard let since, 2 * octets >= octetsMost else { return nil }
+        return (now - since) * (Double(octetsMost) / Double(octets))
+    }
 }
 
 extension RocksQueue {
     /// Does not touch the disk.
     package var ledgerReach: LedgerReach {
-        var reach = LedgerReach(octetsMost: options.ledgerOctets, age: options.ledgerAge)
+        var reach = LedgerReach(
+            octetsMost: options.ledgerOctets, age: options.ledgerAge,
+            isLimitedByDisk: options.isLedgerLimitedByDisk)
         _ = try? database.read { (database) throws(DatabaseError) in
             reach.octets = database.property("rocksdb.live-sst-files-size", .ledger)
             reach.isFull = reach.octets + options.ledgerBufferOctets > options.ledgerOctets

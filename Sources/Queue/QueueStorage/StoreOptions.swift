@@ -19,6 +19,10 @@ package struct StoreOptions: Sendable, Equatable {
     package var ledgerOctets = 1 << 30
     /// … or this age.
     package var ledgerAge: Duration = .seconds(14 * 86_400)
+    /// The ledger's largest share of the file system. Nil means a sixteenth.
+    package var ledgerDiskPercent: Int?
+    /// Whether that share has lowered `ledgerOctets`.
+    private(set) var isLedgerLimitedByDisk = false
     /// RocksDB's threads for writing out and for compaction.
     package var backgroundThreads = 2
     /// False opens nothing that is not there yet.
@@ -42,6 +46,14 @@ package struct StoreOptions: Sendable, Equatable {
 
     package init() {}
 
+    /// For a command that opens a node's store without its configuration, and must not shorten the history.
+    package static var forTools: StoreOptions {
+        var options = StoreOptions()
+        (options.ledgerAge, options.ledgerOctets) = (.seconds(50 * 365 * 86_400), 1 << 50)
+        (options.ledgerDiskPercent, options.createIfMissing) = (100, false)
+        return options
+    }
+
     /// The same for a file system of `octets`: log and buffers are an eighth of it at most, so that a full
     /// disk still has space to empty them.
     package func fitted(to octets: Int) -> StoreOptions {
@@ -49,7 +61,8 @@ package struct StoreOptions: Sendable, Equatable {
         fitted.logOctetsLargest = min(logOctetsLargest, max(octets / 8, 2 << 20))
         fitted.contentBufferOctets = min(contentBufferOctets, max(octets / 32, 1 << 20))
         fitted.smallBufferOctets = min(smallBufferOctets, max(octets / 64, 512 << 10))
-        fitted.ledgerOctets = min(ledgerOctets, max(octets / 16, 1 << 20))
+        let share = max(ledgerDiskPercent.map { octets / 100 * $0 } ?? octets / 16, 1 << 20)
+        if share < ledgerOctets { (fitted.ledgerOctets, fitted.isLedgerLimitedByDisk) = (share, true) }
         return fitted
     }
 }

@@ -3,6 +3,7 @@ import QueueStorage
 /// Sizes of the queue's store. If a field is nil, the default of `StoreOptions` applies.
 package struct QueueConfiguration: Sendable, Equatable {
     package var ledgerOctets: Int?
+    package var ledgerDiskPercent: Int?
     package var ledgerAge: Duration?
     package var logOctets: Int?
     package var contentBufferOctets: Int?
@@ -18,6 +19,9 @@ package struct QueueConfiguration: Sendable, Equatable {
             Setting(
                 "ledger-age", optional: \.ledgerAge, .duration(from: "1h", to: "3650d"),
                 default: store.ledgerAge, "how long that history is kept")
+            Setting(
+                "ledger-disk-percent", optional: \.ledgerDiskPercent, .count(1...50),
+                "its largest share of the file system, up to 50; default: a sixteenth", .example("25"))
             Setting(
                 "log-size", optional: \.logOctets, .size(from: "4MiB", to: "128MiB"),
                 default: store.logOctetsLargest,

@@ -37,14 +37,22 @@ extension RelayNode {
     }
 
     static func problems(ledger: LedgerReach, now: Timestamp) -> [NodeStatus.Problem] {
-        guard ledger.isShort(now: now) else { return [] }
+        let size = "\(ledger.octetsMost >> 20) MiB"
+        let what: String
+        if ledger.isShort(now: now) {
+            what = "is full at \(size), and reaches back " + reach(of: ledger, now: now).shortfall
+        } else if let expected = ledger.expectedReach(now: now), expected < ledger.age {
+            what =
+                "has used over half of its \(size), and at this rate will reach back "
+                + NodeStatus.Reach(expected, setting: ledger.age).shortfall
+        } else {
+            return []
+        }
+        let setting = ledger.isLimitedByDisk ? "ledger-disk-percent" : "ledger-size"
         return [
             NodeStatus.Problem(
-                .degraded,
-                "the message history is full at \(ledger.octetsMost >> 20) MiB, and reaches back "
-                    + reach(of: ledger, now: now).shortfall,
-                advice: "raise `queue.ledger-size` or lower `queue.ledger-age`, and restart the node; "
-                    + "the history takes at most a sixteenth of the file system",
+                .degraded, "the message history \(what)",
+                advice: "raise `queue.\(setting)` or lower `queue.ledger-age`, and restart the node",
                 isAdvisory: true)
         ]
     }

@@ -75,11 +75,7 @@ struct NewerData {
     }
 
     private func open(_ directory: String) throws -> RocksQueue {
-        var options = StoreOptions()
-        options.createIfMissing = false
-        // Only the node's settings may shorten the history.
-        (options.ledgerAge, options.ledgerOctets) = (.seconds(50 * 365 * 86_400), 1 << 50)
-        return try RocksQueue.open(directory: directory, options: options, now: now)
+        try RocksQueue.open(directory: directory, options: .forTools, now: now)
     }
 
     private func wait<Value: Sendable>(for work: @escaping @Sendable () async throws -> Value) throws -> Value

@@ -12,10 +12,8 @@ struct StoreCountCommand: ScreenCommand {
     @Argument(help: "The store's directory.") var directory = "/var/lib/chappe/queue"
 
     func perform(on screen: Screen) throws -> Outcome {
-        var options = StoreOptions()
-        options.createIfMissing = false
         var count = 0
-        let store = try RocksQueue.open(directory: directory, options: options, now: WallClock.now())
+        let store = try RocksQueue.open(directory: directory, options: .forTools, now: WallClock.now())
         defer { store.close() }
         try store.scan { _ in
             count += 1

@@ -9,19 +9,36 @@ import Testing
 
 @Suite("History and unreadable records in the status")
 struct KeepingProblemTests {
-    @Test("a full history that reaches back 10 hours is a warning, and a young one is none")
+    @Test("a history that will be too short is a warning from half of its size")
     func history() {
         let now = Timestamp(seconds: 1_800_000_000)
         var ledger = LedgerReach(
-            since: now - Duration.seconds(36_000), octets: 1 << 30, octetsMost: 1 << 30,
+            since: now - Duration.seconds(36_000), octets: 1 << 29 - 1, octetsMost: 1 << 30,
             age: .seconds(14 * 86_400))
         #expect(RelayNode.problems(ledger: ledger, now: now).isEmpty)
-        ledger.isFull = true
+        ledger.octets += 1
+        let early = RelayNode.problems(ledger: ledger, now: now).first
+        #expect(early?.what.hasSuffix("will reach back 20 hours instead of 14 days") == true)
+        #expect(early?.advice?.contains("ledger-size") == true)
+        #expect(RelayNode.problems(ledger: ledger, now: now + ledger.age / 2).isEmpty)
+        (ledger.octets, ledger.isFull, ledger.isLimitedByDisk) = (1 << 30, true, true)
         let problems = RelayNode.problems(ledger: ledger, now: now)
         #expect(problems.map(\.severity) == [.degraded])
         #expect(
             problems.first?.what
                 == "the message history is full at 1024 MiB, and reaches back 10 hours instead of 14 days")
+        #expect(problems.first?.advice?.contains("ledger-disk-percent") == true)
+    }
+
+    @Test(
+        "the history's share of the disk can be raised",
+        arguments: [(nil, 200), (25, 800), (50, 1024)] as [(Int?, Int)])
+    func share(percent: Int?, mebibytes: Int) {
+        var options = StoreOptions()
+        options.ledgerDiskPercent = percent
+        let fitted = options.fitted(to: 3200 << 20)
+        #expect(fitted.ledgerOctets >> 20 == mebibytes && fitted.isLedgerLimitedByDisk == (mebibytes < 1024))
+        #expect(StoreOptions.forTools.fitted(to: 3200 << 20).ledgerOctets == 3200 << 20)
     }
 
     @Test("an unreadable record is a warning, and a note after the next start")
