@@ -67,13 +67,18 @@ extension BounceService {
         else { throw AdminProblem(.badRequest, "the limit or the cursor is not a number above 0") }
         let (pattern, now) = (AddressPattern(matching ?? "*"), context.expiry().now)
         var (page, scanned) = (SuppressionPage(), 0)
-        let buckets = list.digests.enumerated().filter { $1 != 0 }.map(\.offset)
-        let next = try list.scan(buckets: buckets, after: after) { record in
+        let (owner, wanted) = (
+            Suppression.Stamp.owner(for: tenant), reason.map(Suppression.Reason.init(rawValue:))
+        )
+        func isWanted(_ stamp: Suppression.Stamp) -> Bool {
+            stamp.owner == owner && stamp.applies(at: now) && wanted.map { $0 == stamp.reason } != false
+        }
+        let next = try list.scan(list.buckets(of: owner), after: after, where: isWanted) { record in
             scanned += 1
             if let entry = Suppression(record: record), entry.applies(at: now),
                 entry.address.tenant == tenant,
                 withEarlierTenants || !isOfEarlierTenant(tenant, at: entry.changedAt),
-                reason == nil || reason == entry.reason.rawValue, pattern.matches(entry.address.description)
+                pattern.matches(entry.address.description)
             {
                 page.rows.append(SuppressionRow(entry))
             }

@@ -14,44 +14,14 @@ final class SuppressionList: Sendable {
         var droppedCount = 0
     }
 
-    private struct Index {
-        private(set) var stamps = Buckets<Suppression.Stamp>(bits: SuppressionList.bucketBits) { $0.version }
-        private(set) var removalCount = 0
-        private var countsByOwner: [UInt32: Int] = [:]
-
-        /// Entries that are not removals. Expired ones count until they are obsolete.
-        var count: Int { stamps.count - removalCount }
-
-        subscript(key: UInt64) -> Suppression.Stamp? {
-            get { stamps[key] }
-            set {
-                if let old = stamps[key] { add(-1, for: old) }
-                if let newValue { add(1, for: newValue) }
-                stamps[key] = newValue
-            }
-        }
-
-        /// One owner alone gets `countMost` entries. The others share as much again, and the largest is refused first.
-        func hasRoom(for owner: UInt32?, countMost: Int) -> Bool {
-            count + (owner.flatMap { countsByOwner[$0] } ?? 0) < 2 * countMost
-        }
-
-        private mutating func add(_ step: Int, for stamp: Suppression.Stamp) {
-            if stamp.reason == .removed {
-                removalCount += step
-            } else {
-                countsByOwner[stamp.owner, default: 0] += step
-            }
-        }
-    }
-
     private struct State {
-        var index = Index()
+        var index = SuppressionIndex()
         var isLoaded = false
     }
 
-    static let bucketCount = 1 << bucketBits
-    private static let bucketBits = 12
+    static let bucketCount = 1 << KeyRange.bucketBits
+    /// A bucket is read in one pass if more than one of this many of its records is wanted.
+    private static let recordsPerSeek = 16
     private static let prefix = Array("suppress/".utf8)
 
     let loading = Condition()
@@ -64,11 +34,30 @@ final class SuppressionList: Sendable {
     var count: Int { state.withLock { $0.index.count } }
     var digests: [UInt64] { state.withLock { $0.index.stamps.checksums } }
 
-    func buckets(differingFrom theirs: [UInt64]) -> [Int] {
-        state.withLock { $0.index.stamps.differing(from: theirs) }
+    /// Each with the number of this node's entries in it.
+    func buckets(differingFrom theirs: [UInt64]) -> [(range: KeyRange, count: Int)] {
+        state.withLock { state in
+            let stamps = state.index.stamps
+            return stamps.differing(from: theirs).map { (KeyRange(bucket: $0), stamps.entries[$0].count) }
+        }
     }
 
-    private static func bucket(of key: UInt64) -> Int { Int(key >> (64 - bucketBits)) }
+    func buckets(of owner: UInt32) -> [KeyRange] {
+        state.withLock { $0.index.buckets(of: owner) }.map(KeyRange.init(bucket:))
+    }
+
+    /// The ranges must be in order.
+    func summaries(of ranges: [KeyRange]) -> [SuppressionIndex.Summary] {
+        Self.byBucket(ranges).flatMap { group in state.withLock { $0.index.summaries(of: group) } }
+    }
+
+    /// Intake needs the lock for each recipient, so it is held for one bucket at a time.
+    private static func byBucket(_ ranges: [KeyRange]) -> [[KeyRange]] {
+        ranges.reduce(into: []) { groups, range in
+            if groups.last?[0].bucket != range.bucket { groups.append([]) }
+            groups[groups.count - 1].append(range)
+        }
+    }
 
     /// The bucket comes first, so that one bucket can be read by a prefix.
     private static func name(ofBucket number: Int) -> [UInt8] {
@@ -76,14 +65,14 @@ final class SuppressionList: Sendable {
     }
 
     private static func name(of key: UInt64) -> [UInt8] {
-        name(ofBucket: bucket(of: key)) + key.bigEndianOctets
+        name(ofBucket: KeyRange.bucket(of: key)) + key.bigEndianOctets
     }
 
     // MARK: Reading
 
     /// Reads all stamps, and waits for the disk. Nothing may be changed before.
     func load() throws(StoreError) {
-        var index = Index()
+        var index = SuppressionIndex()
         let failure = store.readRecords(under: Self.prefix) { name, record in
             try Task.checkCancellation()
             guard let stamp = Suppression.Stamp(record: record) else { throw RecordError.malformed }
@@ -110,16 +99,32 @@ final class SuppressionList: Sendable {
         return found
     }
 
-    /// Reads the records of some buckets, in the order of their keys, until `body` returns false.
+    /// Reads the wanted records of some ranges, in the order of their keys, until `body` returns false.
     ///
+    /// - Parameter isWanted: Runs under the lock.
     /// - Returns: the key to continue after, or nil at the end.
-    func scan(buckets: [Int], after: UInt64?, _ body: ([UInt8]) -> Bool) throws(StoreError) -> UInt64? {
+    func scan(
+        _ ranges: [KeyRange], after: UInt64, where isWanted: (Suppression.Stamp) -> Bool,
+        _ body: ([UInt8]) -> Bool
+    ) throws(StoreError) -> UInt64? {
         var last: UInt64?
-        for number in buckets where last == nil && number >= after.map(Self.bucket) ?? 0 {
-            try store.notes(under: Self.name(ofBucket: number)) { name, record in
-                let key = UInt64(bigEndian: name.suffix(8))
-                if after.map({ key > $0 }) ?? true, !body(record) { last = key }
-                return last == nil
+        for group in Self.byBucket(ranges.filter { $0.last > after }) where last == nil {
+            var keys = Set<UInt64>()
+            let bucket = group[0].bucket
+            let count = state.withLock { state in
+                state.index.visit(group) { _, key, stamp in
+                    if key > after, isWanted(stamp) { keys.insert(key) }
+                }
+                return state.index.stamps.entries[bucket].count
+            }
+            let isDense = keys.count * Self.recordsPerSeek > count
+            let prefixes = isDense ? [Self.name(ofBucket: bucket)] : keys.sorted().map(Self.name(of:))
+            for prefix in prefixes where last == nil {
+                try store.notes(under: prefix) { name, record in
+                    let key = UInt64(bigEndian: name.suffix(8))
+                    if keys.contains(key), !body(record) { last = key }
+                    return last == nil
+                }
             }
         }
         return last
@@ -183,7 +188,7 @@ final class SuppressionList: Sendable {
     }
 
     /// Commits under the lock, so that the store gets the changes in the same order as the index.
-    private func write(_ body: (inout Index) -> [QueueChange]) async -> StoreError? {
+    private func write(_ body: (inout SuppressionIndex) -> [QueueChange]) async -> StoreError? {
         await withCheckedContinuation { continuation in
             state.withLock { state in
                 guard state.isLoaded else {

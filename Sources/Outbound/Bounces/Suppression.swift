@@ -17,6 +17,8 @@ package struct Suppression: Sendable, Equatable {
     }
 
     /// Begins the stored note of an entry with the scope `bulk`. Release 0.3.0 keeps it there, and stops all mail.
+    ///
+    /// It cannot be a field. That release writes each record anew without unknown fields, and the result could win on all members.
     private static let bulkMark = "bulk: "
 
     /// Octets of `note`, and of `origin`.
@@ -106,8 +108,15 @@ package struct Suppression: Sendable, Equatable {
                 record[0] == Reason.complaint.number
                 && record[fixedOctets...].drop { $0 != 0x0A }.dropFirst().starts(with: bulkMark.utf8)
             reasonAndScope = record[0] | (isBulk ? Self.bulkBit : 0)
-            let owner = Self.checksum(record.reversed().prefix { $0 != 0x0A }) >> 40
+            let owner = Self.owner(endOf: record)
             (ownerHigh, ownerLow) = (UInt8(owner >> 16), UInt16(truncatingIfNeeded: owner))
+        }
+
+        /// The `owner` of a tenant's entries, or of the provider's.
+        package static func owner(for tenant: String?) -> UInt32 { owner(endOf: Array((tenant ?? "").utf8)) }
+
+        private static func owner(endOf record: [UInt8]) -> UInt32 {
+            UInt32(checksum(record.reversed().prefix { $0 != 0x0A }) >> 40)
         }
 
         private static func checksum(_ octets: some Sequence<UInt8>) -> UInt64 {

@@ -1,7 +1,7 @@
 import Bounces
 import MailValues
 
-/// Reads the input as a report, a reply and an entry about replies, as a file of addresses, and as records of the suppression list.
+/// Reads the input as a report, a reply and an entry about replies, as a file of addresses, and as records and ranges of the suppression list.
 @_cdecl("LLVMFuzzerTestOneInput")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let octets = Array(UnsafeBufferPointer(start: data, count: count))
@@ -21,6 +21,11 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     for record in RecordBatch.records(in: octets[...]) + [octets] {
         guard let entry = Suppression(record: record) else { continue }
         _ = (entry.address.key, Suppression.Stamp(record: entry.record)?.isObsolete(at: now))
+    }
+    let words = stride(from: 0, to: count, by: 8).map { UInt64(bigEndian: octets[$0...].prefix(8)) }
+    for range in KeyRange.list(words) ?? [] {
+        precondition(range.parts.allSatisfy { range.first <= $0.first && $0.last <= range.last })
+        precondition(KeyRange.bucket(of: range.last) == range.bucket, "a range must lie in one bucket")
     }
     return 0
 }

@@ -121,6 +121,7 @@ TRIALS = [
     Trial("split-with-mail.none", "COORDINATOR=none", small="15 RATE=10", root=True),
     Trial("stolen-mailbox", "{lists}", small="--seeds 2", commands="cc", modules="sklearn", busy=True),
     Trial("strangers", small="--junk 5000", commands="protoc", modules=MEMBER),
+    Trial("suppressions", small="--entries 30000 --missed 500", commands="ss", busy=True),
     Trial("sync-order", small="--messages 200", commands="strace"),
     Trial("tenants"),
     Trial("tls-auth", commands="swaks gsasl", busy=True),

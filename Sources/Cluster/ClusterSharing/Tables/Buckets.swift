@@ -29,11 +29,16 @@ package struct Buckets<Entry: Sendable>: Sendable {
         zip(checksums.indices, theirs).filter { $1 != checksums[$0] && $1 != 0 }.map(\.0)
     }
 
+    /// Of one entry. That of several entries is the XOR of theirs.
+    package static func checksum(of key: UInt64, version: UInt64) -> UInt64 {
+        let mixed = (key ^ version).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
+        return mixed.high ^ mixed.low
+    }
+
     private func bucket(of key: UInt64) -> Int { Int(key >> (64 - bits)) }
 
     private mutating func tally(_ key: UInt64, _ entry: Entry, by step: Int) {
-        let mixed = (key ^ version(entry)).multipliedFullWidth(by: 0x9E37_79B9_7F4A_7C15)
-        checksums[bucket(of: key)] ^= mixed.high ^ mixed.low
+        checksums[bucket(of: key)] ^= Self.checksum(of: key, version: version(entry))
         count += step
     }
 }
