@@ -67,11 +67,13 @@ def received(node):
 
 
 def test_a_backlog_reaches_an_endpoint_that_takes_only_small_requests(world):
-    node = world.node()
+    node = world.node("events: {webhook-backlog: 1000}")
     add_customer(node)
     endpoint = Endpoint(world, node)
     endpoint.is_down, endpoint.limit = True, 20_000
-    ids = send(node, 90)
+    ids = send(node, 250)
+    alert = {"kind": "webhook", "subjects": ["acme/shop"]}
+    wait_for(lambda: alert in [each.get("alert") for each in node.get("status")["problems"]], "the alert at half of the limit")
     wait_for(lambda: len(endpoint.requests) >= 2, "a retry")
     assert endpoint.requests[1].at - endpoint.requests[0].at >= Endpoint.RETRY_AFTER
     node.kill()
@@ -81,6 +83,7 @@ def test_a_backlog_reaches_an_endpoint_that_takes_only_small_requests(world):
     statuses = collections.Counter(each.status for each in endpoint.requests)
     assert len({each.id for each in endpoint.requests[: statuses[503] + 1]}) == 1
     assert 1 <= statuses[413] <= 3
+    assert node.metric("chappe_webhook_events_dropped_total") == 0
     assert all(each.is_signed and each.size <= 64_000 for each in endpoint.requests)
 
 

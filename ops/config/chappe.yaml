@@ -1224,6 +1224,7 @@ cluster:                           # [restart]
 events:                            # [restart]
   file: /var/log/chappe/events.jsonl # file with one JSON object per line, or none
   waiting: 8MiB                    # buffer for unwritten events; if it is full, events are dropped and counted
+  webhook-backlog: 1000000         # events that may wait on disk for one webhook; beyond it, the oldest are dropped
 
 # Stopping the node.
 shutdown:

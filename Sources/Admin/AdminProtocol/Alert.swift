@@ -11,13 +11,14 @@ package struct Alert: Codable, Hashable, Sendable {
         case sourceAddress = "source_address"
         case configuration
         case tenantWatch = "tenant_watch"
+        case webhook
         /// Any other fault of one node.
         case node
 
         /// Whether members that report the same subject mean the same problem.
         package var isClusterWide: Bool {
             switch self {
-            case .memberDown, .etcd, .delegation, .customers, .certificate, .tenantWatch: true
+            case .memberDown, .etcd, .delegation, .customers, .certificate, .tenantWatch, .webhook: true
             case .heldMail, .waitingMail, .sourceAddress, .configuration, .node: false
             }
         }

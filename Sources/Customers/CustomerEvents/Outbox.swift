@@ -21,13 +21,16 @@ final class Outbox: Sendable {
         var requests: Deque<[UInt64]> = []
         /// Not yet in a request.
         var events: Deque<UInt64> = []
+        /// Of the events in `requests` and `events`.
         var count = 0
+        /// Requests between `beginFirst` and `end`.
+        var running: [[UInt64]] = []
         /// Another member has taken these over. They leave before the next request.
         var discarded: Set<UInt64> = []
+
+        var total: Int { running.reduce(count) { $0 + $1.count } }
     }
 
-    /// For one webhook. Beyond it, the oldest events are dropped.
-    static let eventsMost = 1_000_000
     static let eventsPerRequest = 200
     private static let (eventPrefix, requestPrefix) = (Array("outbox/".utf8), Array("outbox-request/".utf8))
 
@@ -81,8 +84,9 @@ final class Outbox: Sendable {
     /// Of the notes that exist at this moment.
     var keys: some Sequence<[UInt8]> {
         waiting.withLock { $0 }.lazy.flatMap { queue, waiting in
-            let requests = (Self.requestPrefix, waiting.requests.compactMap(\.first))
-            let events = (Self.eventPrefix, Array(waiting.requests.joined()) + waiting.events)
+            let formed = waiting.running + Array(waiting.requests)
+            let requests = (Self.requestPrefix, formed.compactMap(\.first))
+            let events = (Self.eventPrefix, Array(formed.joined()) + waiting.events)
             return [requests, events].lazy.flatMap { prefix, numbers in
                 numbers.lazy.map { Self.key(queue.webhook, $0, under: prefix) }
             }
@@ -91,9 +95,10 @@ final class Outbox: Sendable {
 
     /// By webhook.
     var counts: [String: Int] {
-        waiting.withLock { Dictionary($0.map { ($0.key.webhook, $0.value.count) }, uniquingKeysWith: +) }
+        waiting.withLock { Dictionary($0.map { ($0.key.webhook, $0.value.total) }, uniquingKeysWith: +) }
     }
 
+    /// Without the requests that `beginFirst` has taken.
     func count(in queue: Queue) -> Int { waiting.withLock { $0[queue]?.count ?? 0 } }
 
     // MARK: Adding
@@ -187,9 +192,31 @@ final class Outbox: Sendable {
 
     func firstNumbers(in queue: Queue) -> [UInt64] { change(queue) { $0.requests.first ?? [] } }
 
+    func removeFirst(in queue: Queue) { removeNotes(ofRequest: takeFirst(in: queue), in: queue) }
+
+    /// Lets the next request become the first while this one is sent. It stays in the store and in the copy until `end`.
+    func beginFirst(in queue: Queue) -> [UInt64] {
+        change(queue) { waiting in
+            guard let numbers = waiting.requests.popFirst() else { return [] }
+            waiting.count -= numbers.count
+            waiting.running.append(numbers)
+            return numbers
+        }
+    }
+
+    /// A request that the endpoint has not taken becomes the first again.
+    func end(_ numbers: [UInt64], in queue: Queue, isTaken: Bool) {
+        change(queue) { waiting in
+            waiting.running.removeAll { $0.first == numbers.first }
+            guard !isTaken else { return }
+            waiting.requests.prepend(numbers)
+            waiting.count += numbers.count
+        }
+        if isTaken { removeNotes(ofRequest: numbers, in: queue) }
+    }
+
     /// If the commit is lost, the request is sent again after the next start.
-    func removeFirst(in queue: Queue) {
-        let numbers = takeFirst(in: queue)
+    private func removeNotes(ofRequest numbers: [UInt64], in queue: Queue) {
         commit(
             numbers.map { .note(key: Self.key(queue.webhook, $0), value: nil) }
                 + Self.notes(ofRequest: numbers, in: queue, exists: false))
@@ -228,7 +255,7 @@ final class Outbox: Sendable {
 
     private func change<Value: Sendable>(_ queue: Queue, _ body: (inout Waiting) -> Value) -> Value {
         waiting.withLock { all in
-            defer { if all[queue]?.count == 0 { all[queue] = nil } }
+            defer { if all[queue]?.total == 0 { all[queue] = nil } }
             return body(&all[queue, default: Waiting()])
         }
     }

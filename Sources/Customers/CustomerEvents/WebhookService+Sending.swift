@@ -10,7 +10,7 @@ import Telemetry
 import Timers
 import TransportSecurity
 
-/// Each queue with events has one task, which sends one request at a time.
+/// Each queue with events has one task, which sends one request at a time unless there is a backlog.
 extension WebhookService {
     enum Outcome {
         /// The request had all events that waited.
@@ -71,10 +71,15 @@ extension WebhookService {
         var (pause, webhook, outcome) = (Duration.zero, directory.webhook(queue.webhook), Outcome.more)
         while await wait(outcome == .failed ? pause : .zero, for: queue, webhook) {
             webhook = directory.webhook(queue.webhook)
+            let start = ContinuousClock.now
             outcome = await attempt(queue, isRetry: pause > .zero)
             switch outcome {
             case .done: return
-            case .more: pause = .zero
+            case .more:
+                pause = .zero
+                if ContinuousClock.now - start <= RequestWindow.answerTimeLongest {
+                    await sendBacklog(of: queue)
+                }
             case .rearranged: break
             case .failed:
                 pause = min(max(pause * 2, Self.retryPauses.lowerBound), Self.retryPauses.upperBound)
@@ -94,7 +99,7 @@ extension WebhookService {
 
     /// Sends the first request of the queue, or passes it to another member if this node leaves.
     func attempt(_ queue: Outbox.Queue, isRetry: Bool = false) async -> Outcome {
-        while outbox.count(in: queue) > Outbox.eventsMost, dropFirst(in: queue, if: { _ in true }) {}
+        dropExcess(in: queue)
         do {
             let (webhook, waiting) = (directory.webhook(queue.webhook), outbox.count(in: queue))
             let first = try outbox.first(in: queue, for: webhook, octetsMost: terms(of: webhook).octetsMost())
@@ -112,8 +117,10 @@ extension WebhookService {
         } catch {
             progress.withLock { $0[queue, default: Progress()].failure = "\(error)".printable(limit: 200) }
             let oldest = context.expiry().cutoff(after: Self.keptFor)?.rfc3339 ?? ""
-            while dropFirst(in: queue, if: { EventLine.timeText(of: WebhookMessage.line(of: $0)) < oldest }) {
+            func isOld(_ event: [UInt8]) -> Bool {
+                EventLine.timeText(of: WebhookMessage.line(of: event)) < oldest
             }
+            while dropFirst(in: queue, for: .age, if: isOld) {}
             return .failed
         }
     }
@@ -170,7 +177,7 @@ extension WebhookService {
         return failure
     }
 
-    private func changeTerms(of webhook: Webhook, _ change: (inout EndpointTerms) -> Void) {
+    func changeTerms(of webhook: Webhook, _ change: (inout EndpointTerms) -> Void) {
         endpoints.withLock { endpoints in
             var terms =
                 endpoints[webhook.key].flatMap { $0.webhook == webhook ? $0.terms : nil } ?? EndpointTerms()
@@ -179,15 +186,17 @@ extension WebhookService {
         }
     }
 
-    private func terms(of webhook: Webhook?) -> EndpointTerms {
+    func terms(of webhook: Webhook?) -> EndpointTerms {
         guard let webhook, let known = endpoints.withLock({ $0[webhook.key] }), known.webhook == webhook
         else { return EndpointTerms() }
         return known.terms
     }
 
     private func post(_ events: [[UInt8]], to webhook: Webhook, isRetry: Bool) async throws -> WebAnswer {
-        let job = { @Sendable [self] in try await send(call(to: webhook, events), isRetry) }
-        guard !isRetry, case let tenant = webhook.key.prefix(while: { $0 != "/" }), !tenant.isEmpty else {
+        let job = { @Sendable [self] in
+            try await send(call(to: webhook, events), isRetry ? .failing : .working)
+        }
+        guard !isRetry, case let tenant = webhook.tenant, !tenant.isEmpty else {
             return try await job()
         }
         let slots = turns.withLock { turns in
@@ -197,7 +206,7 @@ extension WebhookService {
         return try await slots.with(job)
     }
 
-    private func call(to webhook: Webhook, _ events: [[UInt8]]) async throws -> HTTPCall {
+    func call(to webhook: Webhook, _ events: [[UInt8]]) async throws -> HTTPCall {
         let message = WebhookMessage(events, secret: webhook.secret, now: context.clock())
         var call = HTTPCall(
             webhook.publicURL?.description ?? webhook.url, timeout: Self.timeout, answerOctetsLongest: 1 << 20
@@ -215,8 +224,14 @@ extension WebhookService {
         return call
     }
 
+    func dropExcess(in queue: Outbox.Queue) {
+        while outbox.count(in: queue) > eventsMost, dropFirst(in: queue, for: .limit, if: { _ in true }) {}
+    }
+
     /// Drops the first request if all its events meet the condition, and returns whether it did.
-    private func dropFirst(in queue: Outbox.Queue, if isUnwanted: ([UInt8]) -> Bool) -> Bool {
+    private func dropFirst(
+        in queue: Outbox.Queue, for reason: DropReason, if isUnwanted: ([UInt8]) -> Bool
+    ) -> Bool {
         let webhook = directory.webhook(queue.webhook)
         guard
             let events = try? outbox.first(
@@ -225,6 +240,12 @@ extension WebhookService {
         else { return false }
         outbox.removeFirst(in: queue)
         progress.withLock { $0[queue, default: Progress()].dropped += events.count }
+        drops[reason].increment(by: events.count)
         return true
     }
+}
+
+extension Webhook {
+    /// Empty for the provider.
+    var tenant: Substring { key.prefix { $0 != "/" } }
 }

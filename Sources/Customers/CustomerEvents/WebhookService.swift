@@ -15,8 +15,16 @@ package import TransportSecurity
 
 /// Sends events to the webhooks, at least once. Each webhook has its own queue.
 package final class WebhookService: Service, LedgerWatcher {
-    /// - Parameter isRetry: The last request failed. Such requests must not use up the connections of the others.
-    package typealias Sender = @Sendable (HTTPCall, _ isRetry: Bool) async throws -> WebAnswer
+    package typealias Sender = @Sendable (HTTPCall, Pool) async throws -> WebAnswer
+
+    /// Each has its own connections, so that neither failing webhooks nor backlogs can delay the others.
+    package enum Pool: Int, CaseIterable, Sendable {
+        case working, failing, backlog
+
+        package var requestsMost: Int { self == .backlog ? 128 : 64 }
+    }
+
+    enum DropReason: String, CaseIterable { case age, limit }
 
     struct Progress: Codable, Sendable {
         var waiting = 0
@@ -44,6 +52,9 @@ package final class WebhookService: Service, LedgerWatcher {
     let directory: CustomerDirectory
     let resolver: any DNSResolver
     let send: Sender
+    /// For one webhook. Beyond it, the oldest events are dropped.
+    let eventsMost: Int
+    let drops: CounterTable<DropReason>
     let isOurs = Hook<IPAddress, Bool> { _ in false }
     let progress = Mutex<[Outbox.Queue: Progress]>([:])
     /// By the webhook's key. The terms end when the webhook is changed.
@@ -52,6 +63,7 @@ package final class WebhookService: Service, LedgerWatcher {
     let busy = Mutex<Set<Outbox.Queue>>([])
     /// By tenant, so that a tenant's slow endpoints cannot take all connections.
     let turns = Mutex<[Substring: Slots]>([:])
+    let shares = Mutex(BacklogShares())
     let isLeaving = Atomic(false)
     let wakeup = Wakeup()
     let announcer: Announcer
@@ -62,9 +74,13 @@ package final class WebhookService: Service, LedgerWatcher {
     /// Reads the outbox on the caller's thread.
     package init(
         _ context: ServiceContext, _ directory: CustomerDirectory, resolver: any DNSResolver,
-        send: @escaping Sender
+        eventsMost: Int, send: @escaping Sender
     ) {
         (self.context, self.directory, self.resolver, self.send) = (context, directory, resolver, send)
+        self.eventsMost = eventsMost
+        drops = context.metrics.counters(
+            "chappe_webhook_events_dropped_total", "Events that were dropped before a webhook accepted them.",
+            label: "reason")
         outbox = Outbox(context.store, now: context.clock())
         announcer = Announcer(
             "webhooks", cluster: context.cluster, store: context.store, clock: context.clock)
@@ -187,8 +203,23 @@ package final class WebhookService: Service, LedgerWatcher {
         return all
     }
 
+    package var problems: [NodeStatus.Problem] { backlogProblems + failureNotes }
+
+    /// From half of the limit, so that there is as much time left as the backlog took to grow.
+    private var backlogProblems: [NodeStatus.Problem] {
+        let long = outbox.counts.filter { 2 * $0.value >= eventsMost }
+        guard let (key, count) = long.max(by: { $0.value < $1.value }) else { return [] }
+        let more = long.count > 1 ? " (\(long.count) webhooks have over half of that)" : ""
+        let problem = NodeStatus.Problem(
+            .degraded,
+            "\(count) events wait for the webhook \(key), and above \(eventsMost) the oldest are dropped\(more)",
+            advice: "repair the endpoint, or raise `events.webhook-backlog` and restart the node",
+            isAdvisory: true)
+        return [problem.alerting(.webhook, about: long.keys.sorted())]
+    }
+
     /// A customer's server is no fault of this node.
-    package var problems: [NodeStatus.Problem] {
+    private var failureNotes: [NodeStatus.Problem] {
         let failing = all.filter { $0.value.failure != nil && $0.value.waiting > 0 }.sorted {
             $0.key < $1.key
         }

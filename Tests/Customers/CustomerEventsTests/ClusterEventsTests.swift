@@ -39,7 +39,9 @@ struct ClusterEventsTests {
         let clock: @Sendable () -> Timestamp = { [cluster] in cluster.clock.now }
         let context = ServiceContext(
             store: store, cluster: cluster[index], events: EventCollector(), clock: clock)
-        let webhooks = WebhookService(context, site.directory, resolver: ZoneResolver()) { _, _ in
+        let webhooks = WebhookService(
+            context, site.directory, resolver: ZoneResolver(), eventsMost: 1_000_000
+        ) { _, _ in
             WebAnswer(status: 503, mediaType: "", body: [])
         }
         return Member(

@@ -54,7 +54,8 @@ struct CustomerEventsTests {
     private func webhooks(address: String = "93.184.216.34") -> WebhookService {
         let resolver = ZoneResolver()
         resolver.change { $0.addresses["acme.example"] = [IPAddress(address)!] }
-        return WebhookService(context, site.directory, resolver: resolver) { [endpoint] call, _ in
+        return WebhookService(context, site.directory, resolver: resolver, eventsMost: 1_000_000) {
+            [endpoint] call, _ in
             endpoint.state.withLock { state in
                 state.calls.append(call)
                 let fits = call.body?.count ?? 0 <= endpoint.octetsMost.withLock { $0 }
@@ -165,6 +166,7 @@ struct CustomerEventsTests {
         cluster.clock.advance(by: WebhookService.keptFor + .seconds(1))
         try await record(service)
         #expect(await service.attempt(queue) == .failed && service.outbox.counts == ["acme/w": 1])
+        #expect(service.drops[.age].value == 1)
     }
 
     @Test("a request has a limited number of events")

@@ -132,6 +132,7 @@ TRIALS = [
     Trial("viruses", root=True, commands="clamd freshclam c-icap"),
     Trial("web", commands="chromedriver"),
     Trial("web-load", small="--messages 1000 --delivered 200 --events 5000 --domains 100 --rounds 1", busy=True),
-    Trial("webhooks", small="--events 6000", modules="standardwebhooks"),
+    Trial("webhooks.faults", small="--events 6000", modules="standardwebhooks"),
+    Trial("webhooks.rate", "--rate", small="--events 30000", release=True, modules="standardwebhooks", busy=True),
     Trial("xoauth2", root=True),
 ]

@@ -24,7 +24,7 @@ struct Customers: Sendable {
     let comparison = MemberComparison()
     /// It outlasts the store, so it shows that a node with an empty store was a member.
     let membershipFile: String
-    /// One for the webhooks that work, and one for those that have failed, so that these cannot delay the others.
+    /// One for each `WebhookService.Pool`.
     private let clients: [CurlClient]
 
     /// Reads the store on the caller's thread.
@@ -32,11 +32,11 @@ struct Customers: Sendable {
         _ context: ServiceContext, _ directory: CustomerDirectory, _ configuration: Configuration,
         cluster: ClusterService, agreement: Agreement, resolver: any DNSResolver
     ) {
-        let clients = (0..<2).map { _ in
+        let clients = WebhookService.Pool.allCases.map { pool in
             CurlClient(
                 authoritiesFile: configuration.tls.serverAuthoritiesFile,
                 userAgent: "Chappe/\(NodeVersion.text)",
-                requestsMost: 64)
+                requestsMost: pool.requestsMost)
         }
         (self.directory, self.clients) = (directory, clients)
         service = CustomerService(context, directory, agreement: agreement) {
@@ -46,8 +46,10 @@ struct Customers: Sendable {
         membershipFile = configuration.dataDirectory + "/cluster.member"
         // Every release writes this file later in its first start.
         if access(configuration.dataDirectory + "/login-secret", F_OK) != 0 { service.log.markAsNew() }
-        webhooks = WebhookService(context, directory, resolver: resolver) {
-            try await clients[$1 ? 1 : 0].sendInTurn($0)
+        webhooks = WebhookService(
+            context, directory, resolver: resolver, eventsMost: configuration.events.webhookEventsMost
+        ) {
+            try await clients[$1.rawValue].sendInTurn($0)
         }
         usage = UsageService(context, directory)
     }

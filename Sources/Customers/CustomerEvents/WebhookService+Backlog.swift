@@ -1,0 +1,69 @@
+import CustomerObjects
+import Synchronization
+import TransportSecurity
+
+/// An endpoint that works gets its backlog in several requests at once.
+extension WebhookService {
+    private struct Sent {
+        let numbers: [UInt64]
+        let events: [[UInt8]]
+        let answer: WebAnswer?
+        let time: Duration
+    }
+
+    /// Ends with the backlog, or after a failure. A failed request returns to the queue, where `attempt` repeats it alone.
+    func sendBacklog(of queue: Outbox.Queue) async {
+        guard !queue.isAside, let webhook = directory.webhook(queue.webhook) else { return }
+        await withTaskGroup(of: Sent.self) { group in
+            var (window, running) = (RequestWindow(), 0)
+            repeat {
+                dropExcess(in: queue)
+                while running < min(window.size, terms(of: webhook).requestsMost()),
+                    let (numbers, events) = beginRequest(in: queue, to: webhook)
+                {
+                    running += 1
+                    group.addTask { [self] in
+                        let start = ContinuousClock.now
+                        let answer = try? await send(call(to: webhook, events), .backlog)
+                        return Sent(numbers: numbers, events: events, answer: answer, time: .now - start)
+                    }
+                }
+                guard let sent = await group.next() else { return }
+                let isTaken = (200..<300).contains(sent.answer?.status ?? 0)
+                shares.withLock { $0.release(for: webhook.tenant) }
+                outbox.end(sent.numbers, in: queue, isTaken: isTaken)
+                if isTaken {
+                    window.note(successAfter: sent.time, running: running)
+                } else {
+                    // The requests that fail after the first one must not lower the limit again.
+                    note(failureOf: sent, in: queue, to: webhook, running: window.size > 0 ? running : nil)
+                    window.close()
+                }
+                running -= 1
+            } while running > 0 || window.size > 0
+        }
+    }
+
+    /// The request is the first of its queue again.
+    private func note(failureOf sent: Sent, in queue: Outbox.Queue, to webhook: Webhook, running: Int?) {
+        guard let answer = sent.answer else { return }
+        changeTerms(of: webhook) { $0.note(answer, running: running) }
+        guard answer.status == 413, sent.events.count > 1 else { return }
+        changeTerms(of: webhook) { $0.note(refusalOf: sent.events) }
+        outbox.dissolveFirst(in: queue)
+    }
+
+    /// Takes a connection and a full request. `attempt` deals with all that is unusual.
+    private func beginRequest(
+        in queue: Outbox.Queue, to webhook: Webhook
+    ) -> (numbers: [UInt64], events: [[UInt8]])? {
+        guard outbox.count(in: queue) >= Outbox.eventsPerRequest, !Task.isCancelled,
+            !isLeaving.load(ordering: .relaxed), directory.webhook(queue.webhook) == webhook,
+            let first = try? outbox.first(
+                in: queue, for: webhook, octetsMost: terms(of: webhook).octetsMost()),
+            case let events = first.filter({ !$0.isEmpty }), !events.isEmpty,
+            shares.withLock({ $0.take(for: webhook.tenant) })
+        else { return nil }
+        return (outbox.beginFirst(in: queue), events)
+    }
+}
