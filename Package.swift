@@ -21,6 +21,7 @@ let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "
 /// Values that every target shares, and the C libraries.
 let ground: [Target] = [
     cLibrary("COpenSSL"),
+    cLibrary("CCrypt"),
     cLibrary("CUnbound"),
     cLibrary("CRocksDB"),
     cLibrary("COctets"),
@@ -55,7 +56,7 @@ let formats: [Target] = [
     // Replicated facts and how they merge
     library(1, "ReplicatedFacts", on: ["MailValues"]),
     // Digests, signatures, SCRAM
-    library(1, "Cryptography", on: ["COpenSSL", "MailValues"]),
+    library(1, "Cryptography", on: ["COpenSSL", "CCrypt", "MailValues"]),
     // Findings and other values of the filter
     library(1, "FilterValues", on: ["MailValues"]),
     // How services reach the other members

@@ -21,8 +21,8 @@ def note(**parts):
     return letter("sam@client.example", ["anna@demo.example"], **parts)
 
 
-def with_account(world):
-    node = world.node(start=False)
+def with_account(world, *settings):
+    node = world.node(*settings, start=False)
     node.must("account", "add", "anna", "--sender", "anna@demo.example", "--file", node.etc / "accounts", input=PASSWORD)
     return node.start()
 
@@ -87,7 +87,7 @@ def test_input_is_bounded_and_a_bare_line_end_never_ends_a_message(world):
 
 @pytest.mark.feature("SMTP")
 def test_one_session_uses_the_extensions_and_the_next_hop_gets_their_parameters(world):
-    node = with_account(world)
+    node = with_account(world, "authentication: {mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, PLAIN, LOGIN]}")
     client = connect(node, 587)
     assert "AUTH" not in client.offers
     assert client.command("STARTTLS").code == 220

@@ -3,6 +3,7 @@ import AdminProtocol
 extension ObjectRecord {
     /// Release 0.3.0 skips these fields, and would then refuse mail, or send it another way.
     fileprivate static let newFields: [ObjectKind: [String]] = [
+        .account: ["passwordHash"],
         .domain: DomainField.names(with: .new),
         .source: ["floating", "via", "credentials", "warmUp", "local"],
         .entry: ["expires"],

@@ -176,7 +176,7 @@ package struct ChangeDraft {
         case .tenant: try checkTenant(change, &fields, old)
         case .source: try checkSource(change, fields)
         case .domain: index = try checkDomain(change, &fields, old)
-        case .account: index = try checkAccount(change, fields, tenant: tenant)
+        case .account: index = try checkAccount(change, &fields, old, tenant: tenant)
         case .key: (tenant, index) = try checkKey(change, &fields)
         case .token: index = try checkToken(change, &fields)
         case .entry: try checkEntry(&fields)

@@ -15,6 +15,8 @@ package struct ObjectChange: Codable, Sendable {
     package var isImported: Bool?
     /// See `ObjectImport.predatesProofs`.
     package var predatesProofs: Bool?
+    /// The account's new verifier is of the same password as its hash, so its sessions go on.
+    var isConversion: Bool?
 
     package init(_ kind: ObjectKind, _ body: ObjectBody) { (self.kind, self.body) = (kind, body) }
 
@@ -93,7 +95,7 @@ package struct PreparedChange: Sendable {
         let old = directory[key].flatMap { author.tenant ?? $0.tenant == $0.tenant ? $0.fields : nil } ?? [:]
         if change.isImported == true { try requireSecret(old) }
         switch change.kind {
-        case .account: try hashPassword(old, shortest: author.tenant == nil ? 1 : Self.passwordShortest)
+        case .account: try preparePassword(old, isByTenant: author.tenant != nil)
         case .key: try prepareKey(old)
         case .token: try prepareToken()
         case .webhook where fields["secret"] == nil:
@@ -120,25 +122,9 @@ package struct PreparedChange: Sendable {
             advice: "export with --secrets, or add the field")
     }
 
-    private static func random() -> [UInt8] {
+    static func random() -> [UInt8] {
         var random = SecureRandom()
         return random.octets(count: 32)
-    }
-
-    /// The same password again keeps the verifier, so that a repeated request changes nothing.
-    private mutating func hashPassword(_ old: ObjectRecord.Fields, shortest: Int) throws(AdminProblem) {
-        guard let text = fields.removeValue(forKey: "password")?.first else { return }
-        guard text.count >= shortest else {
-            throw AdminProblem(.badRequest, "`password` must have at least \(shortest) characters")
-        }
-        guard let password = OpaqueString(text)?.octets else {
-            throw AdminProblem(.badRequest, "`password` is too long, or has characters that are not allowed")
-        }
-        let known = old.text("verifier").flatMap { ScramVerifier(text: $0) }
-        let verifier =
-            known.flatMap { $0.accepts(password: password) ? $0 : nil }
-            ?? ScramVerifier(password: password, salt: Array(Self.random().prefix(ScramVerifier.saltOctets)))
-        fields["verifier"] = [verifier.text]
     }
 
     private mutating func prepareKey(_ old: ObjectRecord.Fields) throws(AdminProblem) {

@@ -38,6 +38,7 @@ extension CustomerDirectory.Group {
 extension ObjectRecord {
     var groups: [CustomerDirectory.Group] {
         let own = CustomerDirectory.Group.tenant(tenant, kind: key.kind)
+        if awaitsConversion { return [own, .importedPasswords] }
         return index.isEmpty || key.kind == ObjectKind.account.rawValue
             ? [own] : [own, .index(index, kind: key.kind)]
     }

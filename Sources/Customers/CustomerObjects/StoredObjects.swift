@@ -1,3 +1,4 @@
+package import MailValues
 import Synchronization
 
 /// The objects of the customers' log: the lower layer of the directory.
@@ -18,6 +19,8 @@ package final class StoredObjects: Sendable {
     private let total = Atomic(0)
     private let tenants = Atomic(0)
     let watchers = Mutex<[@Sendable ([CustomerDirectory.Change]) -> Void]>([])
+    /// Gets the change that replaces an imported hash, after a login.
+    package let conversion = Hook<ObjectChange, Void> { _ in }
 
     package var isEmpty: Bool { total.load(ordering: .acquiring) == 0 }
     var hasTenants: Bool { tenants.load(ordering: .acquiring) > 0 }

@@ -32,6 +32,7 @@ package final class CustomerService: Service {
     /// The members to which a call with changes is on its way.
     private let sending = Mutex<Set<NodeID>>([])
     private let delegated = Wakeup()
+    private let conversions: PasswordConversions
 
     /// Reads the stored objects on the caller's thread.
     package init(
@@ -39,6 +40,7 @@ package final class CustomerService: Service {
         isStandalone: @escaping @Sendable () async -> Bool
     ) {
         (self.context, self.directory, self.isStandalone) = (context, directory, isStandalone)
+        conversions = PasswordConversions(directory.stored)
         log = ObjectLog(
             directory, store: context.store, cluster: context.cluster, agreement: agreement,
             clock: context.clock)
@@ -100,6 +102,7 @@ package final class CustomerService: Service {
                 }
             }
             group.addTask { [self] in await keepWriter() }
+            group.addTask { [self] in await conversions.run(self) }
             log.wakeup.request()
             await log.wakeup.run(pause: .zero) {
                 // The members or the register may have changed.

@@ -11,6 +11,11 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
             "what is written is read again")
     }
     let text = String(decoding: octets, as: UTF8.self)
+    _ = (PasswordHash.isResembled(by: text), ScramVerifier(imported: text))
+    // The schemes of crypt(5) would take most of the time.
+    if let hash = try? PasswordHash(text), !hash.scheme.hasSuffix("CRYPT") {
+        precondition(!hash.accepts(password: text), "a hash is not its own password")
+    }
     if let name = PreparedName(text) {
         precondition(
             PreparedName(name.text)?.text.utf8.elementsEqual(name.text.utf8) == true,

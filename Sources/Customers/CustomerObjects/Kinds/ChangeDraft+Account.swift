@@ -7,7 +7,7 @@ import SMTPProtocol
 extension ChangeDraft {
     /// Returns a text that changes with the password, and when the account is disabled.
     func checkAccount(
-        _ change: PreparedChange, _ fields: ObjectRecord.Fields, tenant: String?
+        _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ old: ObjectRecord?, tenant: String?
     ) throws(AdminProblem) -> String {
         guard let verifier = fields.text("verifier").flatMap({ ScramVerifier(text: $0) }) else {
             throw AdminProblem(.badRequest, "an account needs a `password`, or a valid `verifier`")
@@ -35,7 +35,19 @@ extension ChangeDraft {
             else { continue }
             throw AdminProblem(.refused, "`senders`: \(sender) is not in a domain of \(tenant)")
         }
-        return Array(SHA256.digest(of: verifier.storedKey).prefix(6)).hexDigits
-            + (fields.flag("disabled") ? "-" : "")
+        return setPassword(change, &fields, verifier, old) + (fields.flag("disabled") ? "-" : "")
+    }
+
+    /// Returns a digest of the password as it was given. It outlasts a conversion, so the same hash again changes nothing.
+    private func setPassword(
+        _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ verifier: ScramVerifier, _ old: ObjectRecord?
+    ) -> String {
+        let (before, known) = (old?.fields ?? [:], String(old?.index.prefix { $0 != "-" } ?? ""))
+        let hash = change.fields.text("passwordHash")
+        let digest = Array(SHA256.digest(of: hash.map { Array($0.utf8) } ?? verifier.storedKey).prefix(6)).hexDigits
+        let isSame = hash == nil ? fields["verifier"] == before["verifier"] : known.hasPrefix(digest)
+        for name in ["verifier", "passwordHash"] { fields[name] = (isSame ? before : change.fields)[name] }
+        fields["hashScheme"] = fields.text("passwordHash").flatMap { try? [PasswordHash($0).scheme] }
+        return isSame || change.change.isConversion == true ? known : digest
     }
 }

@@ -12,6 +12,10 @@ extension ObjectKind {
             .init(
                 "verifier", .text, "Instead of a password: SCRAM, as in the account file.", .secret),
             .init(
+                "passwordHash", .text,
+                "Instead of a password: another system's hash, such as $6$… or {SSHA256}…. The first login converts it.", .secret),
+            .init("hashScheme", .text, "The scheme of a `passwordHash` that is not converted yet.", .shown),
+            .init(
                 "senders", .list,
                 "Addresses or domains that it may send as, or none. Default: its own address, or else the tenant's domains."
             ),

@@ -2,7 +2,7 @@ package import Cryptography
 internal import SMTPProtocol
 
 /// The accounts and their tokens. Event loops call it, so it answers from memory.
-package protocol AccountDirectory: Sendable {
+package protocol AccountDirectory: ImportedPasswords {
     /// Grows with each change.
     var revision: UInt64 { get }
 

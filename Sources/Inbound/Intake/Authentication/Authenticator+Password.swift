@@ -72,7 +72,9 @@ extension Authenticator {
             return isBorne ? AuthenticationReplies.wrong : AuthenticationReplies.tooManyFailures
         }
         if let login { return check(name, message.password, login, attempt, facts, now, later) }
-        let verifier = verifier(for: name)
+        let directory = accounts.directory
+        let imported = directory?.importedPassword(of: name)
+        let verifier = imported?.verifier ?? verifier(for: name)
         let (known, key) = recall(name, password, verifier, attempt, now)
         let charge: [FailureLimiter.Counter]
         switch known {
@@ -82,7 +84,7 @@ extension Authenticator {
         case .unknown(let counters): charge = counters
         }
         let isTaken = workers.submit { [self] in
-            let isRight = verifier.accepts(password: password.octets)
+            let isRight = imported.flatMap { directory?.accepts(message.password, of: name, $0.hash, salt: verifier.salt) } ?? verifier.accepts(password: password.octets)
             settle(key, attempt, charge, isRight: isRight, now)
             let answer = isRight ? Answer.authenticated(account: name.text) : AuthenticationReplies.wrong
             later.lane.run { later.reply(answer) }

@@ -125,7 +125,9 @@ extension ServerSession {
 
     private mutating func hello(_ arguments: Octets, isExtended: Bool, _ actions: inout [ServerAction]) {
         guard countJunk(&actions) else { return }
-        guard let name = helloName(arguments) ?? (settings.options.acceptsAnyHello ? "unknown" : nil) else {
+        // Where clients log in, their name decides nothing. curl sends that of the file which it uploads.
+        let acceptsAny = settings.options.acceptsAnyHello || AuthExtension.isEnabled(settings.options)
+        guard let name = helloName(arguments) ?? (acceptsAny ? "unknown" : nil) else {
             return refuse(.noName, .hello(Self.said(arguments)), &actions)
         }
         // RFC 5321 §4.1.4: EHLO later in a session is RSET as well.

@@ -57,6 +57,8 @@ package final class SessionSettings: Sendable {
     package let limits: SessionLimits
     /// Whether a login can be bound to its TLS connection: the keying material for that is wanted.
     package let bindsLogins: Bool
+    /// The same settings, except that EHLO leaves SCRAM out. AUTH still accepts it. Nil if EHLO names no SCRAM.
+    package let hidingScram: SessionSettings?
     let extensions: [any ServiceExtension.Type]
     let greeting: Reply
     let helo: Reply
@@ -67,7 +69,7 @@ package final class SessionSettings: Sendable {
     let longestLineOctets: Int
     private let ehlo: [Reply]
 
-    package init(_ options: SessionOptions) {
+    package init(_ options: SessionOptions, hidesScram: Bool = false) {
         precondition(options.limits.contentPieceOctets > 0, "a piece of content holds something")
         self.options = options
         limits = options.limits
@@ -83,9 +85,13 @@ package final class SessionSettings: Sendable {
         recipientLineOctets = offered.reduce(limits.commandLineOctets) { $0 + $1.recipientLineOctets }
         let authentication = options.authenticationMechanisms.isEmpty ? 0 : limits.authenticationLineOctets
         longestLineOctets = max(mailLineOctets, recipientLineOctets, authentication)
+        var withoutScram = options
+        withoutScram.authenticationMechanisms.removeAll { $0.hasPrefix("SCRAM") }
+        hidingScram = hidesScram || withoutScram == options ? nil : SessionSettings(options, hidesScram: true)
+        let announced = hidesScram ? withoutScram : options
         ehlo = (0...SessionSituation.all.rawValue).map { bits in
             let situation = SessionSituation(rawValue: bits)
-            let lines = offered.compactMap { $0.line(options, situation) }
+            let lines = offered.compactMap { $0.line(announced, situation) }
             return Reply(250, nil, ([options.hostname.name] + lines).joined(separator: "\n"))
         }
     }

@@ -2,21 +2,25 @@ package import Intake
 
 /// How clients log in.
 package struct AuthenticationConfiguration: Sendable, Equatable {
+    private static let allMechanisms = ["SCRAM-SHA-256-PLUS"] + Self().mechanisms
+
     package var accountsFile: String?
     var tokensFile: String?
     var sendsAsAliases = false
-    package var mechanisms = ["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
+    /// Without -PLUS: Debian's mutt chooses it, has no channel binding, and tries nothing else.
+    package var mechanisms = ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
     package var external = ExternalLoginSettings()
     package init() {}
 
     /// Whether names outside the account file can log in.
     var hasOtherUsers: Bool { external.isUsed }
 
+    /// Also if the list is written out, as in the example file. That of release 0.3.0 has all mechanisms.
+    package var hasDefaultMechanisms: Bool { mechanisms == Self().mechanisms || mechanisms == Self.allMechanisms }
+
     /// LDAP and Dovecot need the password itself, and a client that fails with SCRAM seldom tries PLAIN.
-    ///
-    /// The default list also counts as the default where it is written out, as in the example file.
     var offeredMechanisms: [String] {
-        external.isUsed && mechanisms == Self().mechanisms
+        external.isUsed && hasDefaultMechanisms
             ? mechanisms.filter { !$0.hasPrefix("SCRAM") } : mechanisms
     }
 
@@ -25,7 +29,7 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
             "create it with `chappe account add NAME --file \(path)`, or remove the setting if no client logs in"
         }
         let mechanism = SettingKind<String>("SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN or LOGIN") {
-            Self().mechanisms.contains($0) ? $0 : nil
+            allMechanisms.contains($0) ? $0 : nil
         }
         return SettingTable<Self> {
             Setting(
@@ -42,7 +46,8 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
                 "mechanisms", list: \.mechanisms, mechanism,
                 """
                 SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. \
-                With `ldap` or `dovecot`, the node leaves SCRAM out of the default list.
+                With `ldap` or `dovecot`, or while an account has an imported hash, the node leaves SCRAM out of the \
+                default list. You can add SCRAM-SHA-256-PLUS, but Debian's mutt then fails.
                 """,
                 .needsRestartIf("-PLUS is added or removed") { $0.bindsChannel != $1.bindsChannel })
             Setting(

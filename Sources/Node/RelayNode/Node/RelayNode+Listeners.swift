@@ -1,3 +1,4 @@
+import CustomerObjects
 import HostSystem
 import InjectService
 import MailValues
@@ -12,7 +13,7 @@ extension RelayNode {
         for (configuration, socket) in sockets {
             let name = configuration.name
             var settings = SMTPListenerSettings(name: name, receivers: intake) { [self] _ in
-                session(for: name)
+                newSession(at: name)
             }
             if configuration.isHTTP {
                 settings.stream = { [self] in
@@ -55,5 +56,14 @@ extension RelayNode {
             }
             openListeners([(configuration, socket)])
         }
+    }
+
+    /// An imported hash needs the password itself, and a client that fails with SCRAM seldom tries PLAIN.
+    private func newSession(at listener: ListenerName) -> SessionSettings {
+        let usual = session(for: listener)
+        guard let hiding = usual.hidingScram, customers.directory.stored.hasImportedPasswords,
+            inForce.withLock({ $0.plan.configuration.authentication.hasDefaultMechanisms })
+        else { return usual }
+        return hiding
     }
 }

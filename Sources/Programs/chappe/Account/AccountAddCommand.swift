@@ -74,7 +74,7 @@ struct AccountAddCommand: ScreenCommand {
             if noSender || !senders.isEmpty {
                 more["senders"] = .list(noSender ? [SenderScope.nobody] : senders)
             }
-            if !fields.contains(where: { $0.hasPrefix("password=") || $0.hasPrefix("verifier=") }) {
+            if !fields.contains(where: { $0.hasPrefix("password") || $0.hasPrefix("verifier=") }) {
                 more["password"] = .text(try password())
             }
             return try access.write(name, fields, isNew: shared.isChosen, with: more)
@@ -85,6 +85,9 @@ struct AccountAddCommand: ScreenCommand {
         guard let secret = OpaqueString(try password()) else {
             throw Complaint(
                 "invalid password: it is empty, too long, or contains control characters", .usage)
+        }
+        guard !PasswordHash.isResembled(by: secret.text) else {
+            throw Complaint("the password is a hash; import it with --shared or --tenant, and passwordHash=@-", .usage)
         }
         var random = SecureRandom()
         let verifier = ScramVerifier(

@@ -13,6 +13,9 @@ private struct FixedAccounts: AccountDirectory {
         accounts.first { $0.name == name }.map { ($0, 0) }
     }
 
+    func importedPassword(of name: PreparedName) -> (hash: PasswordHash, verifier: ScramVerifier)? { nil }
+    func replace(_ hash: PasswordHash, of name: PreparedName, with verifier: ScramVerifier) {}
+
     func account(forToken token: [UInt8]) -> String? { tokens[SHA256.digest(of: token)] }
 }
 

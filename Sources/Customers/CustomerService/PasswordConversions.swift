@@ -1,0 +1,31 @@
+import AdminProtocol
+import CustomerObjects
+import MailValues
+import Synchronization
+import Timers
+
+/// Stores the verifiers that first logins have made from imported hashes. No login waits for that.
+final class PasswordConversions: Sendable {
+    private static let author = ChangeAuthor(name: "first login", role: .administrator, tenant: nil)
+    /// The logins of this time share one entry of the log.
+    private static let pause = Duration.seconds(2)
+
+    /// At most one for each account.
+    private let waiting = Mutex<[String?: ObjectChange]>([:])
+    private let wakeup = Wakeup()
+
+    init(_ stored: StoredObjects) {
+        stored.conversion.set { [self] change in
+            waiting.withLock { $0[change.body.text("name")] = change }
+            wakeup.request()
+        }
+    }
+
+    /// If a change is refused, the account keeps its hash until a later login.
+    func run(_ service: CustomerService) async {
+        await wakeup.run(pause: Self.pause) {
+            let changes = Array(waiting.withLock { exchange(&$0, with: [:]) }.values)
+            _ = await service.change(changes, by: Self.author, reason: "convert the imported hash", isBulk: true)
+        }
+    }
+}
