@@ -266,6 +266,10 @@ package struct RecipientList: Sendable, Equatable {
             .first { !$0.entry.isEmpty }
         guard let first, let name = localParts.first else { return }
         let word = String(decoding: first.entry.prefix { !";,|\t".utf8.contains($0) }, as: UTF8.self)
+        if [word, name].allSatisfy({ PanelTable.key(of: $0) == "localpart" }) {
+            localParts.removeFirst()
+            return
+        }
         guard name == word else { return }
         if localParts.count == 1, let meant = RecipientWord(word) {
             let message = "`\(word)` is read as a mailbox name; \(meant.remedy)"

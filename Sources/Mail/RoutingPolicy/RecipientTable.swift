@@ -108,14 +108,25 @@ struct RecipientTable {
             let whole = Self.cells(continuing: entry, on: line, separator, isShort: cells.count < usualWidth)
             rows.append(Row(line: line, cells: whole ?? cells))
         }
-        self.rows = rows
         (form, width) = try Self.form(of: rows)
+        self.rows = Self.withoutInactive(rows)
         looseTexts = (comments + Self.looseCells(of: rows)).sorted { $0.line < $1.line }
     }
 
-    private static func looseCells(of rows: [Row]) -> [(line: Int, octets: ArraySlice<UInt8>)] {
+    /// Leaves out the mailboxes that a control panel has switched off.
+    private static func withoutInactive(_ rows: [Row]) -> [Row] {
+        let headings = headings(of: rows).map { PanelTable.key(of: text(of: $0)) }
+        guard let column = headings.firstIndex(where: PanelTable.stateTitles.contains) else { return rows }
+        return rows.filter { $0.cells.count != headings.count || PanelTable.flag(text(of: $0.cells[column])) != false }
+    }
+
+    private static func headings(of rows: [Row]) -> [ArraySlice<UInt8>] {
         let titles = rows.prefix { row in !row.cells.contains { $0.contains(0x40) } }
-        let headings = titles.last { $0.cells.count > 1 }?.cells ?? []
+        return titles.last { $0.cells.count > 1 }?.cells ?? []
+    }
+
+    private static func looseCells(of rows: [Row]) -> [(line: Int, octets: ArraySlice<UInt8>)] {
+        let headings = headings(of: rows)
         let logins = headings.indices.filter { RecipientHeading.isLogin(text(of: headings[$0])) }
         return rows.flatMap { row in
             row.cells.enumerated().filter { column, cell in

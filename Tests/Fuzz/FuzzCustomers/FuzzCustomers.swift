@@ -7,7 +7,7 @@ import NodeConfiguration
 import RoutingPolicy
 
 /// Reads the input as a change in the log, as the writer's appointment, as an object of each kind in a request, as a
-/// shared configuration, and as a backup's list of files.
+/// shared configuration, as a backup's list of files, and as a control panel's table.
 @_cdecl("LLVMFuzzerTestOneInput")
 func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let octets = Array(UnsafeBufferPointer(start: data, count: count))
@@ -36,6 +36,10 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     }
     if let backup = NodeBackup.decoded(octets) {
         precondition(backup.inputs.keys.allSatisfy { !$0.split(separator: "/").contains("..") })
+    }
+    if let file = try? PanelImport.File(name: "", octets: octets) {
+        let objects = PanelImport([file], onto: [:], PanelImport.Defaults()).objects
+        precondition(objects.allSatisfy { $0.kind != nil && $0.body.text("name") != nil })
     }
     guard let body = try? JSONDecoder().decode(ObjectBody.self, from: Data(octets)) else { return 0 }
     // Making an RSA key would take most of the time.

@@ -3,16 +3,13 @@ import AdminProtocol
 import ArgumentParser
 import CustomerEvents
 import CustomerObjects
-import FoundationEssentials
-import SourceAddresses
-import SourceWatch
 
 /// `chappe customers …`
 struct CustomersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "customers",
         abstract: "Import and export all customer objects, and show their changes and usage.",
-        subcommands: [Status.self, Log.self, Usage.self, Export.self, Import.self, DiscardReplaced.self])
+        subcommands: [Status.self, Log.self, Usage.self, Export.self, CustomersImportCommand.self, DiscardReplaced.self])
 
     struct Status: ReportingCommand {
         static let configuration = CommandConfiguration(
@@ -166,93 +163,6 @@ struct CustomersCommand: ParsableCommand {
             let answer = try client.send(NoBody(), to: Routes.discardReplaced, query: [("reason", reason)])
             screen.say("\(Wording.count(answer.count, "replaced object")) deleted")
             return .ok
-        }
-    }
-
-    struct Import: NodeCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Add or replace the objects in a file, as `export` prints them.",
-            discussion: "A wrong line is reported and skipped. Importing a file again changes nothing.")
-
-        @OptionGroup var node: NodeOptions
-        @Option(name: .long, help: "Reason, recorded with the changes.") var reason = "import"
-        @Argument(help: "The file, or - for standard input.") var file: String
-
-        func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
-            var (objects, refused) = ([(line: Int, body: ObjectBody, size: Int, rank: Int)](), 0)
-            func refuse(_ line: Int, _ cause: String) {
-                refused += 1
-                screen.warn(Table.harmless("chappe: \(file), line \(line): \(cause)"))
-            }
-            let decoder = JSONDecoder()
-            for (number, line) in zip(
-                1...,
-                try Array(ObjectEdit.text(of: file).utf8).split(
-                    separator: 0x0A, omittingEmptySubsequences: false))
-            where line.contains(where: { $0 > 0x20 }) {
-                guard let body = try? decoder.decode(ObjectBody.self, from: Data(line)) else {
-                    refuse(number, #"expected one JSON object, such as {"kind": "tenant", "name": "acme"}"#)
-                    continue
-                }
-                objects.append(
-                    (
-                        number, body, line.count,
-                        ObjectKind.importOrder.firstIndex { $0.rawValue == body.text("kind") } ?? 0
-                    ))
-            }
-            // An object needs those of the earlier kinds.
-            objects.sort { ($0.rank, $0.line) < ($1.rank, $1.line) }
-            let tenants = Set(
-                objects.filter { $0.body.text("kind") == "tenant" }.compactMap { $0.body.text("name") })
-            let predatesProofs = ObjectImport.isExportWithoutProofs(objects.map(\.body))
-            if predatesProofs {
-                screen.warn(
-                    "chappe: note: this looks like an export of 0.3.0, so its new domains count as proved")
-            }
-            var (rest, accepted) = (objects[...], 0)
-            let progress = ProgressLine(on: screen)
-            while !rest.isEmpty {
-                var size = 0
-                let batch = Array(
-                    rest.prefix(2000).prefix { each in
-                        defer { size += each.size }
-                        return size == 0 || size + each.size < AdminAPI.objectRequestOctets / 2
-                    })
-                let owners = tenants.intersection(batch.compactMap { $0.body.text("tenant") })
-                let answer = try client.longRunning.send(
-                    ObjectImport(batch.map(\.body), tenants: Array(owners), predatesProofs: predatesProofs),
-                    to: Routes.importObjects,
-                    query: [("reason", reason)])
-                if !answer.refused.isEmpty { progress.clear() }
-                for each in answer.refused where batch.indices.contains(each.index) {
-                    refuse(batch[each.index].line, each.problem.description)
-                }
-                (rest, accepted) = (rest.dropFirst(batch.count), accepted + answer.accepted)
-                progress.show(
-                    "\(Wording.count(objects.count - rest.count)) of \(Wording.count(objects.count, "object"))"
-                )
-            }
-            progress.clear()
-            screen.say(
-                "\(Wording.count(accepted, "object")) imported"
-                    + (refused > 0 ? ", \(Wording.count(refused)) refused" : ""))
-            for pool in accepted > 0 ? try emptyPools(of: objects.map(\.body), client) : [] {
-                screen.warn(
-                    Table.harmless(
-                        "chappe: warning: the pool \(pool) has no source address; add one, or correct the name"
-                    ))
-            }
-            return refused == 0 ? .ok : accepted > 0 ? .partial : .refused
-        }
-
-        private func emptyPools(of objects: [ObjectBody], _ client: AdminClient) throws -> [String] {
-            var pools = Set(objects.compactMap { $0.text("pool") }).subtracting([SourcePools.defaultName])
-            guard !pools.isEmpty else { return [] }
-            // The overview may still lack the addresses of this import.
-            try ObjectAccess.pages(of: .source, [], client) {
-                pools.subtract($0.compactMap { $0.text("pool") })
-            }
-            return pools.subtracting(try client.get(Routes.sources).addresses.flatMap(\.pools.keys)).sorted()
         }
     }
 }

@@ -123,6 +123,7 @@ struct ObjectEdit {
 
     /// A file with addresses may be an export with a title row and other columns.
     private func items() throws -> [String] {
+        if isFromFile, field.name == "recipients", let active = try panelMailboxes() { return active }
         guard isFromFile, field.name == "recipients", value.contains("@") else {
             let lines = value.split(whereSeparator: \.isNewline).filter { $0.first != "#" }.map(Self.words)
             // A title or a second column would become recipients.
@@ -141,12 +142,26 @@ struct ObjectEdit {
         throw Complaint("line \(line) of the file does not have exactly one address; correct it", .usage)
     }
 
-    static func text(of path: String) throws -> String {
+    /// The active mailboxes. Nil if the file is not a control panel's table.
+    private func panelMailboxes() throws -> [String]? {
+        do {
+            let table = try PanelTable(Array(value.utf8)) {
+                $0.contains("localpart") || !$0.isDisjoint(with: PanelTable.stateTitles) && !$0.isDisjoint(with: PanelTable.addressTitles)
+            }
+            if let problem = table?.problems.first { throw problem }
+            return try table?.rows.filter { try $0.allows(PanelTable.stateTitles) }.map { try $0.address() }
+        } catch { throw Complaint(Table.harmless("\(error)"), .usage) }
+    }
+
+    static func text(of path: String) throws -> String { try read(path) { try FileText($0).text } }
+
+    /// Reads standard input for `-`. An error gets the name of the file.
+    static func read<Content>(_ path: String, with parse: ([UInt8]) throws -> Content) throws -> Content {
         do {
             let limit = 1 << 30
-            return try FileText(
+            return try parse(
                 path == "-" ? SmallFile.read(0, limitOctets: limit) : SmallFile(path).read(limitOctets: limit)
-            ).text
+            )
         } catch { throw Complaint("\(Table.harmless(path)): \(error)", .usage) }
     }
 
