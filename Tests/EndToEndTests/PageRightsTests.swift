@@ -41,7 +41,7 @@ struct PageRightsTests {
                 "quarantine/delete", "messages/*/hold", "messages/*/release", "messages/*/bounce",
                 "messages/*/delete", "hosts/*", "orders", "cluster/orders", "verdicts/drop",
                 "suppressions/add",
-                "customers/import",
+                "customers/import", "domains/*/move",
             ]
         ),
     ]

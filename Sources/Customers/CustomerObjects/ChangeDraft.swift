@@ -57,6 +57,7 @@ package struct ChangeDraft {
                 .refused, "the \(change.kind.rawValue) \(change.name) \(cause)",
                 advice: expected == 0 ? nil : "read it again")
         }
+        if let move = change.change.move { return records.isEmpty ? try add(move, of: old, change) : nil }
         let new =
             change.change.isRemoval ? try removals(old, change) : [try record(for: change, replacing: old)]
         guard !new.contains(where: { keys.contains($0.key) }) else { return nil }
@@ -69,7 +70,7 @@ package struct ChangeDraft {
         guard !change.change.isRemoval else {
             keep(new, of: change, size: size)
             var body = old?.body(isForTenant: author.tenant != nil)
-            body?.fields["warning"] = old.flatMap(directory.warning(aboutRemoving:)).map(
+            body?.fields["warning"] = old.flatMap { directory.warning(aboutRemoving: [$0]) }.map(
                 ObjectBody.Value.text)
             return body
         }
@@ -81,6 +82,20 @@ package struct ChangeDraft {
             body.fields["warning"] = directory.warning(about: new[0]).map(ObjectBody.Value.text)
         }
         if old == nil { body.fields["secret"] = change.newSecret.map(ObjectBody.Value.text) }
+        return body
+    }
+
+    private mutating func add(_ move: DomainMove, of old: ObjectRecord?, _ change: PreparedChange) throws(AdminProblem) -> ObjectBody {
+        guard let old else { throw AdminProblem(.notFound, "there is no domain \(change.name)") }
+        let new = try records(for: move, of: old)
+        let size = new.reduce(0) { $0 + $1.octets.count + 1 }
+        guard size <= ObjectRecord.octetsLongest else {
+            throw AdminProblem(
+                .refused, "\(change.name) has too many objects for one move", advice: "export and remove some accounts, and import them afterwards")
+        }
+        keep(new, of: change, size: size)
+        var body = (new.first ?? old).body()
+        body.fields["warning"] = warning(aboutMoving: old, move, new).map(ObjectBody.Value.text)
         return body
     }
 
@@ -99,7 +114,7 @@ package struct ChangeDraft {
             guard let old, change.tenant ?? old.tenant != old.tenant else { return old }
             throw AdminProblem(
                 .refused, "\(change.name) belongs to \(old.tenant ?? "the provider")",
-                advice: "remove it there first")
+                advice: change.kind == .domain ? "use `chappe domain move`" : "remove it there first")
         }
         if change.change.isRemoval { return nil }
         let domain: String? =
@@ -150,7 +165,7 @@ package struct ChangeDraft {
             parts += directory.stored.items(in: .index(old.name, kind: ObjectKind.key.rawValue)).map(\.record)
         }
         try checkUnlocked([old] + parts)
-        let marked = directory.marking(forwardsTo: old, stamp)
+        let marked = directory.marking(forwardsTo: [old], stamp)
         guard
             marked.reduce(0, { $0 + ($1?.octets.count ?? ObjectRecord.octetsLongest) })
                 < ObjectRecord.octetsLongest
@@ -184,7 +199,7 @@ package struct ChangeDraft {
         case .mailing: try checkMailing(change, &fields, old)
         }
         if tenant != nil { try checkLock(change, &fields, old) }
-        if old == nil, change.kind != .tenant { try checkRoom(for: change, of: tenant) }
+        if old == nil, change.kind != .tenant { try checkRoom(for: 1, change.kind, of: tenant, hasQuota: !isRestored(change)) }
         var stamp = stamp
         stamp.createdAt = old?.stamp.createdAt ?? stamp.createdAt
         guard let record = ObjectRecord(change.key, tenant: tenant, index: index, stamp, fields) else {
@@ -220,17 +235,16 @@ package struct ChangeDraft {
         change.change.isRestored == true && author.tenant == nil
     }
 
-    private func checkRoom(for change: PreparedChange, of tenant: String?) throws(AdminProblem) {
+    func checkRoom(for count: Int, _ kind: ObjectKind, of tenant: String?, hasQuota: Bool) throws(AdminProblem) {
         guard let tenant else { return }
         guard let terms = directory.terms(ofTenant: tenant) else {
             throw AdminProblem(.refused, "there is no tenant \(tenant)", advice: "add it first")
         }
-        let kind = change.kind
         let quota =
             kind == .domain
             ? terms.domainsMost : kind == .account ? terms.accountsMost : nil
-        guard let most = (isRestored(change) ? nil : quota) ?? kind.countMost,
-            directory.count(of: kind, tenant: tenant) + added[tenant, default: 0] >= most
+        guard let most = (hasQuota ? quota : nil) ?? kind.countMost,
+            directory.count(of: kind, tenant: tenant) + added[tenant, default: 0] + count > most
         else { return }
         throw AdminProblem(.refused, "\(tenant) has reached its limit of \(most) \(kind.outline.path)")
     }

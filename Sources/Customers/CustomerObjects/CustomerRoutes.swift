@@ -45,6 +45,9 @@ extension Routes {
     package static let importObjects = AdminRoute<ObjectImport, ObjectImport.Answer>(
         "customers/import?reason", role: .administrator, isForTenants: true,
         "Add or replace many objects. Each has a field `kind`, and a wrong one is refused alone.")
+    package static let moveDomain = AdminRoute<DomainMove, ObjectBody>(
+        "domains/:name/move?reason", role: .administrator,
+        "Give a domain to another tenant, with its alias domains, accounts and keys.")
     package static let objectChanges = Get<ChangeList>(
         "customers/changes?limit&before", role: .view, isForTenants: true,
         "List the last changes, newest first.")
@@ -125,10 +128,12 @@ package struct ChangeList: Codable, Sendable {
         /// Such as `set domain example.org`. A large import has only its first objects here.
         package var objects: [String]
         package var count: Int
+        /// The old and new values of those objects. Nil from release 0.3.0.
+        package var fields: [FieldChange]?
 
-        package init(number: UInt64, at: Moment, by: String, reason: String, objects: [String], count: Int) {
+        package init(number: UInt64, at: Moment, by: String, reason: String, objects: [String], count: Int, fields: [FieldChange]) {
             (self.number, self.at, self.by, self.reason) = (number, at, by, reason)
-            (self.objects, self.count) = (objects, count)
+            (self.objects, self.count, self.fields) = (objects, count, fields)
         }
     }
 

@@ -33,29 +33,31 @@ struct FormerDomains: Sendable {
 }
 
 extension CustomerDirectory {
-    private func domains(forwardingTo removed: ObjectRecord) -> [ObjectRecord] {
-        guard removed.kind == .domain, removed.tenant != nil else { return [] }
-        let domain = Domain(removed.name)
-        return stored.records(of: .domain, tenant: removed.tenant).filter {
-            $0.key != removed.key && stored.item($0.key)?.domain.rules.targetDomains.contains(domain) == true
+    /// The tenant's other domains that forward to some of `removed`, and the names of those.
+    private func domains(forwardingTo removed: [ObjectRecord]) -> [(record: ObjectRecord, lost: [String])] {
+        guard let first = removed.first, first.kind == .domain, first.tenant != nil else { return [] }
+        let names = removed.map(\.name)
+        return stored.items(in: .tenant(first.tenant, kind: first.key.kind)).compactMap { item in
+            guard !names.contains(item.record.name) else { return nil }
+            return FormerDomains.value(of: names, in: item.domain.rules).map { (item.record, $0) }
         }
     }
 
-    func warning(aboutRemoving removed: ObjectRecord) -> String? {
+    func warning(aboutRemoving removed: [ObjectRecord]) -> String? {
         let others = domains(forwardingTo: removed)
         let rest = others.count > 1 ? " and \(others.count - 1) more" : ""
         return others.first.map {
-            "addresses of \($0.name)\(rest) still lead to \(removed.name); change or remove them"
+            "addresses of \($0.record.name)\(rest) still lead to \($0.lost[0]); change or remove them"
         }
     }
 
-    /// The tenant's other domains that forward to `removed`, with its name added. Nil for one that gets too long.
-    func marking(forwardsTo removed: ObjectRecord, _ stamp: ObjectRecord.Stamp) -> [ObjectRecord?] {
-        domains(forwardingTo: removed).map { old in
+    /// The tenant's other domains that forward to `removed`, with those names added. Nil for one that gets too long.
+    func marking(forwardsTo removed: [ObjectRecord], _ stamp: ObjectRecord.Stamp) -> [ObjectRecord?] {
+        domains(forwardingTo: removed).map { old, lost in
             var (fields, stamp) = (old.fields, stamp)
-            fields[FormerDomains.field] = Set(fields.list(FormerDomains.field) + [removed.name]).sorted()
+            fields[FormerDomains.field] = Set(fields.list(FormerDomains.field) + lost).sorted()
             stamp.createdAt = old.stamp.createdAt
-            return ObjectRecord(old.key, tenant: old.tenant, stamp, fields)
+            return ObjectRecord(old.key, tenant: old.tenant, index: old.index, stamp, fields)
         }
     }
 }

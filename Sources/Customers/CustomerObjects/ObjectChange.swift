@@ -17,6 +17,7 @@ package struct ObjectChange: Codable, Sendable {
     package var predatesProofs: Bool?
     /// The account's new verifier is of the same password as its hash, so its sessions go on.
     var isConversion: Bool?
+    var move: DomainMove?
 
     package init(_ kind: ObjectKind, _ body: ObjectBody) { (self.kind, self.body) = (kind, body) }
 
@@ -81,7 +82,7 @@ package struct PreparedChange: Sendable {
         name = try change.kind.name(from: change.body.text("name") ?? "")
         var body = change.body
         if author.tenant != nil { body.dropRepeatedProof(isByTenant: true) }
-        fields = try change.kind.outline.fields(of: body)
+        fields = change.move == nil ? try change.kind.outline.fields(of: body) : [:]
         let given = try change.body.text("tenant").flatMap { text throws(AdminProblem) in
             text.isEmpty ? nil : try ObjectKind.tenant.name(from: text)
         }
@@ -167,7 +168,7 @@ extension ChangeAuthor {
         guard role >= change.kind.writingRole else {
             throw AdminProblem(.forbidden, "this needs the role \(change.kind.writingRole.rawValue)")
         }
-        guard tenant != nil, change.kind.isOnlyForProvider || change.kind == .domain && change.isRemoval
+        guard tenant != nil, change.kind.isOnlyForProvider || change.kind == .domain && change.isRemoval || change.move != nil
         else { return }
         throw AdminProblem(.forbidden, "only the provider can do this")
     }

@@ -46,6 +46,7 @@ extension CustomerDirectory {
         let owners = envelope.labels?.owners ?? [:]
         let recorded =
             owners[domain].map { Tenure($0) } ?? approach?.receiver.map { Tenure(tenant: $0.tenant) }
+        if let recorded, recorded.change(to: present) != nil, isSameCustomer(recorded, of: domain) { return nil }
         if let approach, approach.receiver == nil {
             // Such mail follows the DNS, unless the domain now receives mail here.
             let arrives = self.domain(domain).map { $0.recipients != nil && $0.claimant == nil } == true
@@ -69,6 +70,12 @@ extension CustomerDirectory {
         return domains.filter { ownerChange(of: $0, since: envelope) != nil }.reduce(into: envelope) {
             $0.setOwner(former.description, of: $1)
         }
+    }
+
+    /// Whether the domain was moved from that owner with `sameCustomer`.
+    private func isSameCustomer(_ former: Tenure, of domain: Domain) -> Bool {
+        let fields = item(of: domain)?.record.fields { $0 == DomainMove.ownersField } ?? [:]
+        return fields.list(DomainMove.ownersField).contains { former.change(to: Tenure($0)) == nil }
     }
 
     private func tenure(of domain: Domain) -> Tenure? {

@@ -10,7 +10,6 @@ import Telemetry
 import Timers
 
 extension CustomerService {
-    private static let objectsInRow = 20
     /// Of the records in one page of a listing.
     private static let pageOctets = 8 << 20
     /// After this time, the answer to a change has the warnings that were found so far.
@@ -23,6 +22,10 @@ extension CustomerService {
         ObjectKind.allCases.flatMap(operations(for:)) + [
             Routes.objectKinds.answer { _ in ObjectKind.allCases.map(\.outline) },
             Routes.importObjects.answer { try await self.importObjects($0) },
+            Routes.moveDomain.answer { request in
+                let move = try await request.body(DomainMove.self, octetsMost: AdminAPI.objectRequestOctets)
+                return try await self.change(move.change(of: request.required("name")), request)
+            },
             Routes.objectChanges.answer { try await self.changes($0) },
             Routes.discardReplaced.answer { try await self.discardReplaced($0) },
             Routes.customerStatus.answer { _ in await self.status() },
@@ -262,7 +265,8 @@ extension CustomerService {
                 list.changes.append(
                     .init(
                         number: number, at: Moment(entry.at), by: entry.by, reason: entry.reason,
-                        objects: records.prefix(Self.objectsInRow).map(\.summary), count: records.count))
+                        objects: records.prefix(LogEntry.objectsDescribed).map(\.summary), count: records.count,
+fields: entry.fieldChanges.filter { tenant == nil || $0.tenant == tenant?.name }))
             }
             if list.changes.count == limit { list.next = number }
             return list

@@ -32,6 +32,8 @@ package struct LogEntry: Sendable, Equatable {
     var by: String
     var reason: String
     var records: [ObjectRecord]
+    /// Each is a `FieldChange` in JSON. They end the line of values, where release 0.3.0 skips them.
+    var fieldTexts: [String] = []
 
     init(
         _ position: LogPosition, at: Timestamp, by: String = "", reason: String = "",
@@ -52,13 +54,14 @@ package struct LogEntry: Sendable, Equatable {
         self.init(
             LogPosition(.init(order: numbers[0], round: numbers[1]), numbers[2]),
             at: Timestamp(milliseconds: Int64(numbers[3])), by: head[4], reason: head[5], records: records)
+        fieldTexts = Array(head[6...])
     }
 
     package var octets: [UInt8] {
         let term = position.term
         let head =
             "\(term.order)\t\(term.round)\t\(position.number)\t\(max(0, at.milliseconds))\t\(by)\t\(reason)"
-        return records.reduce(into: Array(head.utf8)) { $0 += [0] + $1.octets }
+        return records.reduce(into: Array(([head] + fieldTexts).joined(separator: "\t").utf8)) { $0 += [0] + $1.octets }
     }
 
     private static func plain(_ text: String) -> String {

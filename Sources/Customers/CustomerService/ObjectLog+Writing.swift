@@ -51,10 +51,10 @@ extension ObjectLog {
                 let (position, now) = (LogPosition(term, store.state.head.number + 1), clock())
                 let (records, outcome) = make(position.number, now)
                 guard !records.isEmpty else { return (store.state.head, outcome) }
+                var entry = LogEntry(position, at: now, by: author, reason: reason, records: records)
+                entry.describeFields(replacing: store.directory)
                 do {
-                    try await store.append([
-                        LogEntry(position, at: now, by: author, reason: reason, records: records)
-                    ])
+                    try await store.append([entry])
                 } catch {
                     // The entry may be on the disk, so its position must not be used again.
                     state.withLock { $0.leading = nil }

@@ -17,7 +17,7 @@ package enum DomainProof: String, Codable, Sendable, CaseIterable {
     private static let tokenOctets = 10
 
     /// Another provider may have a tenant of the same name, so the text also depends on when the tenant was added.
-    fileprivate static func record(of tenant: ObjectRecord, now: Timestamp) -> String {
+    static func record(of tenant: ObjectRecord, now: Timestamp) -> String {
         let since = tenant.origin == nil ? tenant.stamp.createdAt : now
         let digest = SHA256.digest(of: Array("\(tenant.name) \(since.milliseconds)".utf8))
         return prefix(tenant.name) + Array(digest.prefix(tokenOctets)).hexDigits

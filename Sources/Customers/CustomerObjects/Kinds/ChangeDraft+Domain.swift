@@ -19,6 +19,7 @@ extension ChangeDraft {
         // The token of one server must not reach another.
         let hosts = [fields, before].map { $0.text("http").flatMap(RecipientSource.host(ofURL:)) }
         if hosts[0] != hosts[1] { fields["httpToken"] = change.fields["httpToken"] }
+        fields[DomainMove.ownersField] = before[DomainMove.ownersField]
         setProof(change, &fields, old)
         var domain = RelayDomain(change.name)
         domain.owner = MailOwner(tenant: old?.tenant ?? change.tenant)

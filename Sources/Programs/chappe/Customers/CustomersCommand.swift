@@ -47,7 +47,8 @@ struct CustomersCommand: ParsableCommand {
 
     struct Log: ReportingCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the last changes, with their authors and reasons.")
+            abstract: "List the last changes, with their authors, reasons and old values.")
+        private static let fieldsLongest = 80
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
@@ -59,19 +60,27 @@ struct CustomersCommand: ParsableCommand {
                 Routes.objectChanges,
                 query: [("limit", "\(limit)")] + (before.map { [("before", "\($0)")] } ?? []))
             var table = Table([
-                ("NUMBER", .right), ("TIME", .left), ("BY", .left), ("CHANGE", .left), ("REASON", .left),
+                ("NUMBER", .right), ("TIME", .left), ("BY", .left), ("CHANGE", .left), ("REASON", .left), ("FIELDS", .left),
             ])
             for row in list.changes {
                 let more = row.count > 1 ? " and \(row.count - 1) more" : ""
                 table.add([
                     "\(row.number)", "\(row.at)", Caller.displayName(of: row.by),
-                    (row.objects.first ?? "") + more, row.reason,
+                    (row.objects.first ?? "") + more, row.reason, fields(of: row),
                 ])
             }
             try screen.answer(
                 form, list, rows: list.changes, brief: list.changes.map { "\($0.number)" },
                 page: form.lines(table))
             return .ok
+        }
+
+        private func fields(of row: ChangeList.Row) -> String {
+            let text = (row.fields ?? []).map { change in
+                let name = row.count > 1 ? "\(change.object) \(change.field)" : change.field
+                return change.old ?? change.new == nil ? "\(name): secret" : "\(name): \(change.old ?? "-") -> \(change.new ?? "-")"
+            }.joined(separator: "; ")
+            return form.output == .wide || text.count <= Self.fieldsLongest ? text : text.prefix(Self.fieldsLongest) + "…"
         }
     }
 

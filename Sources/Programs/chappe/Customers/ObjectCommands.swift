@@ -29,7 +29,7 @@ struct ObjectCommand<Name: KindName>: ParsableCommand {
             subcommands: [
                 ObjectAddCommand<Name>.self, ObjectSetCommand<Name>.self, ObjectRemoveCommand<Name>.self,
                 ObjectListCommand<Name>.self, ObjectShowCommand<Name>.self,
-            ])
+            ] + (Name.kind == .domain ? [DomainMoveCommand.self] : []))
     }
 }
 
