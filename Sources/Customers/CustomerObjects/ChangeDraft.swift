@@ -85,13 +85,16 @@ package struct ChangeDraft {
         return body
     }
 
-    private mutating func add(_ move: DomainMove, of old: ObjectRecord?, _ change: PreparedChange) throws(AdminProblem) -> ObjectBody {
+    private mutating func add(
+        _ move: DomainMove, of old: ObjectRecord?, _ change: PreparedChange
+    ) throws(AdminProblem) -> ObjectBody {
         guard let old else { throw AdminProblem(.notFound, "there is no domain \(change.name)") }
         let new = try records(for: move, of: old)
         let size = new.reduce(0) { $0 + $1.octets.count + 1 }
         guard size <= ObjectRecord.octetsLongest else {
             throw AdminProblem(
-                .refused, "\(change.name) has too many objects for one move", advice: "export and remove some accounts, and import them afterwards")
+                .refused, "\(change.name) has too many objects for one move",
+                advice: "export and remove some accounts, and import them afterwards")
         }
         keep(new, of: change, size: size)
         var body = (new.first ?? old).body()
@@ -199,7 +202,9 @@ package struct ChangeDraft {
         case .mailing: try checkMailing(change, &fields, old)
         }
         if tenant != nil { try checkLock(change, &fields, old) }
-        if old == nil, change.kind != .tenant { try checkRoom(for: 1, change.kind, of: tenant, hasQuota: !isRestored(change)) }
+        if old == nil, change.kind != .tenant {
+            try checkRoom(for: 1, change.kind, of: tenant, hasQuota: !isRestored(change))
+        }
         var stamp = stamp
         stamp.createdAt = old?.stamp.createdAt ?? stamp.createdAt
         guard let record = ObjectRecord(change.key, tenant: tenant, index: index, stamp, fields) else {
@@ -235,7 +240,9 @@ package struct ChangeDraft {
         change.change.isRestored == true && author.tenant == nil
     }
 
-    func checkRoom(for count: Int, _ kind: ObjectKind, of tenant: String?, hasQuota: Bool) throws(AdminProblem) {
+    func checkRoom(
+        for count: Int, _ kind: ObjectKind, of tenant: String?, hasQuota: Bool
+    ) throws(AdminProblem) {
         guard let tenant else { return }
         guard let terms = directory.terms(ofTenant: tenant) else {
             throw AdminProblem(.refused, "there is no tenant \(tenant)", advice: "add it first")

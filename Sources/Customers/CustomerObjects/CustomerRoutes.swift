@@ -131,7 +131,10 @@ package struct ChangeList: Codable, Sendable {
         /// The old and new values of those objects. Nil from release 0.3.0.
         package var fields: [FieldChange]?
 
-        package init(number: UInt64, at: Moment, by: String, reason: String, objects: [String], count: Int, fields: [FieldChange]) {
+        package init(
+            number: UInt64, at: Moment, by: String, reason: String, objects: [String], count: Int,
+            fields: [FieldChange]
+        ) {
             (self.number, self.at, self.by, self.reason) = (number, at, by, reason)
             (self.objects, self.count, self.fields) = (objects, count, fields)
         }

@@ -21,16 +21,21 @@ package struct FieldChange: Codable, Sendable, Equatable {
         let names = kind.outline.fields.map(\.name).filter { stored.0[$0] != stored.1[$0] }
         return ((old.tenant == new.tenant ? [] : ["tenant"]) + names).map { name in
             let (first, second) = (before[name], new.isRemoval ? nil : after[name])
-            let isOpen = old.tenant == new.tenant && open.0[name] == before[name] && open.1[name] == after[name] && name != "httpToken"
+            let isOpen =
+                old.tenant == new.tenant && open.0[name] == before[name] && open.1[name] == after[name]
+                && name != "httpToken"
             return FieldChange(
                 object: "\(kind.rawValue) \(old.tenant == nil ? old.name : old.key.name)", field: name,
-                old: text(of: first, without: second), new: text(of: second, without: first), tenant: isOpen ? old.tenant : nil)
+                old: text(of: first, without: second), new: text(of: second, without: first),
+                tenant: isOpen ? old.tenant : nil)
         }
     }
 
     private static func text(of value: ObjectBody.Value?, without other: ObjectBody.Value?) -> String? {
         var value = value
-        if case .list(let items)? = value, case .list(let others)? = other, case let known = Set(others), known != Set(items) {
+        if case .list(let items)? = value, case .list(let others)? = other, case let known = Set(others),
+            known != Set(items)
+        {
             value = .list(items.filter { !known.contains($0) })
         } else if case .table(let rows)? = value, case .table(let others)? = other {
             value = .table(rows.filter { others[$0.key] != $0.value })

@@ -168,7 +168,8 @@ extension ChangeAuthor {
         guard role >= change.kind.writingRole else {
             throw AdminProblem(.forbidden, "this needs the role \(change.kind.writingRole.rawValue)")
         }
-        guard tenant != nil, change.kind.isOnlyForProvider || change.kind == .domain && change.isRemoval || change.move != nil
+        guard tenant != nil,
+            change.kind.isOnlyForProvider || change.kind == .domain && change.isRemoval || change.move != nil
         else { return }
         throw AdminProblem(.forbidden, "only the provider can do this")
     }

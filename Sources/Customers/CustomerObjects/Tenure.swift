@@ -46,7 +46,9 @@ extension CustomerDirectory {
         let owners = envelope.labels?.owners ?? [:]
         let recorded =
             owners[domain].map { Tenure($0) } ?? approach?.receiver.map { Tenure(tenant: $0.tenant) }
-        if let recorded, recorded.change(to: present) != nil, isSameCustomer(recorded, of: domain) { return nil }
+        if let recorded, recorded.change(to: present) != nil, isSameCustomer(recorded, of: domain) {
+            return nil
+        }
         if let approach, approach.receiver == nil {
             // Such mail follows the DNS, unless the domain now receives mail here.
             let arrives = self.domain(domain).map { $0.recipients != nil && $0.claimant == nil } == true

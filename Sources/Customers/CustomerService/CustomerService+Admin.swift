@@ -265,8 +265,9 @@ extension CustomerService {
                 list.changes.append(
                     .init(
                         number: number, at: Moment(entry.at), by: entry.by, reason: entry.reason,
-                        objects: records.prefix(LogEntry.objectsDescribed).map(\.summary), count: records.count,
-fields: entry.fieldChanges.filter { tenant == nil || $0.tenant == tenant?.name }))
+                        objects: records.prefix(LogEntry.objectsDescribed).map(\.summary),
+                        count: records.count,
+                        fields: entry.fieldChanges.filter { tenant == nil || $0.tenant == tenant?.name }))
             }
             if list.changes.count == limit { list.next = number }
             return list

@@ -8,7 +8,9 @@ extension LogEntry {
     /// A large import is described only by its first objects.
     static let objectsDescribed = 20
 
-    var fieldChanges: [FieldChange] { fieldTexts.compactMap { try? JSONDecoder().decode(FieldChange.self, from: Data($0.utf8)) } }
+    var fieldChanges: [FieldChange] {
+        fieldTexts.compactMap { try? JSONDecoder().decode(FieldChange.self, from: Data($0.utf8)) }
+    }
 
     /// Call it before the records are applied.
     mutating func describeFields(replacing directory: CustomerDirectory) {

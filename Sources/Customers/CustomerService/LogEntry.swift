@@ -61,7 +61,9 @@ package struct LogEntry: Sendable, Equatable {
         let term = position.term
         let head =
             "\(term.order)\t\(term.round)\t\(position.number)\t\(max(0, at.milliseconds))\t\(by)\t\(reason)"
-        return records.reduce(into: Array(([head] + fieldTexts).joined(separator: "\t").utf8)) { $0 += [0] + $1.octets }
+        return records.reduce(into: Array(([head] + fieldTexts).joined(separator: "\t").utf8)) {
+            $0 += [0] + $1.octets
+        }
     }
 
     private static func plain(_ text: String) -> String {

@@ -25,7 +25,8 @@ final class PasswordConversions: Sendable {
     func run(_ service: CustomerService) async {
         await wakeup.run(pause: Self.pause) {
             let changes = Array(waiting.withLock { exchange(&$0, with: [:]) }.values)
-            _ = await service.change(changes, by: Self.author, reason: "convert the imported hash", isBulk: true)
+            _ = await service.change(
+                changes, by: Self.author, reason: "convert the imported hash", isBulk: true)
         }
     }
 }

@@ -15,7 +15,9 @@ package struct PanelTable: Sendable {
     package static let captionRowsMost = 10
     /// Line breaks in one cell, such as a Sieve script.
     static let breaksMost = 1000
-    package static let addressTitles = ["email", "emailaddress", "address", "mailbox", "username", "localpart"]
+    package static let addressTitles = [
+        "email", "emailaddress", "address", "mailbox", "username", "localpart",
+    ]
     /// The columns that say whether an address receives mail.
     package static let stateTitles = ["active", "postfix"]
 
@@ -34,23 +36,26 @@ package struct PanelTable: Sendable {
         let lines = text.lines.filter { $0.octets.contains { !" \t;|,\"".utf8.contains($0) } }
         let captions = lines.prefix(Self.captionRowsMost).prefix { !$0.octets.contains(0x40) }
         let candidates = captions.map { Self.cells(of: $0, separator: Self.separator(in: $0)) }
-        guard let index = candidates.lastIndex(where: { areTitles(Set($0.map(Self.key))) }) else { return nil }
+        let matches = candidates.indices.filter { areTitles(Set(candidates[$0].map(Self.key))) }
+        // A caption such as `Mailbox` looks like a single title.
+        let several = matches.first { candidates[$0].count { !$0.isEmpty } > 1 }
+        guard let index = several ?? matches.first else { return nil }
         titles = candidates[index]
         var columns: [String: Int] = [:]
         for (column, key) in titles.map(Self.key).enumerated() where !key.isEmpty {
             guard columns.updateValue(column, forKey: key) == nil else {
-                throw Problem(line: lines[index].number, message: "two columns are named `\(key)`; delete one")
+                throw Problem(
+                    line: lines[index].number, message: "two columns are named `\(key)`; delete one")
             }
-        }
-        if let first = candidates.firstIndex(where: { areTitles(Set($0.map(Self.key))) }), first < index - 1 {
-            throw Problem(line: lines[index].number, message: "a second table begins here; give each its own file")
         }
         let separator = Self.separator(in: lines[index])
         for line in lines[(index + 1)...] { add(line, separator, columns) }
     }
 
     /// Titles are compared by their letters and digits: `local_part` is `localpart`.
-    package static func key(of title: String) -> String { title.lowercased().filter { $0.isLetter || $0.isNumber } }
+    package static func key(of title: String) -> String {
+        title.lowercased().filter { $0.isLetter || $0.isNumber }
+    }
 
     /// In mailcow, 2 means that a mailbox receives mail but cannot log in.
     static func flag(_ cell: String) -> Bool? {
@@ -68,13 +73,16 @@ package struct PanelTable: Sendable {
             cells = line.octets.split(separator: 0x09, omittingEmptySubsequences: false).map(Self.text)
         }
         guard cells.count == titles.count else {
-            let message = "the row has \(cells.count) cells for \(titles.count) titles; check its separators and quotes"
+            let message =
+                "the row has \(cells.count) cells for \(titles.count) titles; check its separators and quotes"
             return problems.append(Problem(line: line.number, message: message))
         }
         rows.append(Row(line: line.number, cells: cells, columns: columns, isGuess: line.isGuess))
     }
 
-    private static func separator(in line: FileText.Line) -> UInt8? { "\t;|,".utf8.first(where: line.octets.contains) }
+    private static func separator(in line: FileText.Line) -> UInt8? {
+        "\t;|,".utf8.first(where: line.octets.contains)
+    }
 
     private static func cells(of line: FileText.Line, separator: UInt8?) -> [String] {
         CSV.cells(of: line.octets, separator: separator).map(text)
@@ -98,7 +106,9 @@ extension PanelTable.Row {
 
     /// The cell of the first of these columns that the table has. Nil also for an empty cell.
     package func text(_ keys: [String]) throws(PanelTable.Problem) -> String? {
-        guard let column = keys.lazy.compactMap({ columns[$0] }).first, !cells[column].isEmpty else { return nil }
+        guard let column = keys.lazy.compactMap({ columns[$0] }).first, !cells[column].isEmpty else {
+            return nil
+        }
         guard !isGuess || cells[column].allSatisfy(\.isASCII) else { throw problem(FileText.guessRemedy) }
         return cells[column]
     }
@@ -109,7 +119,9 @@ extension PanelTable.Row {
     package func flag(_ key: String) throws(PanelTable.Problem) -> Bool? {
         guard let column = columns[key] else { return nil }
         // The cell is not shown, because a shifted one may be a password.
-        guard let flag = PanelTable.flag(cells[column]) else { throw problem("`\(key)` must be 1 or 0, or y or n") }
+        guard let flag = PanelTable.flag(cells[column]) else {
+            throw problem("`\(key)` must be 1 or 0, or y or n")
+        }
         return flag
     }
 
@@ -121,13 +133,21 @@ extension PanelTable.Row {
 
     /// The mailbox of the row. It has no domain if the table names none.
     package func address() throws(PanelTable.Problem) -> String {
-        guard let name = try text(PanelTable.addressTitles) else { throw problem("the row has no address; add it") }
+        guard let name = try text(PanelTable.addressTitles) else {
+            throw problem("the row has no address; add it")
+        }
         let (local, domain) = (try text("localpart"), try text("domain"))
         // Beside these two, `email` may be a contact, and `username` only a login.
         if let local, let domain { return "\(local)@\(domain)" }
-        if let other = try text("username"), other.lowercased() != name.lowercased(), other.contains("@") || domain != nil && "\(other)@\(domain ?? "")".lowercased() != name.lowercased() {
-            throw problem("`username` and the address differ; delete one column, or rename `username` to `login`")
+        func full(_ name: String) -> String {
+            name.contains("@") ? name : name + (domain.map { "@" + $0 } ?? "")
         }
-        return name.contains("@") ? name : name + (domain.map { "@" + $0 } ?? "")
+        if let other = try text("username").map(full), other.contains("@"),
+            other.lowercased() != full(name).lowercased()
+        {
+            throw problem(
+                "`username` and the address differ; delete one column, or rename `username` to `login`")
+        }
+        return full(name)
     }
 }

@@ -117,7 +117,9 @@ struct RecipientTable {
     private static func withoutInactive(_ rows: [Row]) -> [Row] {
         let headings = headings(of: rows).map { PanelTable.key(of: text(of: $0)) }
         guard let column = headings.firstIndex(where: PanelTable.stateTitles.contains) else { return rows }
-        return rows.filter { $0.cells.count != headings.count || PanelTable.flag(text(of: $0.cells[column])) != false }
+        return rows.filter {
+            $0.cells.count != headings.count || PanelTable.flag(text(of: $0.cells[column])) != false
+        }
     }
 
     private static func headings(of rows: [Row]) -> [ArraySlice<UInt8>] {

@@ -13,14 +13,21 @@ struct DomainMoveTests {
 
     init() {
         site.set(.domain, "alias.example", ["tenant": "acme", "aliasOf": "acme.example"])
-        site.set(.domain, "keep.example", ["tenant": "acme", "catchAll": ["anna@acme.example", "anna@alias.example"]])
-        site.set(.account, anna.text, ["tenant": "acme", "password": "secret", "role": "administrator", "senders": ["*"]])
+        site.set(
+            .domain, "keep.example",
+            ["tenant": "acme", "catchAll": ["anna@acme.example", "anna@alias.example"]])
+        site.set(
+            .account, anna.text,
+            ["tenant": "acme", "password": "secret", "role": "administrator", "senders": ["*"]])
         site.set(.token, "shop", ["tenant": "acme", "account": .text(anna.text), "role": "view"])
         site.set(.key, "s._domainkey.acme.example", ["algorithm": "ed25519"])
         site.set(.entry, "block spam.example to anna@acme.example", ["tenant": "acme"])
     }
 
-    private func move(_ name: String = "acme.example", to tenant: String = "beta", isSame: Bool = false, by author: ChangeAuthor = CustomerFixture.provider) -> AdminProblem.Code? {
+    private func move(
+        _ name: String = "acme.example", to tenant: String = "beta", isSame: Bool = false,
+        by author: ChangeAuthor = CustomerFixture.provider
+    ) -> AdminProblem.Code? {
         site.apply(DomainMove(to: tenant, sameCustomer: isSame).change(of: name), by: author)
     }
 
@@ -28,9 +35,13 @@ struct DomainMoveTests {
     func objects(isSame: Bool) {
         let (directory, next) = (site.directory, site.directory.revision + 1)
         #expect(move(isSame: isSame) == nil && move() == nil && directory.revision == next)
-        #expect(directory.allRecords.filter { $0.tenant == "acme" }.map(\.name).sorted() == ["acme", "keep.example"])
+        #expect(
+            directory.allRecords.filter { $0.tenant == "acme" }.map(\.name).sorted() == [
+                "acme", "keep.example",
+            ])
         #expect(directory.allRecords.count { $0.tenant == "beta" && $0.fields["role"] == nil } == 8)
-        #expect(directory.record(.account, anna.text)?.fields["senders"] == ["acme.example", "alias.example"])
+        #expect(
+            directory.record(.account, anna.text)?.fields["senders"] == ["acme.example", "alias.example"])
         #expect(directory.login(anna)?.since == next)
         #expect(directory.provedTenant(of: Domain("acme.example")) == "beta")
         #expect(directory.record(.domain, "alias.example")?.proof == .pending)

@@ -15,7 +15,8 @@ struct ImportedPasswordTests {
     init() { site.set(.account, anna.text, ["tenant": "acme", "passwordHash": Self.hash]) }
 
     private func convert() throws {
-        site.directory.replace(try #require(site.directory.importedPassword(of: anna)).hash, of: anna, with: verifier)
+        site.directory.replace(
+            try #require(site.directory.importedPassword(of: anna)).hash, of: anna, with: verifier)
     }
 
     @Test("keeps its sessions at the conversion, and its verifier at the next import")
@@ -51,10 +52,13 @@ struct ImportedPasswordTests {
     @Test("is refused in `password`, from a tenant, and beside a member of 0.3.0")
     func refusals() throws {
         #expect(site.set(.account, "bob", ["password": Self.hash]) == .badRequest)
-        #expect(site.set(.account, anna.text, ["passwordHash": Self.hash], by: CustomerFixture.acme) == .forbidden)
+        #expect(
+            site.set(.account, anna.text, ["passwordHash": Self.hash], by: CustomerFixture.acme) == .forbidden
+        )
         let (author, body) = (CustomerFixture.provider, ObjectBody(["name": "bob", "verifier": Self.hash]))
         let change = try PreparedChange(ObjectChange(.account, body), by: author, in: site.directory)
-        var draft = ChangeDraft(site.directory, site.configured, by: author, number: 9, at: Timestamp(seconds: 0))
+        var draft = ChangeDraft(
+            site.directory, site.configured, by: author, number: 9, at: Timestamp(seconds: 0))
         draft.olderMembers = ["mx2"]
         #expect(throws: AdminProblem.self) { try draft.add(change) }
     }

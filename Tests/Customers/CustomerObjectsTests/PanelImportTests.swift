@@ -14,7 +14,9 @@ struct PanelImportTests {
         var defaults = PanelImport.Defaults()
         (defaults.route, defaults.hasTenantPerDomain) = (["imap.example"], true)
         var present = ImportTrial.Existing()
-        for kind in ObjectKind.allCases { present[kind] = site.directory.records(of: kind).map { $0.body(withSecrets: true) } }
+        for kind in ObjectKind.allCases {
+            present[kind] = site.directory.records(of: kind).map { $0.body(withSecrets: true) }
+        }
         let files = try tables.map { try #require(try PanelImport.File(name: "t", octets: Array($0.utf8))) }
         let panel = PanelImport(files, onto: present, defaults)
         return (panel, ImportTrial(panel.objects, onto: present, now: Timestamp(seconds: 0)))
@@ -26,7 +28,9 @@ struct PanelImportTests {
         for _ in 0..<2 {
             let (panel, trial) = try read(tables)
             #expect(panel.errors + trial.refusals == [])
-            for (_, change) in ObjectImport(panel.objects.map(\.body)).changes { #expect(site.apply(change) == nil) }
+            for (_, change) in ObjectImport(panel.objects.map(\.body)).changes {
+                #expect(site.apply(change) == nil)
+            }
             rounds.append((panel.warnings, site.directory.revision))
         }
         #expect(rounds[0].revision == rounds[1].revision)
@@ -37,7 +41,9 @@ struct PanelImportTests {
         site.directory.record(.domain, name)?.body().fields[field]?.description
     }
 
-    private var logins: [String] { site.directory.records(of: .account).filter { !$0.fields.flag("disabled") }.map(\.name).sorted() }
+    private var logins: [String] {
+        site.directory.records(of: .account).filter { !$0.fields.flag("disabled") }.map(\.name).sorted()
+    }
 
     @Test("PostfixAdmin: inactive rows, aliases of mailboxes and the vacation address are left out")
     func postfixAdmin() throws {
@@ -51,7 +57,7 @@ struct PanelImportTests {
             @a.example,info@a.example,a.example,t
             """,
             """
-            \u{FEFF}Mailboxes;;
+            \u{FEFF}Mailbox;;
             USERNAME;password;local_part;domain;email_other;active;smtp_active\r
             anna@a.example;\(hash);anna;a.example;private@a.example;1;1\r
             bob@a.example;\(hash);bob;a.example;;0;1
@@ -64,7 +70,9 @@ struct PanelImportTests {
         #expect(value("recipients") == "anna, carl, dora" && logins == ["anna@a.example"])
         #expect(value("aliases") == "info: anna@a.example,Sam@far.example")
         #expect(value("catchAll") == "info@a.example" && value("route") == "imap.example")
-        #expect(value("aliasOf", of: "b.example") == "a.example" && value("tenant", of: "b.example") == "a.example")
+        #expect(
+            value("aliasOf", of: "b.example") == "a.example"
+                && value("tenant", of: "b.example") == "a.example")
         #expect(value("name", of: "off.example") == nil && value("name", of: "c.example") == nil)
         #expect(value("route", of: "far2.example") == "[mx.example]:26")
         #expect(warnings.count == 5 && !warnings.joined().contains("a8f6"))
@@ -103,7 +111,8 @@ struct PanelImportTests {
             dora@a.example,\(hash),{},,ldap,1
             room@a.example,,{},location,mailcow,1
             """,
-            "address,goto,internal,active\nall@a.example,anna@a.example,1,1\ntrap@a.example,spam@localhost,0,1")
+            "address,goto,internal,active\nall@a.example,anna@a.example,1,1\ntrap@a.example,spam@localhost,0,1"
+        )
         #expect(value("recipients") == "anna, bob, carl, dora" && logins == ["anna@a.example"])
         #expect(value("aliases") == nil && warnings.count == 4)
     }
@@ -113,25 +122,39 @@ struct PanelImportTests {
         site.set(.domain, "acme.example", ["recipients": ["anna", "Bob@acme.example"], "tagAt": "4"])
         site.set(.account, "carl@acme.example", ["tenant": "acme", "password": "stolen", "disabled": true])
         #expect(try load("local_part,domain,active\nbob,acme.example,0\ncarl,acme.example,1").count == 1)
-        #expect(["recipients", "tagAt", "tenant"].map { value($0, of: "acme.example") } == ["anna, carl", "4", "acme"])
+        #expect(
+            ["recipients", "tagAt", "tenant"].map { value($0, of: "acme.example") } == [
+                "anna, carl", "4", "acme",
+            ])
         #expect(logins.isEmpty)
     }
 
-    @Test("a doubtful row is an error", arguments: [
-        ("email,active\na@a.example,", "line 2: `active`"), ("email\na@a.example\nA@a.example", "also in t, line 2"),
-        ("address,goto\na@a.example,b@b.example,c@b.example", "3 cells"), ("local_part\nanna", "not a full address"),
-        ("domain,status\na.example,off", "`status`"), ("username,email\na@a.example,b@b.example", "differ"),
-        ("domain,tenant\nacme.example,beta", "belongs to acme"),
-        ("address,goto\na@a.example,b@a.example\nb@a.example,a@a.example", "circle"),
-    ])
+    @Test(
+        "a doubtful row is an error",
+        arguments: [
+            ("email,active\na@a.example,", "line 2: `active`"),
+            ("email\na@a.example\nA@a.example", "also in t, line 2"),
+            ("address,goto\na@a.example,b@b.example,c@b.example", "3 cells"),
+            ("local_part\nanna", "not a full address"),
+            ("domain,status\na.example,off", "`status`"),
+            ("username,email\na@a.example,b@b.example", "differ"),
+            ("domain,tenant\nacme.example,beta", "belongs to acme"),
+            ("address,goto\na@a.example,b@a.example\nb@a.example,a@a.example", "circle"),
+        ])
     func errors(table: String, cause: String) throws {
         let (panel, trial) = try read([table])
         #expect((panel.errors + trial.refusals).first?.contains(cause) == true)
     }
 
-    @Test("other tables are not mistaken for these", arguments: [
-        "username,password,superadmin", "username,domain,created,active", "email,subject,body,domain,active",
-        "address,goto,validity", "anna@a.example,1", String(repeating: "caption\n", count: PanelTable.captionRowsMost) + "domain",
-    ])
-    func others(table: String) throws { #expect(try PanelImport.File(name: "t", octets: Array(table.utf8)) == nil) }
+    @Test(
+        "other tables are not mistaken for these",
+        arguments: [
+            "username,password,superadmin", "username,domain,created,active",
+            "email,subject,body,domain,active",
+            "address,goto,validity", "anna@a.example,1",
+            String(repeating: "caption\n", count: PanelTable.captionRowsMost) + "domain",
+        ])
+    func others(table: String) throws {
+        #expect(try PanelImport.File(name: "t", octets: Array(table.utf8)) == nil)
+    }
 }

@@ -6,10 +6,16 @@ import Testing
 
 @Suite("The old values in the log")
 struct OldValueTests {
-    private func entry(_ old: ObjectRecord.Fields, _ new: ObjectRecord.Fields, count: Int = 1) throws -> LogEntry {
+    private func entry(
+        _ old: ObjectRecord.Fields, _ new: ObjectRecord.Fields, count: Int = 1
+    ) throws -> LogEntry {
         let now = Timestamp(seconds: 0)
         func records(_ fields: ObjectRecord.Fields) -> [ObjectRecord] {
-            (0..<count).compactMap { ObjectRecord(.init(.domain, "d\($0).example", tenant: nil), tenant: "acme", .init(version: 1, at: now, by: ""), fields) }
+            (0..<count).compactMap {
+                ObjectRecord(
+                    .init(.domain, "d\($0).example", tenant: nil), tenant: "acme",
+                    .init(version: 1, at: now, by: ""), fields)
+            }
         }
         let directory = CustomerDirectory { now }
         directory.apply(records(old))
@@ -22,8 +28,11 @@ struct OldValueTests {
     func values() throws {
         let changes = try entry(
             ["recipients": ["anna", "bob"], "ldap": ["inner"], "httpToken": ["one"]],
-            ["recipients": ["anna", "carl"], "httpToken": ["two"]]).fieldChanges
-        let rows: [[String?]] = [["recipients", "bob", "carl", "acme"], ["ldap", "inner", nil, nil], ["httpToken", nil, nil, nil]]
+            ["recipients": ["anna", "carl"], "httpToken": ["two"]]
+        ).fieldChanges
+        let rows: [[String?]] = [
+            ["recipients", "bob", "carl", "acme"], ["ldap", "inner", nil, nil], ["httpToken", nil, nil, nil],
+        ]
         #expect(changes.map { [$0.field, $0.old, $0.new, $0.tenant] } == rows)
     }
 

@@ -9,10 +9,13 @@ extension ChangeDraft {
         let tenant = move.to.isEmpty ? nil : try ObjectKind.tenant.name(from: move.to)
         guard tenant != old.tenant else { return [] }
         if let member = olderMembers.min() {
-            throw AdminProblem(.refused, "\(member) runs a version without moves", advice: "upgrade all members first")
+            throw AdminProblem(
+                .refused, "\(member) runs a version without moves", advice: "upgrade all members first")
         }
         if let main = old.fields.text("aliasOf") {
-            throw AdminProblem(.refused, "\(old.name) is an alias of \(main)", advice: "move that domain, or remove `aliasOf`")
+            throw AdminProblem(
+                .refused, "\(old.name) is an alias of \(main)",
+                advice: "move that domain, or remove `aliasOf`")
         }
         let domains = withAliasDomains(old)
         let names = Set(domains.map(\.name))
@@ -25,7 +28,8 @@ extension ChangeDraft {
         for record in all { records += try moved(record, to: tenant, with: names, move) }
         if move.sameCustomer != true { records += directory.marking(forwardsTo: domains, stamp) }
         guard !records.contains(nil) else {
-            throw AdminProblem(.refused, "a domain would get too large", advice: "remove some of its addresses first")
+            throw AdminProblem(
+                .refused, "a domain would get too large", advice: "remove some of its addresses first")
         }
         return records.compactMap { $0 }
     }
@@ -33,10 +37,13 @@ extension ChangeDraft {
     /// What the provider should know about a move that is not applied yet.
     func warning(aboutMoving old: ObjectRecord, _ move: DomainMove, _ new: [ObjectRecord]) -> String? {
         let demoted = new.filter { directory[$0.key]?.fields["role"] != nil }.map(\.name).sorted()
-        var warnings = demoted.isEmpty ? [] : ["these logins have lost their role: \(demoted.joined(separator: ", "))"]
+        var warnings =
+            demoted.isEmpty ? [] : ["these logins have lost their role: \(demoted.joined(separator: ", "))"]
         if move.sameCustomer != true, !new.isEmpty {
             warnings.append("mail that was accepted before is held, and passwords and keys stay valid")
-            if let forwards = directory.warning(aboutRemoving: withAliasDomains(old)) { warnings.append(forwards) }
+            if let forwards = directory.warning(aboutRemoving: withAliasDomains(old)) {
+                warnings.append(forwards)
+            }
         }
         return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
     }
@@ -55,7 +62,9 @@ extension ChangeDraft {
 
     /// The provider keeps its entries, and its own users of the web page.
     private func parts(of domains: Set<String>, tenant: String?) -> [ObjectRecord] {
-        func owned(_ kind: ObjectKind) -> [ObjectRecord] { directory.stored.records(of: kind, tenant: tenant) }
+        func owned(_ kind: ObjectKind) -> [ObjectRecord] {
+            directory.stored.records(of: kind, tenant: tenant)
+        }
         let accounts = owned(.account).filter {
             guard $0.name.contains("@") else {
                 return $0.fields["role"] == nil && $0.fields["senders"]?.allSatisfy(domains.hasDomain) == true
@@ -64,32 +73,42 @@ extension ChangeDraft {
         }
         let logins = Set(accounts.map(\.name))
         let tokens = owned(.token).filter { logins.contains($0.fields.text("account") ?? "") }
-        let entries = owned(.entry).filter { tenant != nil && domains.hasDomain(of: SenderEntry($0.name)?.recipient?.description ?? "") }
+        let entries = owned(.entry).filter {
+            tenant != nil && domains.hasDomain(of: SenderEntry($0.name)?.recipient?.description ?? "")
+        }
         return owned(.key).filter { domains.contains($0.index) } + accounts + tokens + entries
     }
 
     /// A login must not get rights in the other domains of its new owner.
-    private func moved(_ old: ObjectRecord, to tenant: String?, with domains: Set<String>, _ move: DomainMove) throws(AdminProblem) -> [ObjectRecord?] {
+    private func moved(
+        _ old: ObjectRecord, to tenant: String?, with domains: Set<String>, _ move: DomainMove
+    ) throws(AdminProblem) -> [ObjectRecord?] {
         guard let kind = old.kind else { return [] }
         var (fields, index, stamp) = (old.fields, old.index, stamp)
         fields["role"] = nil
         if move.sameCustomer == true { stamp.createdAt = old.createdAt }
         if kind == .domain { setOwner(of: old, to: tenant, &fields, move) }
         if kind == .account {
-            let senders = fields["senders"].map { $0.contains("*") ? domains.sorted() : $0.filter(domains.hasDomain) }
+            let senders = fields["senders"].map {
+                $0.contains("*") ? domains.sorted() : $0.filter(domains.hasDomain)
+            }
             fields["senders"] = senders == [] ? [SenderScope.nobody] : senders
             // Another index ends its sessions.
-            index = "\(index.prefix(while: \.isHexDigit))/\(stamp.version)\(fields.flag("disabled") ? "-" : "")"
+            index =
+                "\(index.prefix(while: \.isHexDigit))/\(stamp.version)\(fields.flag("disabled") ? "-" : "")"
         }
         let key = ObjectRecord.Key(kind, old.name, tenant: tenant)
         guard key == old.key || directory.item(key) == nil else {
-            throw AdminProblem(.refused, "both owners have the \(kind.rawValue) \(old.name)", advice: "remove one first")
+            throw AdminProblem(
+                .refused, "both owners have the \(kind.rawValue) \(old.name)", advice: "remove one first")
         }
         let new = ObjectRecord(key, tenant: tenant, index: index, stamp, fields)
         return key == old.key ? [new] : [old.removal, new]
     }
 
-    private func setOwner(of old: ObjectRecord, to tenant: String?, _ fields: inout ObjectRecord.Fields, _ move: DomainMove) {
+    private func setOwner(
+        of old: ObjectRecord, to tenant: String?, _ fields: inout ObjectRecord.Fields, _ move: DomainMove
+    ) {
         let owners = fields.list(DomainMove.ownersField) + [directory.owner(of: Domain(old.name)) ?? ""]
         fields[DomainMove.ownersField] = move.sameCustomer == true ? Set(owners).sorted() : nil
         let owner = tenant.flatMap { directory.record(.tenant, $0) }

@@ -46,7 +46,11 @@ package struct ImportTrial {
         do { _ = try draft.add(prepared) } catch {
             throw AdminProblem(error.code, "\(prepared.name): \(error.message)", advice: error.advice)
         }
-        if directory[prepared.key] == nil { added[change.kind, default: 0] += 1 } else { existing[change.kind, default: 0] += 1 }
+        if directory[prepared.key] == nil {
+            added[change.kind, default: 0] += 1
+        } else {
+            existing[change.kind, default: 0] += 1
+        }
         directory.apply(draft.records)
     }
 }

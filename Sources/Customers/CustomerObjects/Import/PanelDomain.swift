@@ -21,10 +21,16 @@ struct PanelDomain {
     init(_ name: String, existing: ObjectBody?, at place: ImportedObject.Place) {
         (self.name, self.place, isNew) = (name, place, existing == nil)
         body = existing ?? ObjectBody(["name": .text(name), "version": .number(0)])
-        func local(_ text: String) -> String { text[..<(text.lastIndex(of: "@") ?? text.endIndex)].lowercased() }
+        func local(_ text: String) -> String {
+            text[..<(text.lastIndex(of: "@") ?? text.endIndex)].lowercased()
+        }
         func full(_ text: String) -> String { text.contains("@") ? text : "\(text)@\(name)" }
-        if case .list(let names)? = body.fields.removeValue(forKey: "recipients") { recipients = Set(names.map(local)) }
-        if case .list(let targets)? = body.fields.removeValue(forKey: "catchAll") { aliases[Self.catchAll] = targets.map(full) }
+        if case .list(let names)? = body.fields.removeValue(forKey: "recipients") {
+            recipients = Set(names.map(local))
+        }
+        if case .list(let targets)? = body.fields.removeValue(forKey: "catchAll") {
+            aliases[Self.catchAll] = targets.map(full)
+        }
         if case .table(let rows)? = body.fields.removeValue(forKey: "aliases") {
             for (key, targets) in rows { aliases[local(key)] = Self.words(of: targets).map(full) }
         }
@@ -38,14 +44,16 @@ struct PanelDomain {
 
     /// Whether `recipients` decides which mailboxes exist.
     var isListed: Bool {
-        body.text("accepts") ?? "listed" == "listed" && ["aliasOf", "verify", "verifyAt", "ldap", "http"].allSatisfy { body.fields[$0] == nil }
+        body.text("accepts") ?? "listed" == "listed"
+            && ["aliasOf", "verify", "verifyAt", "ldap", "http"].allSatisfy { body.fields[$0] == nil }
     }
 
     /// Removes the targets in this domain that do not exist, and returns a warning for each.
     mutating func removeDeadTargets() -> [String] {
         // PostfixAdmin and mailcow give each mailbox an alias to itself.
         aliases = aliases.filter { key, targets in
-            targets != ["\(key)@\(name)"] || isListed && !recipients.contains(key) && !inactiveMailboxes.contains(key)
+            targets != ["\(key)@\(name)"]
+                || isListed && !recipients.contains(key) && !inactiveMailboxes.contains(key)
         }
         // A stored domain without a list has the mailboxes that its aliases name.
         guard isListed, isNew || !recipients.isEmpty || !inactiveMailboxes.isEmpty else { return [] }
@@ -56,9 +64,12 @@ struct PanelDomain {
             for (key, targets) in aliases {
                 let dead = targets.filter {
                     let local = $0.dropLast(suffix.count).lowercased()
-                    return $0.hasSuffix(suffix) && listed.match(local) == .none && (local == key || aliases[local] == nil)
+                    return $0.hasSuffix(suffix) && listed.match(local) == .none
+                        && (local == key || aliases[local] == nil)
                 }
-                warnings += dead.map { "\(aliasPlaces[key] ?? place): \(key)\(suffix) loses the target \($0), which is no active mailbox" }
+                warnings += dead.map {
+                    "\(aliasPlaces[key] ?? place): \(key)\(suffix) loses the target \($0), which is no active mailbox"
+                }
                 aliases[key] = dead.count == targets.count ? nil : targets.filter { !dead.contains($0) }
             }
         }
@@ -70,7 +81,9 @@ struct PanelDomain {
         body.fields["kind"] = .text(ObjectKind.domain.rawValue)
         body.fields["catchAll"] = aliases.removeValue(forKey: Self.catchAll).map(ObjectBody.Value.list)
         if !recipients.isEmpty { body.fields["recipients"] = .list(recipients.sorted()) }
-        if !aliases.isEmpty { body.fields["aliases"] = .table(aliases.mapValues { $0.joined(separator: ",") }) }
+        if !aliases.isEmpty {
+            body.fields["aliases"] = .table(aliases.mapValues { $0.joined(separator: ",") })
+        }
         body.dropRepeatedProof()
         return ImportedObject(body, at: place)
     }

@@ -19,7 +19,9 @@ extension PanelImport {
             domains[domain]?.recipients.remove(local)
             domains[domain]?.inactiveMailboxes.insert(local)
         }
-        if try row.text("cc") != nil { warn("`cc` of \(address) is not imported; its mailbox server must send that copy") }
+        if try row.text("cc") != nil {
+            warn("`cc` of \(address) is not imported; its mailbox server must send that copy")
+        }
         let (secret, isEnabled) = (try secret(of: address, row), try mayLogIn(row))
         let logins = Set([address, try row.text(["login", "username"])?.lowercased() ?? address])
         // A bare `username` beside `domain` is the local part, which other domains have too.
@@ -38,7 +40,9 @@ extension PanelImport {
     }
 
     /// The field with the password, if there is one. Text without a scheme may be a hash, so it never becomes a password.
-    private mutating func secret(of address: String, _ row: PanelTable.Row) throws -> [String: ObjectBody.Value] {
+    private mutating func secret(
+        of address: String, _ row: PanelTable.Row
+    ) throws -> [String: ObjectBody.Value] {
         guard try row.text("authsource") ?? "mailcow" == "mailcow" else {
             warn("\(address) gets no password, because it logs in at an identity provider")
             return [:]
@@ -50,13 +54,16 @@ extension PanelImport {
             if ScramVerifier(imported: text) == nil { _ = try PasswordHash(text) }
             return ["passwordHash": .text(text)]
         } catch {
-            let remedy = PasswordHash.isResembled(by: text) ? "set a new one" : "put {PLAIN} or its scheme before it"
+            let remedy =
+                PasswordHash.isResembled(by: text) ? "set a new one" : "put {PLAIN} or its scheme before it"
             warn("\(address) gets no password, because `password` \(error); \(remedy)")
             return [:]
         }
     }
 
-    private mutating func account(_ name: String, for address: String, _ secret: [String: ObjectBody.Value], isEnabled: Bool) -> ObjectBody? {
+    private mutating func account(
+        _ name: String, for address: String, _ secret: [String: ObjectBody.Value], isEnabled: Bool
+    ) -> ObjectBody? {
         let stored = existing[.account]?[name]
         guard stored != nil || !secret.isEmpty else { return nil }
         var body = stored ?? ObjectBody(["name": .text(name), "version": .number(0)])
@@ -65,33 +72,46 @@ extension PanelImport {
         body.fields["kind"] = .text(ObjectKind.account.rawValue)
         if stored == nil, name != address { body.fields["senders"] = .list([address]) }
         // It may have been disabled here because its password was stolen.
-        if isEnabled, body.fields["disabled"] != nil { warn("\(name) stays disabled; enable it with `chappe account set`") }
-        if !isEnabled, body.fields["disabled"] == nil { (body.fields["disabled"], body.fields["locked"]) = (.flag(true), .flag(true)) }
+        if isEnabled, body.fields["disabled"] != nil {
+            warn("\(name) stays disabled; enable it with `chappe account set`")
+        }
+        if !isEnabled, body.fields["disabled"] == nil {
+            (body.fields["disabled"], body.fields["locked"]) = (.flag(true), .flag(true))
+        }
         return body
     }
 
     mutating func addAlias(_ row: PanelTable.Row) throws {
         let source = try row.text(PanelTableKind.sourceTitles)?.lowercased() ?? ""
         let words = PanelDomain.words(of: try row.text(PanelTableKind.targetTitles) ?? "")
-        let whole = source.hasPrefix("@") || source.hasPrefix("*@") ? String(source.drop { $0 != "@" }.dropFirst()) : nil
+        let whole =
+            source.hasPrefix("@") || source.hasPrefix("*@")
+            ? String(source.drop { $0 != "@" }.dropFirst()) : nil
         if whole != nil, words.count == 1, words[0].first == "@" {
             return try addAliasDomain(row, whole, of: String(words[0].dropFirst()))
         }
-        let (key, domain) = try whole == nil ? parts(of: source, row) : (PanelDomain.catchAll, domainName(whole, row))
+        let (key, domain) =
+            try whole == nil ? parts(of: source, row) : (PanelDomain.catchAll, domainName(whole, row))
         guard open(domain) else { return }
         // ISPConfig can have several rows for one source. Together they replace the stored alias.
         let isFirst = domains[domain]?.aliasPlaces[key] == nil
         var targets = isFirst ? [] : domains[domain]?.aliases[key] ?? []
         if try row.allows(PanelTableKind.activeTitles) {
-            for target in try self.targets(words, of: source, row) where !targets.contains(target) { targets.append(target) }
+            for target in try self.targets(words, of: source, row) where !targets.contains(target) {
+                targets.append(target)
+            }
         }
         domains[domain]?.aliasPlaces[key] = place
         domains[domain]?.aliases[key] = targets.isEmpty ? nil : targets
     }
 
-    private mutating func targets(_ words: [String], of source: String, _ row: PanelTable.Row) throws -> [String] {
+    private mutating func targets(
+        _ words: [String], of source: String, _ row: PanelTable.Row
+    ) throws -> [String] {
         guard !words.isEmpty, try row.flag("internal") != true else {
-            warn("\(source) is skipped, because it \(words.isEmpty ? "has no target" : "is only for internal senders")")
+            warn(
+                "\(source) is skipped, because it \(words.isEmpty ? "has no target" : "is only for internal senders")"
+            )
             return []
         }
         // PostfixAdmin's vacation address, and mailcow's addresses that discard mail or train its filter.
@@ -107,8 +127,11 @@ extension PanelImport {
     }
 
     private func parts(of text: String, _ row: PanelTable.Row) throws -> (String, String) {
-        guard !text.contains("*"), let mailbox = AddressTarget(text)?.mailbox, let domain = ObjectName.domain(mailbox.domain.name) else {
-            throw row.problem("`\(text.printable(limit: 80))` is not a full address; correct or delete the row")
+        guard !text.contains("*"), let mailbox = AddressTarget(text)?.mailbox,
+            let domain = ObjectName.domain(mailbox.domain.name)
+        else {
+            throw row.problem(
+                "`\(text.printable(limit: 80))` is not a full address; correct or delete the row")
         }
         return (mailbox.localPart, domain)
     }

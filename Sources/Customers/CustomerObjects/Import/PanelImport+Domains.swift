@@ -14,7 +14,9 @@ extension PanelImport {
         if let tenant = try row.text("tenant") { domain.body.fields["tenant"] = .text(tenant.lowercased()) }
         if domain.isNew { try setDelivery(of: &domain, row) }
         if let route = try row.text("route") {
-            (domain.body.fields["route"], domain.body.fields["routeMx"]) = (.list(PanelDomain.words(of: route)), nil)
+            (domain.body.fields["route"], domain.body.fields["routeMx"]) = (
+                .list(PanelDomain.words(of: route)), nil
+            )
         }
         if domain.isNew, try row.flag("dkim") == true {
             warn("the DKIM key of \(name) is not imported; add it with `chappe key add`")
@@ -28,11 +30,14 @@ extension PanelImport {
             let acceptsAny = try row.allows(["relayallrecipients"])
             if acceptsAny { domain.body.fields["accepts"] = .text("any") }
             if try row.flag("relayunknownonly") != true { domain.body.fields["routeMx"] = .flag(true) }
-            warn("\(domain.name) is a backup MX domain\(acceptsAny ? " and accepts any recipient" : ""); check its route")
+            warn(
+                "\(domain.name) is a backup MX domain\(acceptsAny ? " and accepts any recipient" : ""); check its route"
+            )
         }
         // Transports such as `virtual` and `lmtp:unix:…` deliver on the panel's own server.
         let parts = try row.text("transport")?.lowercased().split(separator: ":", maxSplits: 1) ?? []
-        guard let first = parts.first, first == "smtp" || first == "relay", try row.text("route") == nil else { return }
+        guard let first = parts.first, first == "smtp" || first == "relay", try row.text("route") == nil
+        else { return }
         guard parts.count == 1 || parts[1].first == "[" else {
             throw row.problem("`transport` needs an MX lookup; write smtp:[HOST], or add a column `route`")
         }
@@ -47,7 +52,9 @@ extension PanelImport {
         var domain = domains[name] ?? PanelDomain(name, existing: stored, at: place)
         if try row.allows(PanelTableKind.activeTitles) {
             try checkIsFirst("the alias domain \(name)", row)
-            guard open(target) else { return warn("\(name) does not lead to \(target), which is not imported") }
+            guard open(target) else {
+                return warn("\(name) does not lead to \(target), which is not imported")
+            }
             domain.body.fields["aliasOf"] = .text(target)
         } else {
             guard stored?.text("aliasOf") == target, domain.body.text("aliasOf") == target else { return }
@@ -70,7 +77,8 @@ extension PanelImport {
 
     private mutating func skip(_ name: String, _ cause: String) {
         skippedDomains.insert(name)
-        let rest = existing[.domain]?[name] == nil ? "" : "; the node keeps it until you run `chappe domain rm`"
+        let rest =
+            existing[.domain]?[name] == nil ? "" : "; the node keeps it until you run `chappe domain rm`"
         warn("\(name) \(cause), so all its rows are skipped\(rest)")
     }
 

@@ -1,4 +1,4 @@
-package import AdminProtocol
+import AdminProtocol
 package import MailValues
 import RoutingPolicy
 
@@ -21,7 +21,8 @@ package struct PanelImport {
 
         package var summary: String {
             let ignored = table.titles.filter { !$0.isEmpty && !kind.titles.contains(PanelTable.key(of: $0)) }
-            return "\(name): read as \(kind.rawValue)" + (ignored.isEmpty ? "" : "; ignored \(ignored.joined(separator: ", "))")
+            return "\(name): read as \(kind.rawValue)"
+                + (ignored.isEmpty ? "" : "; ignored \(ignored.joined(separator: ", "))")
         }
     }
 
@@ -62,15 +63,19 @@ package struct PanelImport {
 
     private mutating func read(_ file: File) {
         errors += file.table.problems.map { "\(file.name), \($0)" }
-        for title in file.table.titles where PanelTableKind.doubtfulTitles.contains(PanelTable.key(of: title)) {
-            errors.append("\(file.name): the column `\(title)` is not known; make it `active` with 1 or 0, or delete it")
+        for title in file.table.titles where PanelTableKind.doubtfulTitles.contains(PanelTable.key(of: title))
+        {
+            errors.append(
+                "\(file.name): the column `\(title)` is not known; make it `active` with 1 or 0, or delete it"
+            )
         }
         for row in file.table.rows {
             place = ImportedObject.Place(file: file.name, line: row.line)
             do {
                 switch file.kind {
                 case .domains: try addDomain(row)
-                case .aliasDomains: try addAliasDomain(row, try row.text("aliasdomain"), of: try row.text("targetdomain"))
+                case .aliasDomains:
+                    try addAliasDomain(row, try row.text("aliasdomain"), of: try row.text("targetdomain"))
                 case .mailboxes: try addMailbox(row)
                 case .aliases: try addAlias(row)
                 }
@@ -102,7 +107,9 @@ package struct PanelImport {
         for (var account, domain) in accounts {
             let owner = tenant(of: domain)
             if let old = existing[.account]?[account.body.text("name")], old.text("tenant") != owner {
-                errors.append("\(account.place): the account exists, and has another owner than \(domain); remove it first")
+                errors.append(
+                    "\(account.place): the account exists, and has another owner than \(domain); remove it first"
+                )
             }
             account.body.fields["tenant"] = owner.map(ObjectBody.Value.text)
             objects.append(account)
@@ -115,11 +122,16 @@ package struct PanelImport {
         if domain.isListed, domain.recipients.isEmpty, domain.aliases.isEmpty {
             warn("\(domain.name) has no mailbox and no alias, so its mail is refused")
         }
-        guard ["route", "routeMx", "aliasOf"].allSatisfy({ domain.body.fields[$0] == nil }), domain.body.text("accepts") != "none" else { return }
+        guard ["route", "routeMx", "aliasOf"].allSatisfy({ domain.body.fields[$0] == nil }),
+            domain.body.text("accepts") != "none"
+        else { return }
         if !defaults.route.isEmpty {
-            (domain.body.fields["route"], domain.body.fields["lmtp"]) = (.list(defaults.route), .flag(defaults.isLMTP))
+            (domain.body.fields["route"], domain.body.fields["lmtp"]) = (
+                .list(defaults.route), .flag(defaults.isLMTP)
+            )
         } else if places.updateValue(place, forKey: "--route") == nil {
-            warnings.append("without --route, mail for new domains such as \(domain.name) takes the default route")
+            warnings.append(
+                "without --route, mail for new domains such as \(domain.name) takes the default route")
         }
     }
 

@@ -40,11 +40,13 @@ extension ChangeDraft {
 
     /// Returns a digest of the password as it was given. It outlasts a conversion, so the same hash again changes nothing.
     private func setPassword(
-        _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ verifier: ScramVerifier, _ old: ObjectRecord?
+        _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ verifier: ScramVerifier,
+        _ old: ObjectRecord?
     ) -> String {
         let (before, known) = (old?.fields ?? [:], String(old?.index.prefix { $0 != "-" } ?? ""))
         let hash = change.fields.text("passwordHash")
-        let digest = Array(SHA256.digest(of: hash.map { Array($0.utf8) } ?? verifier.storedKey).prefix(6)).hexDigits
+        let digest = Array(SHA256.digest(of: hash.map { Array($0.utf8) } ?? verifier.storedKey).prefix(6))
+            .hexDigits
         let isSame = hash == nil ? fields["verifier"] == before["verifier"] : known.hasPrefix(digest)
         for name in ["verifier", "passwordHash"] { fields[name] = (isSame ? before : change.fields)[name] }
         fields["hashScheme"] = fields.text("passwordHash").flatMap { try? [PasswordHash($0).scheme] }

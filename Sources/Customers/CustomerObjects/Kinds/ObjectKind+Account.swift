@@ -13,7 +13,8 @@ extension ObjectKind {
                 "verifier", .text, "Instead of a password: SCRAM, as in the account file.", .secret),
             .init(
                 "passwordHash", .text,
-                "Instead of a password: another system's hash, such as $6$… or {SSHA256}…. The first login converts it.", .secret),
+                "Instead of a password: another system's hash, such as $6$… or {SSHA256}…. The first login converts it.",
+                .secret),
             .init("hashScheme", .text, "The scheme of a `passwordHash` that is not converted yet.", .shown),
             .init(
                 "senders", .list,

@@ -5,7 +5,8 @@ import MailValues
 
 extension CustomerDirectory: ImportedPasswords {
     package func importedPassword(of name: PreparedName) -> (hash: PasswordHash, verifier: ScramVerifier)? {
-        guard stored.hasImportedPasswords, login(name) != nil, let fields = record(.account, name.text)?.fields,
+        guard stored.hasImportedPasswords, login(name) != nil,
+            let fields = record(.account, name.text)?.fields,
             let hash = try? fields.text("passwordHash").map(PasswordHash.init),
             let verifier = fields.text("verifier").flatMap({ ScramVerifier(text: $0) })
         else { return nil }

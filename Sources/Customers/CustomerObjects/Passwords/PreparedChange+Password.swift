@@ -16,7 +16,8 @@ extension PreparedChange {
         }
         // A hash costs more than a verifier, and takes SCRAM from all customers.
         guard !isByTenant else { throw AdminProblem(.forbidden, "only the provider can import a hash") }
-        let decoy = ScramVerifier(decoyFor: name, secret: Self.random(), iterations: ScramVerifier.iterationsDefault)
+        let decoy = ScramVerifier(
+            decoyFor: name, secret: Self.random(), iterations: ScramVerifier.iterationsDefault)
         (fields["verifier"], fields["passwordHash"]) = ([decoy.text], [text])
     }
 

@@ -84,7 +84,10 @@ extension Authenticator {
         case .unknown(let counters): charge = counters
         }
         let isTaken = workers.submit { [self] in
-            let isRight = imported.flatMap { directory?.accepts(message.password, of: name, $0.hash, salt: verifier.salt) } ?? verifier.accepts(password: password.octets)
+            let isRight =
+                imported.flatMap {
+                    directory?.accepts(message.password, of: name, $0.hash, salt: verifier.salt)
+                } ?? verifier.accepts(password: password.octets)
             settle(key, attempt, charge, isRight: isRight, now)
             let answer = isRight ? Answer.authenticated(account: name.text) : AuthenticationReplies.wrong
             later.lane.run { later.reply(answer) }

@@ -15,7 +15,8 @@ struct PlainMessage: Equatable {
         let parts = octets.split(separator: 0, maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count == 3, let authorization = String(validating: parts[0], as: UTF8.self),
             let name = String(validating: parts[1], as: UTF8.self),
-            let password = String(validating: parts[2], as: UTF8.self) ?? (try? FileText(Array(parts[2])))?.text, !name.isEmpty, !password.isEmpty
+            let password = String(validating: parts[2], as: UTF8.self)
+                ?? (try? FileText(Array(parts[2])))?.text, !name.isEmpty, !password.isEmpty
         else { return nil }
         self.authorization = authorization
         self.name = name

@@ -16,7 +16,9 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
     var hasOtherUsers: Bool { external.isUsed }
 
     /// Also if the list is written out, as in the example file. That of release 0.3.0 has all mechanisms.
-    package var hasDefaultMechanisms: Bool { mechanisms == Self().mechanisms || mechanisms == Self.allMechanisms }
+    package var hasDefaultMechanisms: Bool {
+        mechanisms == Self().mechanisms || mechanisms == Self.allMechanisms
+    }
 
     /// LDAP and Dovecot need the password itself, and a client that fails with SCRAM seldom tries PLAIN.
     var offeredMechanisms: [String] {

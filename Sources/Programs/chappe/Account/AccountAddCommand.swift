@@ -87,7 +87,8 @@ struct AccountAddCommand: ScreenCommand {
                 "invalid password: it is empty, too long, or contains control characters", .usage)
         }
         guard !PasswordHash.isResembled(by: secret.text) else {
-            throw Complaint("the password is a hash; import it with --shared or --tenant, and passwordHash=@-", .usage)
+            throw Complaint(
+                "the password is a hash; import it with --shared or --tenant, and passwordHash=@-", .usage)
         }
         var random = SecureRandom()
         let verifier = ScramVerifier(

@@ -9,7 +9,9 @@ struct CustomersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "customers",
         abstract: "Import and export all customer objects, and show their changes and usage.",
-        subcommands: [Status.self, Log.self, Usage.self, Export.self, CustomersImportCommand.self, DiscardReplaced.self])
+        subcommands: [
+            Status.self, Log.self, Usage.self, Export.self, CustomersImportCommand.self, DiscardReplaced.self,
+        ])
 
     struct Status: ReportingCommand {
         static let configuration = CommandConfiguration(
@@ -60,7 +62,8 @@ struct CustomersCommand: ParsableCommand {
                 Routes.objectChanges,
                 query: [("limit", "\(limit)")] + (before.map { [("before", "\($0)")] } ?? []))
             var table = Table([
-                ("NUMBER", .right), ("TIME", .left), ("BY", .left), ("CHANGE", .left), ("REASON", .left), ("FIELDS", .left),
+                ("NUMBER", .right), ("TIME", .left), ("BY", .left), ("CHANGE", .left), ("REASON", .left),
+                ("FIELDS", .left),
             ])
             for row in list.changes {
                 let more = row.count > 1 ? " and \(row.count - 1) more" : ""
@@ -78,9 +81,11 @@ struct CustomersCommand: ParsableCommand {
         private func fields(of row: ChangeList.Row) -> String {
             let text = (row.fields ?? []).map { change in
                 let name = row.count > 1 ? "\(change.object) \(change.field)" : change.field
-                return change.old ?? change.new == nil ? "\(name): secret" : "\(name): \(change.old ?? "-") -> \(change.new ?? "-")"
+                return change.old ?? change.new == nil
+                    ? "\(name): secret" : "\(name): \(change.old ?? "-") -> \(change.new ?? "-")"
             }.joined(separator: "; ")
-            return form.output == .wide || text.count <= Self.fieldsLongest ? text : text.prefix(Self.fieldsLongest) + "…"
+            return form.output == .wide || text.count <= Self.fieldsLongest
+                ? text : text.prefix(Self.fieldsLongest) + "…"
         }
     }
 

@@ -21,12 +21,15 @@ struct CustomersImportCommand: NodeCommand {
 
     @OptionGroup var node: NodeOptions
     @Option(name: .long, help: "Reason, recorded with the changes.") var reason = "import"
-    @Flag(name: .long, help: "Check the files and count their objects, but change nothing.") var dryRun = false
+    @Flag(name: .long, help: "Check the files and count their objects, but change nothing.") var dryRun =
+        false
     @Option(name: .long, help: "For tables: the server with the mailboxes of new domains. May be repeated.")
     var route: [String] = []
     @Flag(name: .long, help: "That server speaks LMTP.") var lmtp = false
-    @Option(name: .long, help: "For tables: the owner of new domains. Default: the provider.") var tenant: String?
-    @Flag(name: .long, help: "For tables: give each new domain a tenant of the same name.") var tenantPerDomain = false
+    @Option(name: .long, help: "For tables: the owner of new domains. Default: the provider.") var tenant:
+        String?
+    @Flag(name: .long, help: "For tables: give each new domain a tenant of the same name.")
+    var tenantPerDomain = false
     @Argument(help: "The files, or - for standard input.") var files: [String]
 
     private struct Input {
@@ -36,7 +39,9 @@ struct CustomersImportCommand: NodeCommand {
     }
 
     func validate() throws {
-        if tenant != nil, tenantPerDomain { throw ValidationError("use either --tenant or --tenant-per-domain") }
+        if tenant != nil, tenantPerDomain {
+            throw ValidationError("use either --tenant or --tenant-per-domain")
+        }
         if lmtp, route.isEmpty { throw ValidationError("--lmtp needs --route") }
     }
 
@@ -45,28 +50,39 @@ struct CustomersImportCommand: NodeCommand {
         for file in files { try ObjectEdit.read(file) { try read($0, of: file, into: &input) } }
         // For a table without rows, mysql writes an empty file.
         if !input.tables.isEmpty, input.objects.isEmpty, input.refusals.isEmpty {
-            report(files.filter { name in !input.tables.contains { $0.name == name } }.map { "warning: \($0) is empty" }, screen)
-            return try importTables(input.tables, client, screen) }
+            report(
+                files.filter { name in !input.tables.contains { $0.name == name } }.map {
+                    "warning: \($0) is empty"
+                }, screen)
+            return try importTables(input.tables, client, screen)
+        }
         guard input.tables.isEmpty, route.isEmpty, tenant == nil, !tenantPerDomain else {
             throw Complaint("an export cannot be combined with tables or their options", .usage)
         }
         report(input.refusals, screen)
         guard dryRun else { return try send(input.objects, refused: input.refusals.count, client, screen) }
-        let trial = ImportTrial(input.objects, onto: try existing(ObjectKind.allCases, client), now: WallClock.now())
+        let trial = ImportTrial(
+            input.objects, onto: try existing(ObjectKind.allCases, client), now: WallClock.now())
         report(trial.refusals, screen)
         show(trial, screen)
         return input.refusals.isEmpty && trial.refusals.isEmpty ? .ok : .refused
     }
 
     private func read(_ octets: [UInt8], of file: String, into input: inout Input) throws {
-        guard !octets.starts(with: [0x50, 0x4B, 3, 4]) else { throw Complaint("this is a workbook or an archive; save each table as CSV") }
+        guard !octets.starts(with: [0x50, 0x4B, 3, 4]) else {
+            throw Complaint("this is a workbook or an archive; save each table as CSV")
+        }
         let lines = try FileText(octets).lines.filter { $0.octets.contains { $0 > 0x20 } }
-        func isObject(_ line: FileText.Line) -> Bool { line.octets.lazy.filter { $0 > 0x20 }.starts(with: "{\"".utf8) }
+        func isObject(_ line: FileText.Line) -> Bool {
+            line.octets.lazy.filter { $0 > 0x20 }.starts(with: "{\"".utf8)
+        }
         if lines.first.map(isObject) == false, let table = try PanelImport.File(name: file, octets: octets) {
             return input.tables.append(table)
         }
         guard lines.isEmpty || lines.contains(where: { $0.octets.first { $0 > 0x20 } == 0x7B }) else {
-            throw Complaint("expected one JSON object on each line, or a table whose first row has titles such as `domain`, `username,password` or `address,goto`")
+            throw Complaint(
+                "expected one JSON object on each line, or a table whose first row has titles such as `domain`, `username,password` or `address,goto`"
+            )
         }
         let decoder = JSONDecoder()
         for line in lines {
@@ -74,12 +90,15 @@ struct CustomersImportCommand: NodeCommand {
             if let body = try? decoder.decode(ObjectBody.self, from: Data(line.octets)) {
                 input.objects.append(ImportedObject(body, at: place))
             } else {
-                input.refusals.append(#"\#(place): expected one JSON object, such as {"kind": "tenant", "name": "acme"}"#)
+                input.refusals.append(
+                    #"\#(place): expected one JSON object, such as {"kind": "tenant", "name": "acme"}"#)
             }
         }
     }
 
-    private func importTables(_ tables: [PanelImport.File], _ client: AdminClient, _ screen: Screen) throws -> Outcome {
+    private func importTables(
+        _ tables: [PanelImport.File], _ client: AdminClient, _ screen: Screen
+    ) throws -> Outcome {
         var defaults = PanelImport.Defaults()
         (defaults.tenant, defaults.hasTenantPerDomain) = (tenant, tenantPerDomain)
         (defaults.route, defaults.isLMTP) = (route, lmtp)
@@ -96,7 +115,9 @@ struct CustomersImportCommand: NodeCommand {
 
     private func stop(at errors: [String], _ screen: Screen) throws {
         report(errors, screen)
-        guard errors.isEmpty else { throw Complaint("\(Wording.count(errors.count, "error")); nothing was imported") }
+        guard errors.isEmpty else {
+            throw Complaint("\(Wording.count(errors.count, "error")); nothing was imported")
+        }
     }
 
     private func report(_ lines: [String], _ screen: Screen) {
@@ -105,7 +126,9 @@ struct CustomersImportCommand: NodeCommand {
 
     private func show(_ trial: ImportTrial, _ screen: Screen) {
         for kind in ObjectKind.allCases where trial.added[kind] ?? trial.existing[kind] != nil {
-            screen.say("\(kind.outline.path): \(Wording.count(trial.added[kind] ?? 0)) new, \(Wording.count(trial.existing[kind] ?? 0)) existing")
+            screen.say(
+                "\(kind.outline.path): \(Wording.count(trial.added[kind] ?? 0)) new, \(Wording.count(trial.existing[kind] ?? 0)) existing"
+            )
         }
         if dryRun { screen.say("dry run: nothing was changed") }
     }
@@ -114,14 +137,18 @@ struct CustomersImportCommand: NodeCommand {
     private func existing(_ kinds: [ObjectKind], _ client: AdminClient) throws -> ImportTrial.Existing {
         var all = ImportTrial.Existing()
         for kind in kinds {
-            try ObjectAccess.pages(of: kind, [("origin", OriginChoice.all.rawValue), ("secrets", "true")], client) {
+            try ObjectAccess.pages(
+                of: kind, [("origin", OriginChoice.all.rawValue), ("secrets", "true")], client
+            ) {
                 all[kind, default: []] += $0.filter { !$0.isOrder }
             }
         }
         return all
     }
 
-    private func send(_ objects: [ImportedObject], refused: Int, _ client: AdminClient, _ screen: Screen) throws -> Outcome {
+    private func send(
+        _ objects: [ImportedObject], refused: Int, _ client: AdminClient, _ screen: Screen
+    ) throws -> Outcome {
         let tenants = Set(objects.filter { $0.kind == .tenant }.compactMap { $0.body.text("name") })
         let predatesProofs = ObjectImport.isExportWithoutProofs(objects.map(\.body))
         if predatesProofs {
@@ -144,7 +171,9 @@ struct CustomersImportCommand: NodeCommand {
             progress.show("\(Wording.count(sent)) of \(Wording.count(objects.count, "object"))")
         }
         progress.clear()
-        screen.say("\(Wording.count(accepted, "object")) imported" + (refused > 0 ? ", \(Wording.count(refused)) refused" : ""))
+        screen.say(
+            "\(Wording.count(accepted, "object")) imported"
+                + (refused > 0 ? ", \(Wording.count(refused)) refused" : ""))
         for pool in accepted > 0 ? try emptyPools(of: objects.map(\.body), client) : [] {
             report(["warning: the pool \(pool) has no source address; add one, or correct the name"], screen)
         }
@@ -159,7 +188,9 @@ struct CustomersImportCommand: NodeCommand {
             for object in byKind[kind] ?? [] {
                 let octets = ObjectChange(kind, object.body).jsonOctetsMost
                 size += octets
-                if batches.isEmpty || size > AdminAPI.objectRequestOctets / 2 || batches.last?.count == objectsPerRequest {
+                if batches.isEmpty || size > AdminAPI.objectRequestOctets / 2
+                    || batches.last?.count == objectsPerRequest
+                {
                     batches.append([])
                     size = octets
                 }
@@ -169,13 +200,13 @@ struct CustomersImportCommand: NodeCommand {
         return batches
     }
 
-        private func emptyPools(of objects: [ObjectBody], _ client: AdminClient) throws -> [String] {
-            var pools = Set(objects.compactMap { $0.text("pool") }).subtracting([SourcePools.defaultName])
-            guard !pools.isEmpty else { return [] }
-            // The overview may still lack the addresses of this import.
-            try ObjectAccess.pages(of: .source, [], client) {
-                pools.subtract($0.compactMap { $0.text("pool") })
-            }
-            return pools.subtracting(try client.get(Routes.sources).addresses.flatMap(\.pools.keys)).sorted()
+    private func emptyPools(of objects: [ObjectBody], _ client: AdminClient) throws -> [String] {
+        var pools = Set(objects.compactMap { $0.text("pool") }).subtracting([SourcePools.defaultName])
+        guard !pools.isEmpty else { return [] }
+        // The overview may still lack the addresses of this import.
+        try ObjectAccess.pages(of: .source, [], client) {
+            pools.subtract($0.compactMap { $0.text("pool") })
         }
+        return pools.subtracting(try client.get(Routes.sources).addresses.flatMap(\.pools.keys)).sorted()
+    }
 }

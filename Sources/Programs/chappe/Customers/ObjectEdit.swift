@@ -146,7 +146,9 @@ struct ObjectEdit {
     private func panelMailboxes() throws -> [String]? {
         do {
             let table = try PanelTable(Array(value.utf8)) {
-                $0.contains("localpart") || !$0.isDisjoint(with: PanelTable.stateTitles) && !$0.isDisjoint(with: PanelTable.addressTitles)
+                $0.contains("localpart")
+                    || !$0.isDisjoint(with: PanelTable.stateTitles)
+                        && !$0.isDisjoint(with: PanelTable.addressTitles)
             }
             if let problem = table?.problems.first { throw problem }
             return try table?.rows.filter { try $0.allows(PanelTable.stateTitles) }.map { try $0.address() }
