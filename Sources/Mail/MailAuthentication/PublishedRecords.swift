@@ -7,6 +7,14 @@ package struct PublishedRecords: Sendable {
         package let what: String
         /// The zone file's line that mends it.
         package let record: String
+        /// The domain, if the record has a DKIM key that another server may need.
+        var domainWithOtherKey: String?
+
+        package var advice: String {
+            guard let domain = domainWithOtherKey else { return "publish in DNS: \(record)" }
+            return "if another server signs with that key, keep its record, and get a new selector with "
+                + "`chappe dkim rotate \(domain)`; otherwise publish in DNS: \(record)"
+        }
     }
 
     package var hostname: String
@@ -55,7 +63,9 @@ package struct PublishedRecords: Sendable {
                     await spfProblem(of: name, sources.map(\.address), dns)
                 })
             for key in keys {
-                problems.append(await Self.check(key.zoneLine) { await key.problemInDNS(resolver: resolver) })
+                var problem = await Self.check(key.zoneLine) { await key.problemInDNS(resolver: resolver) }
+                if problem?.what == key.otherKeyProblem { problem?.domainWithOtherKey = key.domain }
+                problems.append(problem)
             }
             problems.append(
                 await Self.check(dmarc(name)) {

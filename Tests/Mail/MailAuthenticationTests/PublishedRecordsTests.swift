@@ -1,3 +1,4 @@
+import Cryptography
 import DNSRecords
 import MailAuthentication
 import MailValues
@@ -42,6 +43,19 @@ struct PublishedRecordsTests {
         #expect(
             await problems { $0.txt["a.example"]?.append(Array("v=spf1 mx".utf8)) }.joined().contains(
                 "cannot be used"))
+    }
+
+    @Test("the advice keeps a DKIM record that another server may need")
+    func otherKey() async {
+        let keys = ["a", "a", "b"].map {
+            DKIMSigningKey(domain: "a.example", selector: $0, key: .generate(.ed25519))
+        }
+        var records = PublishedRecords(hostname: "mx.a.example")
+        records.domains = [("a.example", false, [keys[1], keys[2]])]
+        let resolver = ZoneResolver()
+        resolver.change { $0.txt[keys[0].recordName] = [Array(keys[0].record.utf8)] }
+        let found = await records.problems(resolver: resolver).filter { $0.record.contains("DKIM1") }
+        #expect(found.map { $0.advice.contains("chappe dkim rotate a.example") } == [true, false])
     }
 
     @Test("behind a smarthost, the node needs no PTR record and no place in SPF")

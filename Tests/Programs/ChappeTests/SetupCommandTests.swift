@@ -49,6 +49,17 @@ final class SetupCommandTests {
         #expect(try String(contentsOfFile: folder + "/chappe.yaml.old", encoding: .utf8) == before)
     }
 
+    @Test("two installations on one day get different selectors")
+    func selectors() throws {
+        var names: Set<String> = []
+        for _ in 1...2 {
+            _ = try setup("smarthost")
+            names.formUnion(try FileManager.default.contentsOfDirectory(atPath: folder + "/dkim/a.example"))
+            try FileManager.default.removeItem(atPath: folder)
+        }
+        #expect(names.count == 2 && names.allSatisfy { $0.hasPrefix("rsa20270115-") })
+    }
+
     @Test("another node changes only the host name of the copied file")
     func anotherNode() throws {
         #expect(try setup("another-node").errors.contains("first copy"))

@@ -100,10 +100,16 @@ function editing(outline, role, item) {
   });
 }
 
+/** Another installation may create a key for the same domain in the same month. */
+function newSelector() {
+  const month = new Date().toISOString().slice(0, 7).replace('-', '');
+  return `s${month}-${crypto.getRandomValues(new Uint32Array(1))[0].toString(36)}`;
+}
+
 const nameFields = ({kind, naming}) => kind === 'entry' ? [
   choice('Action', 'verb', [['allow', 'Allow, if SPF or DKIM proves the sender'], ['block', 'Block']]),
   field('Sender: an address or a domain', 'sender', '', {required: true}), field('Only for this recipient or domain (optional)', 'recipient'),
-] : kind === 'key' ? [field('Domain', 'domain', '', {required: true}), field('Selector', 'selector', `s${new Date().toISOString().slice(0, 7).replace('-', '')}`, {required: true})]
+] : kind === 'key' ? [field('Domain', 'domain', '', {required: true}), field('Selector', 'selector', newSelector(), {required: true})]
   : field(`Name: ${naming}`, 'objectName', '', {required: true});
 
 const newName = (kind, values) => kind === 'entry' ? `${values.verb} ${values.sender.trim()}${values.recipient.trim() && ` to ${values.recipient.trim()}`}`

@@ -38,6 +38,8 @@ package struct DKIMSigningKey: Sendable {
         return "\(recordName). IN TXT \(strings.joined(separator: " "))"
     }
 
+    var otherKeyProblem: String { "\(recordName) contains another key" }
+
     /// Why receivers cannot verify this key's signatures; nil if they can. It signs a message and verifies it.
     package func problemInDNS(resolver: any DNSResolver) async -> String? {
         let message = Array("From: test@\(domain)\r\n\r\n".utf8)
@@ -51,7 +53,7 @@ package struct DKIMSigningKey: Sendable {
             // RFC 6376 §3.6.2.2
             let count = (try? await dns.txt(recordName))?.count ?? 1
             return count == 1 ? nil : "\(recordName) has \(count) TXT records; keep only one"
-        case .fail: return "\(recordName) contains another key"
+        case .fail: return otherKeyProblem
         default: return result.outcome.reason
         }
     }

@@ -25,7 +25,7 @@ extension RelayNode {
         if problems == [] {
             return [Checkup.Finding(.ok, "the DNS records of `check-records` are published")]
         }
-        return problems?.map { Checkup.Finding(.degraded, $0.what, advice: "publish in DNS: \($0.record)") }
+        return problems?.map { Checkup.Finding(.degraded, $0.what, advice: $0.advice) }
             ?? [
                 Checkup.Finding(
                     .degraded, "the DNS lookups for `check-records` timed out",

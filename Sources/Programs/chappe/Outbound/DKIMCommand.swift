@@ -23,7 +23,7 @@ struct DKIMCommand: ParsableCommand {
         @Argument(help: "The domain in From. The key also signs for its subdomains.") var domain: String
         @Option(help: "Many receivers ignore ed25519, so use it only beside an RSA key.")
         var algorithm = SigningKey.Algorithm.rsa
-        @Option(help: "Name of the key in DNS. Default: the algorithm and today's date.") var selector:
+        @Option(help: "Name of the key in DNS. Default: algorithm, date and a hash of the key.") var selector:
             String?
 
         func perform(on screen: Screen) throws -> Outcome {

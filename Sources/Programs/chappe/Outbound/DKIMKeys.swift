@@ -112,13 +112,15 @@ struct DKIMKeys {
     ) throws -> Entry {
         guard let domain, !hasProblems else { throw Complaint("correct the files above first") }
         let taken = Set(entries.map(\.key.selector))
+        let secret = SigningKey.generate(algorithm)
         let stem = (algorithm == .rsa ? "rsa" : "ed") + now.rfc3339.prefix(10).filter(\.isNumber)
-        let free = (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !taken.contains($0) }
-        let selector = try Self.name(wished ?? free ?? stem, "a selector of letters, digits and hyphens")
+        // Another installation may create a key for the same domain on the same day.
+        let usual = stem + "-" + SHA256.digest(of: secret.publicKey).hexDigits.prefix(6)
+        let selector = try Self.name(wished ?? usual, "a selector of letters, digits and hyphens")
         guard !taken.contains(selector) else {
             throw Complaint("\(domain) already has the selector \(selector)")
         }
-        let key = DKIMSigningKey(domain: domain, selector: selector, key: .generate(algorithm))
+        let key = DKIMSigningKey(domain: domain, selector: selector, key: secret)
         // The new key goes where the domain's keys are.
         if case .stored(_, let node)? = (entries.first { $0.use == .active } ?? entries.first)?.place {
             return try Entry(storing: key, as: use, at: node)
