@@ -101,6 +101,26 @@ struct NoticeTests {
         #expect(sample.leaves == ["<div><img b></div><p><img a></p><div><img d></div>"])
     }
 
+    @Test("if files cut the text, as in Apple Mail, the disclaimer follows the last words")
+    func cutText() throws {
+        func leaves(_ text: String) throws -> [String] {
+            try Sample(text, banner("B"), disclaimer("Ltd")).leaves
+        }
+        #expect(try leaves(multipart("mixed", plain, file, plain)) == ["B\n\nhi", "PDF", "hi\n\nLtd\n"])
+        let attached = part("text/plain; name=a.txt", "a")
+        #expect(try leaves(multipart("mixed", plain, file, attached)) == ["B\n\nhi\n\nLtd\n", "PDF", "a"])
+        let quote = part("text/plain", "> Ltd")
+        #expect(try leaves(multipart("mixed", plain, file, quote)) == ["B\n\nhi", "PDF", "> Ltd"])
+
+        let empty = "<html><head><meta charset=us-ascii></head><body><div><br></div></body></html>"
+        let html = part("text/html", "hi")
+        let cut = multipart("mixed", html, file, html, file, part("text/html", empty))
+        #expect(
+            try leaves(multipart("alternative", plain, cut)) == [
+                "B\n\nhi\n\nLtd\n", "<div>B</div>hi", "PDF", "hi<div>Ltd</div>", "PDF", empty,
+            ])
+    }
+
     @Test("notices have the order of their rules")
     func order() throws {
         let sample = try Sample(plain, banner("1"), disclaimer("3"), banner("2"), disclaimer("4"))

@@ -15,6 +15,8 @@ struct Addition {
 
 /// Adds notices to the texts of a message. If a text cannot take them, they become parts of their own.
 struct BodyEdit {
+    private typealias Piece = (part: Outline.Part, text: TextPart)
+
     /// The encoded texts of one message that are edited in memory.
     static let textOctetsMost = 8 << 20
 
@@ -41,8 +43,8 @@ struct BodyEdit {
             texts.contains(where: \.hasUUEncodedFile)
         {
             noteForAll("not added: it needs MIME, in which mail programs do not find the uuencoded file")
-        } else if isReadable, let edited = withNotices(texts) {
-            for (part, text) in zip(parts, edited) where text.isChanged { replace(part, with: text) }
+        } else if isReadable, let edited = withNotices(pieces(of: parts, texts, in: outline)) {
+            for (part, text) in edited.joined() where text.isChanged { replace(part, with: text) }
         } else if type == "multipart/report" || type == "message/partial" {
             noteForAll("not added: programs must be able to read this type of message")
         } else {
@@ -60,7 +62,7 @@ struct BodyEdit {
     init?(_ fields: FieldList, _ octets: MessageOctets, removing additions: [Addition]) {
         guard let outline = Outline(header: fields.section, body: octets) else { return nil }
         (self.fields, self.additions, body) = (fields, additions, outline.body)
-        for part in outline.mainParts() {
+        for part in outline.mainParts().flatMap({ [$0] + outline.continuations(of: $0) }) {
             guard var text = texts(of: [part])?.first else { continue }
             for addition in additions { text.remove(addition.notice) }
             if text.isChanged { replace(part, with: text) }
@@ -81,9 +83,7 @@ struct BodyEdit {
 
     /// Leaves out the parts that cannot be edited. Nil if a piece cannot be read.
     private func texts(of parts: [Outline.Part]) -> [TextPart]? {
-        guard parts.reduce(0, { $0 + $1.header.count + $1.content.count }) <= Self.textOctetsMost else {
-            return []
-        }
+        guard Self.fitInMemory(parts) else { return [] }
         var texts: [TextPart] = []
         for part in parts where !part.isSignedOrEncrypted && part.header.count <= HeaderLimits().sectionOctets
         {
@@ -98,13 +98,38 @@ struct BodyEdit {
         return texts
     }
 
+    /// For each alternative, its first text and the later ones that have words.
+    ///
+    /// Outlook shows the later ones as attachments, so an empty one after the last file must not get the disclaimer.
+    private func pieces(of parts: [Outline.Part], _ firsts: [TextPart], in outline: Outline) -> [[Piece]] {
+        let later = parts.map(outline.continuations)
+        let needsLater = !additions(.disclaimer).isEmpty && Self.fitInMemory(parts + later.joined())
+        return parts.indices.map { index in
+            var pieces: [Piece] = [(parts[index], firsts[index])]
+            for part in later[index] where needsLater {
+                guard let text = texts(of: [part])?.first else { continue }
+                if text.letters.isRecognisable, !text.hasInlinePGP { pieces.append((part, text)) }
+            }
+            return pieces
+        }
+    }
+
+    private static func fitInMemory(_ parts: [Outline.Part]) -> Bool {
+        parts.reduce(0) { $0 + $1.header.count + $1.content.count } <= textOctetsMost
+    }
+
     /// Nil unless all alternatives can take all notices, because the recipient may see any of them.
-    private mutating func withNotices(_ originals: [TextPart]) -> [TextPart]? {
+    private mutating func withNotices(_ originals: [[Piece]]) -> [[Piece]]? {
         var texts = originals
         for addition in additions(.banner).reversed() + additions(.disclaimer) {
             let notice = addition.notice
-            let lacking = texts.indices.filter { notice.kind == .banner || !texts[$0].contains(notice) }
-            guard lacking.allSatisfy({ texts[$0].add(notice) }) else { return nil }
+            let lacking = texts.indices.filter { index in
+                notice.kind == .banner || !texts[index].contains { $0.text.contains(notice) }
+            }
+            for index in lacking {
+                let place = notice.kind == .banner ? 0 : texts[index].count - 1
+                guard texts[index][place].text.add(notice) else { return nil }
+            }
             steps.append(addition.step(lacking.isEmpty ? "not added: the text already has it" : "added"))
         }
         return texts

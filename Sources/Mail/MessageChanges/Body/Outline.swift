@@ -10,6 +10,12 @@ struct Outline: LeafTaker {
         /// Only for a leaf.
         var content: Range<Int>
 
+        /// False for an attached text file.
+        var isText: Bool {
+            facts.leafKind == .text && ["text/plain", "text/html"].contains(facts.type)
+                && facts.parameters().fileNames.isEmpty
+        }
+
         /// RFC 1847, RFC 8551.
         var isSignedOrEncrypted: Bool {
             facts.depth == 0 && isPKCS7 || facts.type == "multipart/signed"
@@ -61,14 +67,23 @@ struct Outline: LeafTaker {
     func mainParts(below index: Int = 0) -> [Part] {
         guard index < parts.count else { return [] }
         let facts = parts[index].facts
-        let isText = facts.leafKind == .text && ["text/plain", "text/html"].contains(facts.type)
-        if isText && facts.parameters().fileNames.isEmpty || parts[index].isSignedOrEncrypted {
-            return [parts[index]]
-        }
+        if parts[index].isText || parts[index].isSignedOrEncrypted { return [parts[index]] }
         let inner = parts[(index + 1)...].prefix { $0.facts.depth > facts.depth }
         let found = inner.indices.filter { parts[$0].facts.depth == facts.depth + 1 }.map(mainParts)
         return facts.type == "multipart/alternative"
             ? found.flatMap { $0 } : found.first { !$0.isEmpty } ?? []
+    }
+
+    /// The further pieces of a main text. Apple Mail cuts the text at each file that the author has put into it.
+    func continuations(of text: Part) -> [Part] {
+        let depth = text.facts.depth
+        guard let index = parts.lastIndex(where: { $0.header == text.header && $0.facts.depth == depth }),
+            parts[..<index].last(where: { $0.facts.depth < depth })?.facts.type == "multipart/mixed"
+        else { return [] }
+        let siblings = parts[index...].prefix { $0.facts.depth >= depth }.filter { $0.facts.depth == depth }
+        return zip(siblings, siblings.dropFirst()).compactMap { previous, part in
+            !previous.isText && part.isText && part.facts.type == text.facts.type ? part : nil
+        }
     }
 
     mutating func crossedDelimiter() { headerStart = line.upperBound }

@@ -44,10 +44,12 @@ struct TextPart {
 
     var hasUUEncodedFile: Bool { text.hasLine(startingWith: "begin 6") && text.hasLine(startingWith: "end") }
 
-    func contains(_ notice: Notice) -> Bool {
+    var letters: Letters {
         let utf8 = Charset.decode(text, label: charset).utf8
-        return notice.letters.contains(where: (isHTML ? Letters(html: utf8) : Letters(text: utf8)).contains)
+        return isHTML ? Letters(html: utf8) : Letters(text: utf8)
     }
+
+    func contains(_ notice: Notice) -> Bool { notice.letters.contains(where: letters.contains) }
 
     /// False if the notice needs UTF-8, and the text cannot be converted without loss.
     mutating func add(_ notice: Notice) -> Bool {
