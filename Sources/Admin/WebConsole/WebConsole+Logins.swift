@@ -68,9 +68,11 @@ extension WebConsole {
                 code: given.code, state: given.state, ticket: visitor.ticket ?? "", now: now)
             guard let user else { return conclude(.failure(.expired), visitor) }
             logins.authenticator.refundFailure(to: client)
+            let outcome = logins.logIn(user, settings, now: now)
+            let cause = outcome == .failure(.noRole) ? provider.settings.causeOfNoRole(for: user) : nil
             return conclude(
-                logins.logIn(user, settings, now: now), visitor,
-                ["account": user.accountName, "user-id": user.subject.printable(limit: 255)])
+                outcome, visitor,
+                ["account": user.accountName, "user-id": user.subject.printable(limit: 255)], cause: cause)
         } catch {
             return conclude(.failure(.unavailable), visitor, ["reason": error.description])
         }
@@ -79,7 +81,7 @@ extension WebConsole {
     /// Records the attempt, and answers it.
     private func conclude(
         _ outcome: Result<String, LoginRefusal>, _ visitor: Visitor,
-        _ fields: KeyValuePairs<StaticString, String> = [:]
+        _ fields: KeyValuePairs<StaticString, String> = [:], cause: String? = nil
     ) -> Response {
         var event = Event(.admin, at: clock())
         event.add("action", "web-login")
@@ -92,8 +94,10 @@ extension WebConsole {
             return visitor.response(setting: visitor.cookieName, to: token, for: settings.sessionTime)
         case .failure(let refusal):
             event.add("result", refusal.rawValue)
+            event.add("reason", cause)
+            let message = refusal.description + (cause.map { " " + $0 } ?? "")
             return .json(
-                ["message": refusal.description, "result": refusal.rawValue],
+                ["message": message, "result": refusal.rawValue],
                 status: .init(code: refusal.status))
         }
     }

@@ -40,6 +40,8 @@ struct JSONObject: Sendable {
     /// Nil unless the member has exactly one value.
     subscript(name: String) -> String? { list(name).count == 1 ? list(name)[0] : nil }
 
+    func has(_ name: String) -> Bool { members[name] != nil }
+
     func list(_ name: String) -> [String] { members[name]?.texts ?? [] }
 
     func number(_ name: String) -> Double? {

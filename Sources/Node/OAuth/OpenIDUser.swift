@@ -8,6 +8,9 @@ package struct OpenIDUser: Sendable, Equatable {
     package let subject: String
     private(set) var verifiedAddress: String?
     private(set) var groups: [String] = []
+    private(set) var hasAddress = false
+    /// Entra sends a reference in place of a long list of groups.
+    private(set) var hasOmittedClaims = false
     private var loginName: String?
 
     /// For the page and the event log.
@@ -39,9 +42,13 @@ package struct OpenIDUser: Sendable, Equatable {
     mutating func add(_ claims: JSONObject, _ settings: OpenIDSettings) {
         guard claims["sub"] == subject else { return }
         // Only ASCII, because the lower case of some other letters is an ASCII letter.
-        if claims["email_verified"] == "true", let address = claims.token("email") {
-            verifiedAddress = address.lowercased()
+        if let address = claims.token("email")?.lowercased() {
+            // Entra's `xms_edov` means that the user's organisation has proved the address's domain.
+            let isVerified = ["true", "1"].contains(claims["email_verified"] ?? claims["xms_edov"])
+            if isVerified { verifiedAddress = address }
+            hasAddress = true
         }
+        if claims.has("_claim_names") || claims.has("hasgroups") { hasOmittedClaims = true }
         loginName = loginName ?? claims["preferred_username"]
         groups += claims.list(settings.groupsClaim)
     }

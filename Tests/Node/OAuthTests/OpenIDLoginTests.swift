@@ -64,6 +64,31 @@ struct OpenIDLoginTests {
         #expect(try await role(["email": "'ben@example.org'", "preferred_username": "'u7'"]) == nil)
     }
 
+    @Test(
+        "a user of Keycloak or Entra gets a role, or the cause why not",
+        arguments: [
+            ("realms/a", "'groups':['/admins']", nil),
+            ("realms/a", "'groups':['/x/admins']", "role: /x/admins."),
+            ("v2.0", "'groups':['/admins']", "role: /admins."),
+            ("v2.0", "'email':'Ben@example.org','xms_edov':true", nil),
+            ("v2.0", "'email':'ben@example.org','xms_edov':false", "as verified"),
+            ("v2.0", "'email':'ben@example.org','xms_edov':true,'email_verified':false", "as verified"),
+            ("v2.0", "'email':'ben@example.org'", "as verified"),
+            ("v2.0", "'email':'eve@example.org','xms_edov':true", "eve@example.org has no role"),
+            ("v2.0", "'preferred_username':'ben@example.org','xms_edov':true", "no address"),
+            ("v2.0", "'_claim_names':{'groups':'src1'}", "too many"),
+            ("v2.0", "'roles':['admins']", "no claim"),
+        ] as [(String, String, String?)])
+    func providers(path: String, claims: String, cause: String?) throws {
+        var settings = login.settings
+        settings.issuer = "https://id/" + path
+        let text = "{'iss':'\(settings.issuer)','aud':'page','sub':'u1','exp':1000,'nonce':'n',\(claims)}"
+        let token = base64URL(Array(text.replacing("'", with: "\"").utf8))
+        let user = try OpenIDUser(idToken: "e30.\(token).x", settings, nonce: "n", now: now)
+        #expect((settings.role(of: user) != nil) == (cause == nil))
+        if let cause { #expect(settings.causeOfNoRole(for: user).contains(cause)) }
+    }
+
     @Test("UserInfo adds groups only for the same subject", arguments: ["u1", "u2"])
     func userInfo(subject: String) async throws {
         server.answer("https://id/user", with: #"{"sub":"\#(subject)","groups":["staff"]}"#)
