@@ -111,7 +111,7 @@ groups:
           runbook: ops/runbooks/open-relay-suspected.md
 
       - alert: ChappeCertificateEnds
-        expr: chappe_certificate_expiry_seconds > 0 and chappe_certificate_expiry_seconds - time() < 14 * 86400
+        expr: chappe_certificate_expiry_seconds > 0 and chappe_certificate_expiry_seconds - time() < 14 * 86400 unless chappe_certificate_warning_seconds > time()
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: a certificate expires within {{ $value | humanizeDuration }}"

@@ -81,6 +81,7 @@ package final class NodeMetrics: Sendable {
     package let eventsDropped: Counter
     package let draining: Gauge
     package let certificateExpiry: Gauge
+    package let certificateWarning: Gauge
 
     package enum SessionRefusal: String, CaseIterable, Sendable {
         case sessionLimit = "session_limit"
@@ -259,5 +260,8 @@ package final class NodeMetrics: Sendable {
         certificateExpiry = r.gauge(
             "chappe_certificate_expiry_seconds",
             "Unix time at which the first certificate expires; 0 if there is none.")
+        certificateWarning = r.gauge(
+            "chappe_certificate_warning_seconds",
+            "Unix time from which the renewal of a certificate is overdue; 0 if there is none.")
     }
 }

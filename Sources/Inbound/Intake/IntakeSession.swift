@@ -214,7 +214,8 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         let client = clientIdentity
         let tenant = policy.relay.tenant(of: client, sender: command.reversePath)
         if let reply = policy.relay.senderDecision(command.reversePath, client: client).map(
-            softened(ofSender:))
+            softened(ofSender:)
+        ).map(withCertificateProblem)
             ?? refusal(ofVERP: command) ?? tenant.flatMap({ policy.relay.refusal(ofTenant: $0) })
         {
             record(refusal: reply, from: command.reversePath.description, tenant: tenant)
@@ -272,9 +273,19 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             let reply = softened(ofRecipient: refusal)
             count(refused: reply)
             if reply == RelayPolicy.Replies.noSuchRecipient { countForOwnClient(unknown: command.mailbox) }
-            record(refusal: reply, sender: sender, recipient: command)
-            return refuse(reply, stage: .recipient)
+            let explained = withCertificateProblem(reply)
+            record(refusal: explained, sender: sender, recipient: command)
+            return refuse(explained, stage: .recipient)
         }
+    }
+
+    /// Adds the cause to a refusal that a valid client certificate might have avoided.
+    private func withCertificateProblem(_ reply: Reply) -> Reply {
+        guard let problem = facts.tls?.peerProblem,
+            reply == RelayPolicy.Replies.relayDenied || reply == RelayPolicy.Replies.authenticationRequired
+        else { return reply }
+        return Reply(
+            reply.code, reply.enhanced, "\(reply.text); the client certificate is not valid (\(problem))")
     }
 
     /// Nil if neither this recipient nor an earlier one belongs to a `MailResponder`.

@@ -61,6 +61,8 @@ package struct TLSFacts: Sendable, Equatable {
     package var peerFingerprint: String?
     /// DNS and e-mail names of a peer certificate that chains to a configured authority; empty otherwise.
     package var verifiedPeerNames: [String]
+    /// Why the configured authorities do not vouch for the peer's certificate.
+    package var peerProblem: String?
     /// 32 octets of keying material for `tls-exporter` (RFC 9266 §2).
     package var exporter: [UInt8]
     /// Whether AUTH may offer channel binding. Before TLS 1.3 clients bind to `tls-unique` (RFC 9266 §3), which we do not
@@ -70,6 +72,7 @@ package struct TLSFacts: Sendable, Equatable {
     /// The certificate counts no more: it is a proxy's, and a client that the proxy has named would have its rights.
     package mutating func forgetPeer() {
         peerFingerprint = nil
+        peerProblem = nil
         verifiedPeerNames = []
     }
 

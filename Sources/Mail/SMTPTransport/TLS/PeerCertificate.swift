@@ -53,10 +53,12 @@ struct PeerCertificate: ~Copyable {
     /// The algorithm of its key, by OpenSSL's number.
     var keyKind: CInt { X509_get0_pubkey(raw).map { EVP_PKEY_get_base_id($0) } ?? 0 }
 
-    /// When it ends.
-    var notAfter: Timestamp {
+    var notBefore: Timestamp { Self.timestamp(X509_get0_notBefore(raw)) }
+    var notAfter: Timestamp { Self.timestamp(X509_get0_notAfter(raw)) }
+
+    private static func timestamp(_ time: UnsafePointer<ASN1_TIME>?) -> Timestamp {
         var civil = tm()
-        guard ASN1_TIME_to_tm(X509_get0_notAfter(raw), &civil) == 1 else { return Timestamp(seconds: 0) }
+        guard ASN1_TIME_to_tm(time, &civil) == 1 else { return Timestamp(seconds: 0) }
         return Timestamp(seconds: Int64(timegm(&civil)))
     }
 }

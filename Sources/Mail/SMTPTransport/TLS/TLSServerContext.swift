@@ -9,8 +9,16 @@ internal import Synchronization
 package final class TLSServerContext: Sendable {
     /// What is shown for a name, for `status` and for warnings before it ends.
     package struct Certificate: Sendable, Equatable {
+        private static let noticeLongest = Duration.seconds(14 * 86_400)
+
         package let names: [String]
+        let notBefore: Timestamp
         package let notAfter: Timestamp
+
+        /// ACME clients renew when a third or a half of the lifetime is left, so in the last quarter they have failed.
+        package var warningStart: Timestamp {
+            notAfter - min(Self.noticeLongest, max(.zero, notAfter - notBefore) / 4)
+        }
     }
 
     /// Sessions that clients can resume, of about 1 KiB each. A new one replaces the oldest.
@@ -37,7 +45,9 @@ package final class TLSServerContext: Sendable {
             }
             let names = leaf.certificate.names.sorted()
             let key = leaf.certificate.keyKind
-            certificates.append(Certificate(names: names, notAfter: leaf.certificate.notAfter))
+            certificates.append(
+                Certificate(
+                    names: names, notBefore: leaf.certificate.notBefore, notAfter: leaf.certificate.notAfter))
             // A second key of the same kind would silently take the place of the first.
             if let index = faces.firstIndex(where: {
                 $0.names == names && !names.isEmpty && !$0.keys.contains(key)
@@ -99,6 +109,13 @@ package final class TLSServerContext: Sendable {
     private static let takeAnyCertificate: @convention(c) (OpaquePointer?, UnsafeMutableRawPointer?) -> CInt =
         {
             verification, _ in
+            // Public authorities no longer give the usage clientAuth, so a mail server presents its server certificate.
+            if let leaf = X509_STORE_CTX_get0_cert(verification),
+                X509_get_extended_key_usage(leaf) & UInt32(XKU_SSL_CLIENT) == 0
+            {
+                X509_VERIFY_PARAM_set_purpose(
+                    X509_STORE_CTX_get0_param(verification), X509_PURPOSE_SSL_SERVER)
+            }
             if X509_verify_cert(verification) != 1 && X509_STORE_CTX_get_error(verification) == X509_V_OK {
                 X509_STORE_CTX_set_error(verification, X509_V_ERR_UNSPECIFIED)
             }

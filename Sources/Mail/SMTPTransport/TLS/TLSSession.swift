@@ -212,8 +212,11 @@ final class TLSSession {
             serverName: serverName, exporter: bindsLogins ? exporter() : [])
         if let certificate = PeerCertificate(of: raw) {
             facts.peerFingerprint = certificate.fingerprint
-            if namesCount && SSL_get_verify_result(raw) == X509_V_OK {
+            let verification = SSL_get_verify_result(raw)
+            if namesCount && verification == X509_V_OK {
                 facts.verifiedPeerNames = certificate.names
+            } else if namesCount {
+                facts.peerProblem = String(cString: X509_verify_cert_error_string(verification))
             }
         }
         return facts

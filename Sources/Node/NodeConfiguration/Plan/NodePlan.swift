@@ -50,6 +50,7 @@ package struct NodePlan: Sendable {
     package var outbound: Outbound
     package var accounts: AccountTable
     package var clientTLS: TLSClientContext
+    package var clientCertificate: ClientCertificate?
     package var bounces: BounceSettings
     /// Nil unless the web page uses TLS.
     package var webTLS: TLSServerContext?
@@ -83,6 +84,7 @@ package struct NodePlan: Sendable {
         reader.judgeLoginDirectory()
         let outbound = Self.outbound(reader)
         let clientTLS = Self.clientTLS(reader)
+        clientCertificate = Self.clientCertificate(reader, identities)
         let pools = reader.poolChoice(accounts: accounts)
         bounces = reader.bounces()
         bounces.replies = outbound.replies.catalogue
@@ -266,10 +268,27 @@ package struct NodePlan: Sendable {
             replies: reader.replies())
     }
 
-    private static func clientTLS(_ reader: PlanReader) -> TLSClientContext? {
+    private static func clientCertificate(
+        _ reader: PlanReader, _ identities: [TLSIdentity]
+    ) -> ClientCertificate? {
+        let (tls, hostname) = (reader.configuration.tls, reader.configuration.hostname)
+        guard !tls.clientCertificateHosts.isEmpty, !reader.problems.hasErrors else { return nil }
+        guard
+            let identity = identities.first(where: { $0.doubtAboutName(hostname) == nil }) ?? identities.first
+        else {
+            reader.note(.error, "tls.present-to", "needs a certificate; add one to `tls.certificates`")
+            return nil
+        }
+        var hosts = DomainTable<Bool>()
+        for pattern in tls.clientCertificateHosts { hosts.insert(true, for: pattern) }
+        guard let context = clientTLS(reader, identity: identity) else { return nil }
+        return ClientCertificate(context: context) { [hosts] in hosts.value(for: Domain($0)) != nil }
+    }
+
+    private static func clientTLS(_ reader: PlanReader, identity: TLSIdentity? = nil) -> TLSClientContext? {
         let file = reader.configuration.tls.serverAuthoritiesFile
-        return reader.take("tls.server-authorities", file: file) {
-            var settings = TLSClientSettings()
+        return reader.take(identity == nil ? "tls.server-authorities" : "tls.present-to", file: file) {
+            var settings = TLSClientSettings(identity: identity)
             if let file { settings.authorities = .only(try TextFile.read(file)) }
             return try TLSClientContext(settings: settings)
         }

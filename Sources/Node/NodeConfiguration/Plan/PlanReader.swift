@@ -92,9 +92,6 @@ package struct PlanReader {
 
     // MARK: Certificates
 
-    /// A certificate that expires within this time causes a warning.
-    package static let expiryNotice: Duration = .seconds(14 * 86_400)
-
     /// Loads each certificate with its key, and reports those that cannot be used.
     func identities(now: Timestamp) -> [TLSIdentity] {
         let start = problems.all.count
@@ -133,7 +130,7 @@ package struct PlanReader {
 
     private func judgeExpiry(of context: TLSServerContext, _ file: String, _ setting: String, now: Timestamp)
     {
-        guard let end = context.certificates.map(\.notAfter).min(), end - now < Self.expiryNotice else {
+        guard let end = context.certificates.first(where: { $0.warningStart <= now })?.notAfter else {
             return
         }
         note(.warning, setting, "\(file) \(end <= now ? "expired" : "expires") at \(Moment(end)); renew it")

@@ -26,6 +26,7 @@ package struct TLSConfiguration: Sendable, Equatable {
     package var certificates: [Certificate] = []
     package var clientAuthoritiesFile: String?
     package var serverAuthoritiesFile: String?
+    package var clientCertificateHosts: [String] = []
     package init() {}
 
     static var settings: SettingTable<Self> {
@@ -61,6 +62,10 @@ package struct TLSConfiguration: Sendable, Equatable {
                     To make the first copy, run as root:
                     RENEWED_LINEAGE=/etc/letsencrypt/live/mx.example.org /etc/letsencrypt/renewal-hooks/deploy/chappe
                     """)
+            Setting(
+                "present-to", list: \.clientCertificateHosts, .domainPattern,
+                "Next hops that get the certificate for `hostname` as a client certificate. `.example.net` means all subdomains."
+            )
             Setting(
                 "client-authorities", optional: \.clientAuthoritiesFile, .file(),
                 "CA certificates (PEM) for verifying client certificates. Default: none.",

@@ -203,7 +203,7 @@ extension RelayNode: AdminBackend, HealthSource {
                         + "`chappe queue release --held-by \(hold.by)` (runbook restore-backup.md)"
                 ).alerting(.heldMail, about: [hold.by]))
         }
-        if let expiry = firstExpiry, expiry - status.now.timestamp < PlanReader.expiryNotice {
+        if let expiry = firstExpiry(warnedAt: status.now.timestamp) {
             let isOver = expiry <= status.now.timestamp
             problems.append(
                 .init(

@@ -137,12 +137,18 @@ extension RelayNode {
         metrics.eventsDropped.increment(by: Int(dropped - before.eventsDropped))
         metrics.intakeOctetsInFlight.set(intake.budget.inUse)
         metrics.draining.set(inForce.withLock { $0.isDraining } ? 1 : 0)
-        metrics.certificateExpiry.set(firstExpiry.map { Int($0.milliseconds / 1000) } ?? 0)
+        func first(_ times: [Timestamp]) -> Int { times.min().map { Int($0.milliseconds / 1000) } ?? 0 }
+        metrics.certificateExpiry.set(first(certificatesInForce.map(\.notAfter)))
+        metrics.certificateWarning.set(first(certificatesInForce.map(\.warningStart)))
     }
 
-    /// When the first of the certificates in force ends.
-    var firstExpiry: Timestamp? {
-        certificates.values.flatMap { $0.current.certificates.map(\.notAfter) }.min()
+    /// Of the certificates that should have been renewed by now.
+    func firstExpiry(warnedAt now: Timestamp) -> Timestamp? {
+        certificatesInForce.filter { $0.warningStart <= now }.map(\.notAfter).min()
+    }
+
+    private var certificatesInForce: [TLSServerContext.Certificate] {
+        certificates.values.flatMap(\.current.certificates)
     }
 }
 

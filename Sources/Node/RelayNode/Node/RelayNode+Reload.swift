@@ -105,6 +105,7 @@ extension RelayNode {
         authenticator.adopt(plan.accounts)
         services.adopt(plan)
         intake.adopt(filter.installed(in: plan.intake))
+        dialer.present(plan.clientCertificate)
         dispatcher.apply(removedDomains.guarding(plan.delivery))
         sessions.withLock { sessions in
             for listener in plan.listeners where sessions[listener.configuration.name] != nil {

@@ -90,6 +90,7 @@ package final class RelayNode: Sendable {
     let eventFile: EventFile?
     let metrics = NodeMetrics()
     let dispatcher: Dispatcher
+    let dialer: SMTPDialer
     private let web: CurlClient
     let tlsPolicies: PolicyService
     let knowledge: SharedKnowledge
@@ -162,6 +163,8 @@ package final class RelayNode: Sendable {
             folder: configuration.dataDirectory, send: OAuthRequest.overHTTP, clock: Self.monotonicClock)
         var dialing = DialerSettings()
         dialing.connectTimeout = configuration.delivery.connectTimeout
+        dialer = SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing)
+        dialer.present(plan.clientCertificate)
         let clusterStore = ClusterStore(store, lane: DispatchLane.shared)
         cluster = ClusterService(
             ClusterService.Settings(
@@ -173,8 +176,7 @@ package final class RelayNode: Sendable {
         let queue = copies.store
         var seams = DeliverySeams(
             store: queue, resolver: resolver,
-            dialer: TokenDialer(
-                SMTPDialer(lanes: lanes, clientTLS: plan.clientTLS, settings: dialing), tokens: tokens),
+            dialer: TokenDialer(dialer, tokens: tokens),
             events: events,
             clock: SystemDeliveryClock())
         let (own, system) = (dns.hosts, SystemHostsFile())

@@ -101,6 +101,16 @@ import Testing
         )
     }
 
+    @Test(
+        "the warning begins in the last quarter of a certificate's life, and at most 14 days before its end",
+        arguments: [(6, 36), (45, 270), (90, 336), (-1, 0)] as [(Int64, Int64)])
+    func warns(lifeDays: Int64, noticeHours: Int64) {
+        let end = Timestamp(seconds: 1_800_000_000)
+        let certificate = TLSServerContext.Certificate(
+            names: [], notBefore: end - .seconds(lifeDays * 86_400), notAfter: end)
+        #expect(end - certificate.warningStart == .seconds(noticeHours * 3600))
+    }
+
     @Test("new sessions get the new certificate, running ones go on")
     func reloads() throws {
         let store = TLSServerContextStore(try .fixture([TLSFixtures.host]))
@@ -133,6 +143,8 @@ import Testing
         let stranger = try #require(try facts(TLSFixtures.stranger, authorities: TLSFixtures.authority))
         #expect(stranger.peerFingerprint?.count == 64)
         #expect(stranger.verifiedPeerNames == [])
+        #expect(stranger.peerProblem?.contains("signed") == true)
+        #expect(known.peerProblem == nil && unasked.peerProblem == nil)
         let silent = try #require(try facts(nil, authorities: TLSFixtures.authority))
         #expect(silent.peerFingerprint == nil)
         #expect(silent.verifiedPeerNames == [])
