@@ -584,6 +584,7 @@ let programs: [Target] = [
             "NodeConfiguration", "ClusterSharing", "FilterService", "Quarantine", "Bounces", "HostProfiles",
             "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", "Sockets", "CustomerService",
             "CustomerEvents", "SharedConfiguration", "QueueCopies", "ClusterViews", "EtcdService",
+            "LDAPClient", "PeerSockets", "SMTPProtocol", "SMTPTransport", "Services",
             "SharedLimits", "PublicSuffixes", arguments,
         ]),
     program(

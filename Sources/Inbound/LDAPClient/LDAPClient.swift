@@ -88,7 +88,7 @@ package final class LDAPClient: Sendable {
     }
 
     /// Reads the base entry, so that `health` is current while no client needs the directory.
-    func probe() async { _ = try? await ask(.search) { try $0.search(nil, [], limit: 1) } }
+    package func probe() async { _ = try? await ask(.search) { try $0.search(nil, [], limit: 1) } }
 
     private func ask<Value: Sendable>(
         _ purpose: Purpose, _ request: @escaping @Sendable (LDAPConnection) throws -> Value

@@ -26,10 +26,13 @@ package final class LDAPDirectories: Service {
     package var sources: [SourceHealth] { all.map(\.health) }
 
     package func run() async {
-        await changes.run(pause: .zero, timeout: nextProbe) {
-            await withDiscardingTaskGroup { group in
-                for client in all { group.addTask { await client.probe() } }
-            }
+        await changes.run(pause: .zero, timeout: nextProbe) { await probe() }
+    }
+
+    /// Brings `sources` up to date.
+    package func probe() async {
+        await withDiscardingTaskGroup { group in
+            for client in all { group.addTask { await client.probe() } }
         }
     }
 

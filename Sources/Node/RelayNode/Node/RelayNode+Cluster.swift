@@ -112,6 +112,7 @@ extension RelayNode: ClusterBackend {
     package func doctor(isQuick: Bool) async throws(AdminProblem) -> Checkup {
         async let proofs = isQuick ? [] : customers.proofs.findings()
         async let aliases = isQuick ? [] : aliasFindings()
+        async let tried = isQuick ? [] : loginFindings()
         var dns: [Checkup.Finding] = []
         // A node that sends through a smarthost may have no access to public DNS.
         if case .mx = inForce.withLock({ $0.plan.configuration.relay.routes.defaultRoute }),
@@ -120,10 +121,13 @@ extension RelayNode: ClusterBackend {
             dns = [Checkup.Finding(.degraded, problem.what, advice: problem.remedy)]
         }
         if dns.isEmpty { dns = await recordFindings() }
+        let logins = await tried
         let status = try await status()
-        let findings = status.problems.map {
-            Checkup.Finding($0.severity, $0.what, advice: $0.advice)
-        }
+        let findings =
+            logins
+            + status.problems.map {
+                Checkup.Finding($0.severity, $0.what, advice: $0.advice)
+            }
         let routes = dispatcher.failingRoutes().sorted { $0.key < $1.key }.map { host, reason in
             Checkup.Finding(
                 .degraded, "the last attempt to reach the next hop \(host) failed (\(reason))",

@@ -24,7 +24,9 @@ struct CanStopCommand: ReportingCommand {
 struct DoctorCommand: ReportingCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the node and the cluster, and print how to fix each problem.",
-        discussion: "Exits 0 if there is no problem, 1 if something is degraded, 2 if something is critical.")
+        discussion:
+            "It also tries the logins at smarthosts and directories. Exits 0 if there is no problem, 1 if something is degraded, 2 if something is critical."
+    )
 
     @OptionGroup var node: NodeOptions
     @OptionGroup var form: OutputOptions

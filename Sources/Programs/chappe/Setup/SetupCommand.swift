@@ -22,7 +22,8 @@ struct SetupCommand: ScreenCommand {
               another-node  changes only `hostname`, in a copy of another node's directory
 
             On a terminal, the command asks for what the options leave out. Otherwise it reads passwords from standard \
-            input, one per line, the directory's first. The guides are /usr/share/doc/chappe/runbooks/start-*.md.
+            input, one per line, the directory's first. At the end it tries each login once, and exits with 1 if one is \
+            refused. The guides are /usr/share/doc/chappe/runbooks/start-*.md.
             """)
 
     @Argument(help: "What the node is for.") var role: String?
@@ -64,7 +65,16 @@ struct SetupCommand: ScreenCommand {
             throw error
         }
         try finish(createsKeys: role != nil, on: screen)
-        return .ok
+        return role == nil ? .ok : try tryLogins(on: screen)
+    }
+
+    private func tryLogins(on screen: Screen) throws -> Outcome {
+        let configuration = try Configuration.load(path: path)
+        guard !configuration.directories.isEmpty || !configuration.credentials.isEmpty else { return .ok }
+        let plan = try NodePlan(configuration, path: path)
+        let logins = Blocking.run { await FirstLogins(of: plan) }
+        for line in logins.lines { screen.warn(Table.harmless(line)) }
+        return logins.isRefused ? .partial : .ok
     }
 
     /// Nil stands for `another-node`.
