@@ -24,28 +24,56 @@ struct Chappe: ParsableCommand {
             creates.
             """,
         version: NodeVersion.text,
-        subcommands: [
-            SetupCommand.self, StatusCommand.self, QueueCommand.self, DroppedCommand.self,
-            FindCommand.self, ExplainCommand.self, RouteCommand.self, ConfigCommand.self,
-            ReloadCommand.self, ScoreCommand.self, RulesCommand.self, LearnCommand.self, ModelCommand.self,
-            ListsCommand.self,
-            RelayCommand.self, AntivirusCommand.self, AllowCommand.self, BlockCommand.self,
-            QuarantineCommand.self, SourceCommand.self, DestinationCommand.self, DKIMCommand.self,
-            TLSCommand.self, SuppressCommand.self,
-            FiguresCommand.self,
-            DrainCommand.self, UndrainCommand.self, MembersCommand.self, InitCommand.self,
-            JoinLineCommand.self,
-            JoinCommand.self, LeaveCommand.self, ForceLeaveCommand.self, CanStopCommand.self,
-            AwaitCommand.self, CopiesCommand.self, LostCommand.self, RestartCommand.self,
-            DoctorCommand.self, CoordinatorCommand.self, HostCommand.self, CampaignCommand.self,
-            ReputationCommand.self,
-            OperatorCommand.self, RotateLinkKeyCommand.self, AccountCommand.self,
-            ObjectCommand<Kinds.Tenant>.self, ObjectCommand<Kinds.Domain>.self, ObjectCommand<Kinds.Key>.self,
-            ObjectCommand<Kinds.Token>.self, ObjectCommand<Kinds.Entry>.self,
-            ObjectCommand<Kinds.Webhook>.self, ObjectCommand<Kinds.Mailing>.self,
-            ObjectCommand<Kinds.Source>.self, CustomersCommand.self, DelegateCommand.self, StoreCommand.self,
-            SelftestCommand.self, ImportCommand.self,
-            MetricsCommand.self, OpenAPICommand.self, VersionCommand.self, VerdictCommand.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Everyday",
+                subcommands: [
+                    StatusCommand.self, DoctorCommand.self, FindCommand.self, ExplainCommand.self,
+                    QueueCommand.self, QuarantineCommand.self, AllowCommand.self, BlockCommand.self,
+                    ReloadCommand.self,
+                ]),
+            CommandGroup(
+                name: "Setup",
+                subcommands: [
+                    SetupCommand.self, ImportCommand.self, ConfigCommand.self, DKIMCommand.self,
+                    AccountCommand.self, RouteCommand.self, SelftestCommand.self,
+                ]),
+            CommandGroup(
+                name: "Filter",
+                subcommands: [
+                    ScoreCommand.self, LearnCommand.self, RulesCommand.self, ModelCommand.self,
+                    ListsCommand.self, AntivirusCommand.self, HostCommand.self, CampaignCommand.self,
+                    ReputationCommand.self, RelayCommand.self, DroppedCommand.self, VerdictCommand.self,
+                ]),
+            CommandGroup(
+                name: "Delivery",
+                subcommands: [
+                    DestinationCommand.self, SourceCommand.self, ObjectCommand<Kinds.Source>.self,
+                    ObjectCommand<Kinds.Mailing>.self, SuppressCommand.self, TLSCommand.self,
+                    FiguresCommand.self,
+                ]),
+            CommandGroup(
+                name: "Customer",
+                subcommands: [
+                    ObjectCommand<Kinds.Tenant>.self, ObjectCommand<Kinds.Domain>.self,
+                    ObjectCommand<Kinds.Key>.self, ObjectCommand<Kinds.Token>.self,
+                    ObjectCommand<Kinds.Entry>.self, ObjectCommand<Kinds.Webhook>.self, CustomersCommand.self,
+                    DelegateCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [
+                    MembersCommand.self, InitCommand.self, JoinLineCommand.self, JoinCommand.self,
+                    LeaveCommand.self, ForceLeaveCommand.self, CopiesCommand.self, LostCommand.self,
+                    CoordinatorCommand.self, OperatorCommand.self, RotateLinkKeyCommand.self,
+                ]),
+            CommandGroup(
+                name: "Maintenance",
+                subcommands: [
+                    DrainCommand.self, UndrainCommand.self, CanStopCommand.self, RestartCommand.self,
+                    AwaitCommand.self, StoreCommand.self, MetricsCommand.self, OpenAPICommand.self,
+                    VersionCommand.self,
+                ]),
         ])
 
     static func main() {
