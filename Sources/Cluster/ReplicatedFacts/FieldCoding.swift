@@ -1,3 +1,5 @@
+import MailValues
+
 /// Writes fields in the wire form of Protocol Buffers, by ascending number; zeros and empty texts are left out.
 ///
 /// Values of facts are small, written often and signed as they are, so they are written by hand; a reader of
@@ -32,14 +34,7 @@ package struct FieldWriter: Sendable {
         octets.append(contentsOf: value)
     }
 
-    private mutating func varint(_ value: UInt64) {
-        var value = value
-        while value >= 0x80 {
-            octets.append(UInt8(truncatingIfNeeded: value) | 0x80)
-            value >>= 7
-        }
-        octets.append(UInt8(value))
-    }
+    private mutating func varint(_ value: UInt64) { Varint.append(value, to: &octets) }
 }
 
 /// Reads what `FieldWriter` writes, one field after the other.
@@ -84,14 +79,5 @@ package struct FieldReader: Sendable {
         return nil
     }
 
-    private mutating func varint() -> UInt64? {
-        var value: UInt64 = 0
-        for shift: UInt64 in stride(from: 0, through: 63, by: 7) {
-            guard let octet = rest.popFirst() else { return nil }
-            if shift == 63, octet > 1 { return nil }
-            value |= UInt64(octet & 0x7F) << shift
-            if octet < 0x80 { return value }
-        }
-        return nil
-    }
+    private mutating func varint() -> UInt64? { Varint.take(from: &rest) }
 }

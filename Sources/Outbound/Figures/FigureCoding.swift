@@ -1,15 +1,10 @@
-/// Writes numbers with seven bits in each octet, the lowest first, and texts after their length.
+import MailValues
+
+/// Writes numbers as varints, and texts after their length.
 struct FigureWriter {
     var octets: [UInt8] = []
 
-    mutating func put(_ number: Int) {
-        var rest = UInt(bitPattern: number)
-        while rest >= 0x80 {
-            octets.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        octets.append(UInt8(rest))
-    }
+    mutating func put(_ number: Int) { Varint.append(UInt64(truncatingIfNeeded: number), to: &octets) }
 
     mutating func put(_ text: String) {
         put(text.utf8.count)
@@ -25,15 +20,7 @@ struct FigureReader {
     var rest: ArraySlice<UInt8>
 
     /// It is never negative.
-    mutating func number() -> Int? {
-        var value = 0
-        for shift in stride(from: 0, to: 63, by: 7) {
-            guard let octet = rest.popFirst() else { return nil }
-            value |= Int(octet & 0x7F) << shift
-            if octet < 0x80 { return value }
-        }
-        return nil
-    }
+    mutating func number() -> Int? { Varint.take(from: &rest).flatMap { Int(exactly: $0) } }
 
     mutating func text() -> String? {
         guard let count = number(), count <= rest.count else { return nil }
