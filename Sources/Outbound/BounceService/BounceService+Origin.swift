@@ -15,6 +15,6 @@ extension BounceService {
         // They would show the sender that another owner's alias leads outside.
         if !envelope.changesOwner { (origin.pool, origin.source) = (envelope.pool, source?.description) }
         guard origin.account ?? origin.mailing ?? origin.pool ?? origin.source != nil else { return nil }
-        return AddedField("X-Report-Origin", origin.text(secret: secret))
+        return origin.text(secret: secret).map { AddedField("X-Report-Origin", $0) }
     }
 }

@@ -3,14 +3,12 @@ package import MailValues
 
 /// Who has sent a message, and from where. It travels in the header, so a report names it after the history is gone.
 ///
-/// The text is `chappe-origin:BASE64:`. It is encrypted, because a recipient must not learn the name of a login. As in
-/// SIV mode, the signature of the plain text also selects the key stream, so no nonce is needed.
+/// The text is `chappe-origin:BASE64:`. It is encrypted, because a recipient must not learn the name of a login.
 package struct MessageOrigin: Sendable, Equatable {
     static let valueOctetsLongest = 255
     /// The splits of a message get their ids within this time.
     private static let spreadLongest = Duration.seconds(3600)
     private static let mark = Array("chappe-origin:".utf8)
-    private static let signatureOctets = 15
     private static let textOctetsLongest = 2000
     /// With the field's name and the mark, a line has at most 78 characters.
     private static let (firstLineOctets, lineOctets) = (44, 76)
@@ -25,8 +23,8 @@ package struct MessageOrigin: Sendable, Equatable {
 
     package init(acceptedAt: Timestamp) { self.acceptedAt = acceptedAt }
 
-    /// It has an LF wherever the field is to be folded.
-    package func text(secret: [UInt8]) -> String {
+    /// It has an LF wherever the field is to be folded. Nil if OpenSSL lacks the cipher.
+    package func text(secret: [UInt8]) -> String? {
         let values = [
             "\(acceptedAt.milliseconds / 1000)", tenant, account, mailing, pool, source,
             isTransactional ? "t" : nil,
@@ -34,8 +32,8 @@ package struct MessageOrigin: Sendable, Equatable {
         let plain = Array(
             values.map { ($0 ?? "").utf8.prefix(Self.valueOctetsLongest).filter { $0 != 0x0A } }
                 .joined(separator: [0x0A]))
-        let signature = Self.signature(of: plain, secret)
-        let sealed = Base64.encode(signature + Self.masked(plain, signature, secret)) + [0x3A]
+        guard let encrypted = Self.cipher(secret).seal(plain) else { return nil }
+        let sealed = Base64.encode(encrypted) + [0x3A]
         let rest = stride(from: Self.firstLineOctets, to: sealed.count, by: Self.lineOctets)
             .flatMap { [0x0A] + sealed[$0...].prefix(Self.lineOctets) }
         return String(decoding: Self.mark + sealed.prefix(Self.firstLineOctets) + rest, as: UTF8.self)
@@ -57,13 +55,7 @@ package struct MessageOrigin: Sendable, Equatable {
     }
 
     private init?(sealed: [UInt8], secrets: [[UInt8]]) {
-        let (signature, hidden) = (
-            Array(sealed.prefix(Self.signatureOctets)), sealed.dropFirst(Self.signatureOctets)
-        )
-        let opened = secrets.compactMap { secret in
-            let plain = Self.masked(Array(hidden), signature, secret)
-            return isEqualInConstantTime(Self.signature(of: plain, secret), signature) ? plain : nil
-        }
+        let opened = secrets.compactMap { Self.cipher($0).open(sealed) }
         let values = (opened.first ?? []).split(separator: 0x0A, omittingEmptySubsequences: false)
             .map { $0.isEmpty ? nil : String(decoding: $0, as: UTF8.self) }
         guard values.count >= 7, let seconds = values[0].flatMap({ UInt32($0) }) else { return nil }
@@ -72,15 +64,8 @@ package struct MessageOrigin: Sendable, Equatable {
         isTransactional = values[6] != nil
     }
 
-    private static func signature(of plain: [UInt8], _ secret: [UInt8]) -> [UInt8] {
-        Array(HMACSHA256.code(of: mark + [0] + plain, key: secret).prefix(signatureOctets))
-    }
-
-    /// Encrypts or decrypts.
-    private static func masked(_ octets: [UInt8], _ signature: [UInt8], _ secret: [UInt8]) -> [UInt8] {
-        let stream = (0..<(octets.count + 31) / 32).flatMap {
-            HMACSHA256.code(of: mark + [1] + signature + [UInt8($0)], key: secret)
-        }
-        return zip(octets, stream).map(^)
+    /// The secret has any length and other uses, so the key is derived from it.
+    private static func cipher(_ secret: [UInt8]) -> AESSIV {
+        AESSIV(key: HMACSHA256.code(of: mark, key: secret), associated: mark)
     }
 }

@@ -12,7 +12,8 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     var origin = MessageOrigin(acceptedAt: now)
     (origin.mailing, origin.pool) = (String(decoding: octets, as: UTF8.self), "news")
     precondition(
-        MessageOrigin.first(in: Array(origin.text(secret: [1]).utf8), for: id, secrets: [[1]])?.pool == "news"
+        MessageOrigin.first(in: Array((origin.text(secret: [1]) ?? "").utf8), for: id, secrets: [[1]])?.pool
+            == "news"
     )
     return 0
 }
