@@ -23,6 +23,8 @@ struct Transaction: Sendable {
     var tenant: String?
     /// See `Envelope.Labels.owners`.
     var owners: [Domain: String] = [:]
+    /// See `Envelope.authorDomain`.
+    var authorDomain: Domain?
     var right: Right?
     var provisional: SharedRight?
     /// The recipients that must not get the message, by their index.

@@ -37,17 +37,6 @@ extension Envelope {
             }
         }
 
-        /// The key in `owners` whose value is `authorDomain`. No domain has this name.
-        package static let authorKey = Domain("@author")
-
-        /// The domain in `From`. It is recorded for a tenant's mail that may leave with the provider's return path.
-        package var authorDomain: Domain? {
-            let prefix = "\(Self.authorKey.name)=".utf8
-            guard let pair = value(4)?.utf8.split(separator: 0x20).first(where: { $0.starts(with: prefix) })
-            else { return nil }
-            return Domain(String(decoding: pair.dropFirst(prefix.count), as: UTF8.self))
-        }
-
         /// Nil unless the message has got a new id.
         var firstID: QueueID? { value(5).flatMap { QueueID($0) } }
 

@@ -35,6 +35,10 @@ package struct Envelope: Sendable, Equatable {
     /// See `keeper`. Nil if that is the owner whom the labels name.
     package var keptBy: MailOwner?
     package var mailing = Mailing()
+    /// The domain in `From`. It is recorded for a tenant's mail that may leave with the provider's return path.
+    package var authorDomain: Domain?
+    /// Its recipients were on the suppression list when it was accepted. Delivery returns those that still are.
+    package var wasSuppressed = false
     /// How often the message has moved to another node to reach a source address.
     package var moveCount: UInt8 = 0
     package var tls = TLSRequirement.standard

@@ -66,6 +66,8 @@ enum EnvelopeDecoding {
         envelope.mailing = Mailing(
             label: stored.mailing.isEmpty ? nil : stored.mailing,
             kind: Mailing.Kind(rawValue: UInt8(clamping: stored.mailingKind)) ?? .undeclared)
+        if !stored.authorDomain.isEmpty { envelope.authorDomain = Domain(stored.authorDomain) }
+        envelope.wasSuppressed = stored.wasSuppressed
         envelope.moveCount = UInt8(clamping: stored.moveCount)
         envelope.expiry = stored.hasExpiry ? Timestamp(milliseconds: stored.expiry) : nil
         envelope.archive = stored.archive.map { mailbox($0.localPart, $0.domain) }

@@ -55,6 +55,8 @@ extension WireWriter {
         number(46, UInt64(envelope.mailing.kind.rawValue))
         number(47, UInt64(envelope.moveCount))
         time(48, envelope.expiry)
+        if let domain = envelope.authorDomain { text(49, domain.name) }
+        flag(50, envelope.wasSuppressed)
     }
 
     private func owner(_ field: Int, _ owner: MailOwner?) {

@@ -23,6 +23,8 @@ import Testing
             listener: "submission", client: IPAddress("2001:db8::1"), account: "jürgen@example.org")
         full.priority = -9
         full.pool = "bulk"
+        full.mailing = Mailing(label: "spring", kind: .transactional)
+        (full.authorDomain, full.wasSuppressed) = (Domain("acme.example"), true)
         full.tls = .required
         full.verp = .standard
         (full.route, full.archive) = ("shop", [Mailbox(localPart: "all", domain: Domain("archive.example"))])

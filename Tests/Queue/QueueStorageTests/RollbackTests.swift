@@ -24,6 +24,8 @@ import Testing
         "StoredEnvelope.move_count = 47": "that release moves no mail to a source address",
         "StoredEnvelope.expiry = 48":
             "that release returns the message at its deadline, after one more attempt",
+        "StoredEnvelope.author_domain = 49": "that release limits no mail by its author",
+        "StoredEnvelope.was_suppressed = 50": "that release reads the suppression list only at RCPT",
         "StoredRecipient.repeated_legs = 7": "it only affects counts and what a tenant sees",
         "StoredEnvelope.labels = 42": "they only label events, and that release has no tenants",
         "StoredEnvelope.kept_by = 43":

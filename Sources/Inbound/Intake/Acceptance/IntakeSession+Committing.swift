@@ -48,6 +48,7 @@ extension IntakeSession {
         }
         envelope.pool = message.pool
         envelope.labels = labels(of: transaction, message)
+        envelope.authorDomain = transaction.authorDomain
         // RFC 8689 §4.1
         envelope.tls = mail.requiresTLS ? .required : message.waivesTLS ? .waived : .standard
         envelope.verp = verp(of: transaction)

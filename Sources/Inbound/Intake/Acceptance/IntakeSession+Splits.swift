@@ -30,11 +30,7 @@ extension IntakeSession {
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }
-            if split.isStored, split.group.stopCause == .suppressedRecipient {
-                // With a start time, delivery reads the suppression list, and writes the report.
-                new.envelope.notBefore = whole.notBefore ?? whole.acceptedAt
-                new.envelope.deadline = whole.deadline ?? whole.acceptedAt + policy.lifetime
-            }
+            new.envelope.wasSuppressed = split.group.stopCause == .suppressedRecipient
             new.content[0] = tags + new.content[0]
             new.envelope.prepareArchive(isFirst: split.id == splits[0].id, splitCount: splits.count)
             if split.isStored { changes.append(.accept(new)) }

@@ -1,7 +1,6 @@
 import FilterValues
 import MailValues
 import MessageFormat
-import QueueEngine
 import RoutingPolicy
 import SMTPProtocol
 
@@ -20,7 +19,7 @@ extension IntakeSession {
             author.name.utf8.count <= Self.authorOctetsLongest,
             author.name.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
         {
-            transaction?.owners[Envelope.Labels.authorKey] = author.name
+            transaction?.authorDomain = author
         }
         return policy.relay.refusal(ofMailing: current.terms.label, tenant: tenant)
     }

@@ -146,7 +146,7 @@ extension MailStream {
         if last != tenant { forwarder = last }
         // Strangers choose any number of domains.
         if forwarder == nil {
-            senderDomain = envelope.labels?.authorDomain ?? envelope.reversePath.mailbox?.domain
+            senderDomain = envelope.authorDomain ?? envelope.reversePath.mailbox?.domain
         }
         rank = Rank(envelope.mailing.kind, priority: envelope.priority)
         if recipient.isAliasTarget { poolOrigin = .alias }

@@ -31,7 +31,9 @@ extension Dispatcher {
     func takeSuppressed(from pending: inout [Int], of envelope: Envelope) -> [RecipientResult] {
         let isOldMailing =
             envelope.mailing != Mailing() && seams.clock.wallTime - envelope.acceptedAt > Self.suppressionAge
-        guard envelope.requestedStart != nil || isOldMailing, let bounces = seams.bounces else { return [] }
+        guard envelope.wasSuppressed || envelope.requestedStart != nil || isOldMailing,
+            let bounces = seams.bounces
+        else { return [] }
         var results: [RecipientResult] = []
         for index in pending where !envelope.isArchiveCopy(index) {
             guard let reply = bounces.suppression(of: envelope.recipients[index], in: envelope) else {

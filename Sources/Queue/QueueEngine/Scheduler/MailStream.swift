@@ -35,7 +35,7 @@ package struct MailStream: Sendable, Hashable {
     /// Another tenant, whose alias forwards the mail to the outside.
     package var forwarder: String?
     package var label: String?
-    /// The author's domain if the labels have it, or else that of the envelope sender.
+    /// The author's domain if the envelope has it, or else that of the envelope sender.
     package var senderDomain: Domain?
     /// Separates the mail of tenants that had the same name: the last time before its acceptance at which one of them
     /// began or ended. Nil stands for mail that is accepted now.

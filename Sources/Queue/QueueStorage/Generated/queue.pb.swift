@@ -546,6 +546,18 @@ nonisolated struct Chappe_Queue_StoredEnvelope: @unchecked Sendable {
   /// Clears the value of `expiry`. Subsequent reads from it will return its default value.
   mutating func clearExpiry() {_uniqueStorage()._expiry = nil}
 
+  /// The domain in From. Empty: not recorded.
+  var authorDomain: String {
+    get {_storage._authorDomain}
+    set {_uniqueStorage()._authorDomain = newValue}
+  }
+
+  /// Its recipients were on the suppression list when it was accepted.
+  var wasSuppressed: Bool {
+    get {_storage._wasSuppressed}
+    set {_uniqueStorage()._wasSuppressed = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -991,7 +1003,7 @@ nonisolated extension Chappe_Queue_StoredHold: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoredEnvelope"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0\u{1}mailing\0\u{3}mailing_kind\0\u{3}move_count\0\u{1}expiry\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}accepted_at\0\u{3}reverse_path\0\u{1}recipients\0\u{3}size_octets\0\u{3}chunk_count\0\u{1}digest\0\u{1}body\0\u{3}smtp_utf8\0\u{3}has_eight_bit\0\u{3}repaired_line_ends\0\u{3}dsn_return\0\u{3}dsn_envelope_id\0\u{1}listener\0\u{1}client\0\u{1}account\0\u{1}priority\0\u{1}hold\0\u{3}not_before\0\u{1}deadline\0\u{3}delay_notified_at\0\u{1}epoch\0\u{1}offered\0\u{1}adopted\0\u{1}fingerprints\0\u{1}holds\0\u{3}head_octets\0\u{3}digest_after_head\0\u{1}pool\0\u{1}tls\0\u{1}verp\0\u{4}\u{9}quarantine_on_failure\0\u{1}route\0\u{1}archive\0\u{1}labels\0\u{3}kept_by\0\u{3}archived_recipients\0\u{1}mailing\0\u{3}mailing_kind\0\u{3}move_count\0\u{1}expiry\0\u{3}author_domain\0\u{3}was_suppressed\0")
 
   fileprivate class _StorageClass {
     var _acceptedAt: Int64 = 0
@@ -1034,6 +1046,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
     var _mailingKind: UInt32 = 0
     var _moveCount: UInt32 = 0
     var _expiry: Int64? = nil
+    var _authorDomain: String = String()
+    var _wasSuppressed: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1084,6 +1098,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       _mailingKind = source._mailingKind
       _moveCount = source._moveCount
       _expiry = source._expiry
+      _authorDomain = source._authorDomain
+      _wasSuppressed = source._wasSuppressed
     }
   }
 
@@ -1142,6 +1158,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         case 46: try { try decoder.decodeSingularUInt32Field(value: &_storage._mailingKind) }()
         case 47: try { try decoder.decodeSingularUInt32Field(value: &_storage._moveCount) }()
         case 48: try { try decoder.decodeSingularInt64Field(value: &_storage._expiry) }()
+        case 49: try { try decoder.decodeSingularStringField(value: &_storage._authorDomain) }()
+        case 50: try { try decoder.decodeSingularBoolField(value: &_storage._wasSuppressed) }()
         default: break
         }
       }
@@ -1274,6 +1292,12 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
       try { if let v = _storage._expiry {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 48)
       } }()
+      if !_storage._authorDomain.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._authorDomain, fieldNumber: 49)
+      }
+      if _storage._wasSuppressed != false {
+        try visitor.visitSingularBoolField(value: _storage._wasSuppressed, fieldNumber: 50)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1323,6 +1347,8 @@ nonisolated extension Chappe_Queue_StoredEnvelope: SwiftProtobuf.Message, SwiftP
         if _storage._mailingKind != rhs_storage._mailingKind {return false}
         if _storage._moveCount != rhs_storage._moveCount {return false}
         if _storage._expiry != rhs_storage._expiry {return false}
+        if _storage._authorDomain != rhs_storage._authorDomain {return false}
+        if _storage._wasSuppressed != rhs_storage._wasSuppressed {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -221,7 +221,8 @@ struct MailingTests {
         #expect(reply?.code == sample.code && list.count.withLock { $0 } == sample.suppressed)
         #expect(fixture.feed.arrived.flatMap(\.recipients).map(\.mailbox.localPart) == sample.queued)
         // Delivery returns a recipient that is queued although it is suppressed.
-        let rechecked = fixture.feed.arrived.filter { $0.requestedStart != nil }.flatMap(\.recipients)
+        #expect(fixture.feed.arrived.allSatisfy { $0.notBefore == nil })
+        let rechecked = fixture.feed.arrived.filter(\.wasSuppressed).flatMap(\.recipients)
         let expected: [String] = sample.kind == nil ? sample.queued.filter { $0 == "angry" } : []
         #expect(rechecked.map(\.mailbox.localPart) == expected)
         let reports = fixture.queue.contents.ledger.values.joined().map {

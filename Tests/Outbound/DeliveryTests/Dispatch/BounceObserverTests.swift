@@ -34,20 +34,21 @@ private final class RecordingObserver: BounceObserver {
 @Suite("Bounces that the node reads itself")
 struct BounceObserverTests {
     @Test(
-        "mail with a start time is not sent to a recipient that is suppressed by then",
-        arguments: [true, false])
-    func suppressedLater(hasStart: Bool) async {
+        "delivery reads the suppression list for mail that has a start time or was suppressed at intake",
+        arguments: [true, false], [true, false])
+    func suppressedLater(hasStart: Bool, wasSuppressed: Bool) async {
         let fixture = DeliveryFixture(bounces: RecordingObserver())
         await fixture.run {
             let now = fixture.clock.wallTime
             let id = fixture.accept(to: ["listed@single.example", "b@single.example"]) {
+                $0.wasSuppressed = wasSuppressed
                 if hasStart { ($0.notBefore, $0.deadline) = (now - .seconds(1), now + .seconds(86_400)) }
             }
             await fixture.until { $0.removed.contains(id) }
             let sent = fixture.dialer.deliveries.flatMap { $0.transaction.recipients }.map {
                 $0.mailbox.localPart
             }
-            let expected: [String] = hasStart ? ["b"] : ["listed", "b"]
+            let expected: [String] = hasStart || wasSuppressed ? ["b"] : ["listed", "b"]
             #expect(sent == expected)
         }
     }
