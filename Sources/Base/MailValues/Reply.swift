@@ -17,10 +17,18 @@ package struct EnhancedStatus: Hashable, Sendable, CustomStringConvertible {
 
 /// An SMTP reply, ours or a peer's (RFC 5321 §4.2).
 package struct Reply: Hashable, Sendable {
+    /// A cause for which the node treats its own refusal differently from others with the same code.
+    package enum Cause: Hashable, Sendable {
+        /// The recipient is on the sender's suppression list.
+        case suppression(sparesTransactional: Bool)
+    }
+
     /// 200 to 559.
     package let code: UInt16
     /// Absent in 220, 221 to HELO clients, 334, 354 and replies to EHLO (RFC 2034 §4).
     package let enhanced: EnhancedStatus?
+    /// It is neither sent nor stored, so a peer's reply never has one.
+    package var cause: Cause?
     /// The text without code and enhanced status; lines are divided by LF.
     package let text: String
 

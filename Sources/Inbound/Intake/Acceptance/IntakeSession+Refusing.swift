@@ -26,6 +26,7 @@ extension IntakeSession {
         if SuppressionReplies.contains(reply) { flow.bounces?.countSuppressed(transaction?.stops.count ?? 0) }
         if refusal.goesToLedger {
             reply = Reply(reply.code, reply.enhanced, "\(reply.text) (id \(message.id))")
+            reply.cause = refusal.reply.cause
         }
         var event = rejection(
             reply, id: message.id, sender: transaction?.mail.reversePath, to: transaction?.recipients ?? [])

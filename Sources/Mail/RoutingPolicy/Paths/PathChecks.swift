@@ -77,7 +77,9 @@ package struct PathChecks {
 
     /// Only for the sender's own list: its declaration does not bind an owner that forwards the message.
     private mutating func spares(_ reply: Reply) -> Bool {
-        guard context.mayBeTransactional, reply == SuppressionReplies.complainedOfBulk else { return false }
+        guard context.mayBeTransactional, reply.cause == .suppression(sparesTransactional: true) else {
+            return false
+        }
         acceptance.needsTransactional = true
         return true
     }

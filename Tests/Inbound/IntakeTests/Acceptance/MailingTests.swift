@@ -12,7 +12,7 @@ import Testing
 
 @testable import Intake
 
-/// `dead` has bounced, and `angry` has complained about a newsletter.
+/// `dead` has bounced, and `angry` has complained about a newsletter. The refusal of `alike` only has the same text.
 private final class List: BounceHandler {
     let (name, isOn) = ("the bounce reader", true)
     let dropsSuppressed: Bool
@@ -25,7 +25,10 @@ private final class List: BounceHandler {
     func countSuppressed(_ more: Int) { count.withLock { $0 += more } }
 
     func refusal(of recipient: Mailbox, sender: ReversePath, tenant: String?) -> Reply? {
-        ["dead": SuppressionReplies.bounced, "angry": SuppressionReplies.complainedOfBulk][
+        [
+            "dead": SuppressionReplies.bounced, "angry": SuppressionReplies.complainedOfBulk,
+            "alike": Reply(550, SuppressionReplies.bounced.enhanced, SuppressionReplies.bounced.text),
+        ][
             recipient.localPart]
     }
 
@@ -190,6 +193,15 @@ struct MailingTests {
         #expect(own.mailing == "resets" && own.kind == .transactional && own.dropsSuppressed == false)
         #expect(site.directory.sendingTerms(account: nil, tenant: "acme").dropsSuppressed == true)
         #expect(site.directory.sendingTerms(account: nil, tenant: "beta") == SendingTerms())
+    }
+
+    @Test("the text of a refusal does not make it a suppression")
+    func sameText() async {
+        let list = List(drops: false)
+        let fixture = IntakeFixture { $0.bounces = list }
+        #expect(await send(to: ["alike", "bob"], with: fixture)?.code == 250)
+        #expect(fixture.feed.arrived.flatMap(\.recipients).map(\.mailbox.localPart) == ["bob"])
+        #expect(list.count.withLock { $0 } == 0)
     }
 
     struct Case: Sendable {
