@@ -1,7 +1,7 @@
 package import AdminProtocol
 import Cryptography
 import MailValues
-import QueueEngine
+import SMTPProtocol
 import SenderPolicy
 
 /// The one spelling of each object's name.
@@ -60,7 +60,7 @@ extension ObjectKind {
         case .account: return text.contains(":") ? nil : PreparedName(text)?.text
         case .key: return ObjectName.key(text).map { $0.selector + ObjectName.keyMark + $0.domain }
         case .entry: return SenderEntry(text)?.description
-        case .mailing: return (1...Mailing.labelOctetsLongest).contains(text.utf8.count) ? text : nil
+        case .mailing: return (1...DeliveryRequest.labelOctetsLongest).contains(text.utf8.count) ? text : nil
         }
     }
 

@@ -32,7 +32,7 @@ extension BounceService: BounceHandler, BounceObserver {
     package func suppression(of recipient: Recipient, in envelope: Envelope) -> Reply? {
         guard
             let reply = refusal(of: recipient.written, sender: envelope.reversePath, tenant: envelope.tenant),
-            envelope.mailing.kind != .transactional || reply.cause != .suppression(sparesTransactional: true)
+            !envelope.mailing.isTransactional || reply.cause != .suppression(sparesTransactional: true)
         else { return nil }
         if !reply.isTransient { countSuppressed(1) }
         return reply

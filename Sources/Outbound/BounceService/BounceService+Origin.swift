@@ -9,7 +9,7 @@ extension BounceService {
             envelope.recipients.first?.approach?.sender != nil
         else { return nil }
         var origin = MessageOrigin(acceptedAt: envelope.firstID.time)
-        origin.isTransactional = envelope.mailing.kind == .transactional
+        origin.isTransactional = envelope.mailing.isTransactional
         (origin.tenant, origin.account) = (envelope.tenant, envelope.origin.account)
         origin.mailing = envelope.mailing.label
         // They would show the sender that another owner's alias leads outside.

@@ -1,4 +1,5 @@
 package import MailValues
+import SMTPProtocol
 
 /// What the client has asked for: the mailing, the start time and the expiry.
 extension Envelope {
@@ -6,13 +7,7 @@ extension Envelope {
     package var requestedStart: Timestamp? { deadline == nil ? nil : notBefore }
 
     /// `bulk` or `transactional`, as events and the API have it.
-    package var declaredKind: String? {
-        switch mailing.kind {
-        case .undeclared: nil
-        case .bulk: "bulk"
-        case .transactional: "transactional"
-        }
-    }
+    package var declaredKind: String? { mailing.kind?.rawValue }
 
     /// Passes the mailing to `add`, with the names that events give its parts.
     package func describeMailing(_ add: (StaticString, String?) -> Void) {

@@ -65,7 +65,7 @@ enum EnvelopeDecoding {
         envelope.archivedRecipients = stored.archivedRecipients.map { mailbox($0.localPart, $0.domain) }
         envelope.mailing = Mailing(
             label: stored.mailing.isEmpty ? nil : stored.mailing,
-            kind: Mailing.Kind(rawValue: UInt8(clamping: stored.mailingKind)) ?? .undeclared)
+            kind: Mailing.storedKinds.dropFirst(Int(stored.mailingKind)).first ?? nil)
         if !stored.authorDomain.isEmpty { envelope.authorDomain = Domain(stored.authorDomain) }
         envelope.wasSuppressed = stored.wasSuppressed
         envelope.moveCount = UInt8(clamping: stored.moveCount)

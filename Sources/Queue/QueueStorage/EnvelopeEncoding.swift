@@ -52,7 +52,7 @@ extension WireWriter {
         owner(43, envelope.keptBy)
         for address in envelope.archivedRecipients { mailbox(44, address) }
         if let label = envelope.mailing.label { text(45, label) }
-        number(46, UInt64(envelope.mailing.kind.rawValue))
+        number(46, UInt64(Mailing.storedKinds.firstIndex(of: envelope.mailing.kind) ?? 0))
         number(47, UInt64(envelope.moveCount))
         time(48, envelope.expiry)
         if let domain = envelope.authorDomain { text(49, domain.name) }
@@ -166,4 +166,9 @@ extension Envelope {
         guard let offered else { return holdSummary }
         return Hold(by: "leave", reason: "offered to node \(offered.node)", since: acceptedAt)
     }
+}
+
+extension Mailing {
+    /// By the number in `mailing_kind`.
+    static let storedKinds: [DeliveryRequest.Kind?] = [nil, .bulk, .transactional]
 }

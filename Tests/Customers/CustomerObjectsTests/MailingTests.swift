@@ -2,6 +2,7 @@ import AdminProtocol
 import CustomerSupport
 import MailValues
 import QueueEngine
+import SMTPProtocol
 import Testing
 
 @testable import CustomerObjects
@@ -40,7 +41,8 @@ struct MailingTests {
         #expect(order("Spring sale").stop == nil)
         #expect(asTenant("x", ["tenant": "beta", "paused": true]) == .forbidden)
         #expect(site.set(.mailing, "*", ["paused": true]) == .badRequest)
-        #expect(asTenant(String(repeating: "x", count: Mailing.labelOctetsLongest + 1)) == .badRequest)
+        #expect(
+            asTenant(String(repeating: "x", count: DeliveryRequest.labelOctetsLongest + 1)) == .badRequest)
     }
 
     private func remove(_ tenant: String) {

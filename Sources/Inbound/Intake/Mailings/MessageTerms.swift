@@ -50,8 +50,7 @@ struct MessageTerms: Sendable, Equatable {
 
     /// - Parameter lifetime: counts from the start time. An expiry can only shorten it (RFC 2852 §4.1).
     func apply(to envelope: inout Envelope, lifetime: Duration) {
-        envelope.mailing = Mailing(
-            label: label, kind: kind.map { $0 == .bulk ? .bulk : .transactional } ?? .undeclared)
+        envelope.mailing = Mailing(label: label, kind: kind)
         envelope.priority = priority ?? 0
         let start = start.flatMap { $0 > envelope.acceptedAt ? $0 : nil }
         guard start != nil || expiry != nil else { return }

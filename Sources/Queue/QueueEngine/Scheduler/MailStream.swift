@@ -1,4 +1,5 @@
 package import MailValues
+package import SMTPProtocol
 
 /// The entries that orders, turns and blame treat alike. The scheduler queues each stream separately.
 ///
@@ -9,11 +10,11 @@ package struct MailStream: Sendable, Hashable {
         case urgent, ordinary, bulk
 
         /// A priority moves mail by one rank.
-        package init(_ kind: Mailing.Kind, priority: Int8) {
+        package init(_ kind: DeliveryRequest.Kind?, priority: Int8) {
             let declared =
                 switch kind {
                 case .transactional: Rank.urgent
-                case .undeclared: Rank.ordinary
+                case nil: Rank.ordinary
                 case .bulk: Rank.bulk
                 }
             self = Rank(rawValue: declared.rawValue - Int(priority.signum())) ?? declared

@@ -44,7 +44,7 @@ private final class Orders: Sendable {
 
     @discardableResult
     func accept(
-        _ name: String, tenant: String?, _ label: String? = nil, _ kind: Mailing.Kind = .undeclared,
+        _ name: String, tenant: String?, _ label: String? = nil, _ kind: DeliveryRequest.Kind? = nil,
         from domain: String? = nil, _ adjust: (inout Envelope) -> Void = { _ in }
     ) -> QueueID {
         fixture.accept(from: "news@\(domain ?? tenant ?? "own").example", to: ["\(name)@single.example"]) {
@@ -70,8 +70,8 @@ struct StreamTests {
     private static let paused = StreamOrder(stop: .paused(tenant: "acme", label: "spring"))
     private static let perSecond = PaceLimits(connections: 1, rates: [Rate(1, milliseconds: 1000)])
 
-    @Test("a password reset passes 150 newsletters", arguments: [Mailing.Kind.transactional, .undeclared])
-    func reset(kind: Mailing.Kind) async {
+    @Test("a password reset passes 150 newsletters", arguments: [DeliveryRequest.Kind.transactional, nil])
+    func reset(kind: DeliveryRequest.Kind?) async {
         let orders = Orders { $0.pace.limits["default"] = Self.perSecond }
         await orders.fixture.run {
             for _ in 0..<150 { orders.accept("news", tenant: "acme", "spring", .bulk) }

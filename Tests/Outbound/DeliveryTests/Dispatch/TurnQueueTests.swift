@@ -1,5 +1,6 @@
 import MailValues
 import QueueEngine
+import SMTPProtocol
 import Testing
 
 @testable import Delivery
@@ -85,7 +86,7 @@ struct TurnQueueTests {
 
     @Test("a priority moves mail by one rank")
     func priorities() {
-        let ranks = Mailing.Kind.allCases.map { kind in
+        let ranks = [nil, DeliveryRequest.Kind.bulk, .transactional].map { kind in
             [9, 0, -9].map { MailStream.Rank(kind, priority: $0) }
         }
         #expect(
