@@ -94,3 +94,12 @@ def test_a_customers_wrong_dns_record_does_not_stop_the_others(world):
         send(node, "acme", f"list{number}@remote.example")
     wait_for(lambda: node.events(kind="pace", rule="google-authentication"), "the rule")
     world.remote.wait(send(node, "beta"))
+
+    # No rule knows this reply.
+    reply = "421 4.7.1 The sender is deferred by local policy"
+    refused = send(node, "acme", "list@remote.example")
+    wait_for(lambda: node.events(kind="deferral", id=refused.id), "the deferral")
+    waiting = send(node, "acme")
+    await_reason(node, waiting, "deferred by local policy")
+    world.remote.wait(send(node, "beta"))
+    assert world.remote.missing([waiting])

@@ -9,7 +9,7 @@ struct OutcomeReading: Equatable {
         case settled
         /// An old connection had gone stale: the rest goes over a new one, to the same host.
         case newConnection
-        /// This host will not have the rest now: the next one is asked. If all say so, the site rests.
+        /// This host will not have the rest now: the next one is asked. If all say so, the site or the tenant rests.
         case nextHost(HostFailure)
         /// This host takes mail, but has no space for this message now: the next one is asked, within
         /// `DeliverySettings.hostsPerAttempt`.
@@ -31,6 +31,8 @@ struct OutcomeReading: Equatable {
     /// Not settled: they go where `next` says.
     var unsettled: [Int] = []
     var next = Next.settled
+    /// A 421 has left recipients unsettled.
+    var isClosedByHost = false
     /// The final dot may have arrived and no reply came: a further attempt may be a duplicate.
     var possibleDuplicates = 0
     /// The host has accepted nothing, and its reply points to this node's login.
@@ -101,6 +103,7 @@ struct OutcomeReading: Equatable {
             case .refused(let reply, _) where reply.code == 421:
                 // RFC 5321 §3.8: the host closes. Over an old connection that is how some end it; a new one
                 // may do. At once on a new one, the host is not there for us, and another of its rank may be.
+                isClosedByHost = true
                 unsettled.append(index)
                 next =
                     isReused

@@ -202,6 +202,9 @@ extension DispatchState {
             suspend(domain, until: until, now: now, &effects)
             return
         }
+        if let until = sites[site].tenantRests[seatedTenant(of: domain)]?.until, until > now {
+            return suspend(domain, until: until, now: now, &effects)
+        }
         if let until = paceRestEnd(sites[site].paceKey, now: now) {
             return suspend(domain, until: until, now: now, &effects)
         }

@@ -69,8 +69,7 @@ extension DispatchState {
         let missing = scheduler.readyCount(of: domain) - domains[place].ticketCount
         for _ in 0..<max(0, min(missing, Self.ticketBatch)) {
             guard let site = nextSite(for: domain, destination, rotation, now: now) else {
-                let until = restEnd(destination, rotation, now: now) ?? now
-                return suspendOrMove(domain, destination, until: until, now: now, &effects)
+                return waitForRest(domain, destination, rotation, now: now, &effects)
             }
             if sites[site].tickets[domain] == nil { enqueue(domain, at: site) }
             sites[site].tickets[domain, default: 0] += 1
@@ -116,7 +115,7 @@ extension DispatchState {
         for _ in 0..<Self.picksMost {
             let address = rotation.next(&domains[Int(domain.rawValue)].turn)
             let site = site(for: destination, from: .fixed(address))
-            if sites[site].restEnd ?? now <= now,
+            if sites[site].restEnd(for: seatedTenant(of: domain)) ?? now <= now,
                 !pacer.isActive || paceRestEnd(sites[site].paceKey, now: now) == nil
             {
                 return site
@@ -124,12 +123,27 @@ extension DispatchState {
         }
         let start = Int(domains[Int(domain.rawValue)].turn) % rotation.addresses.count
         let awake = (rotation.addresses[start...] + rotation.addresses[..<start]).first {
-            restEnd(destination, from: $0, now: now) ?? now <= now
+            restEnd(destination, from: $0, for: domain, now: now) ?? now <= now
         }
         return awake.map { site(for: destination, from: .fixed($0)) }
     }
 
     // MARK: Dead sites
+
+    /// If only its tenant rests, the mail does not move, because this node's addresses still work for the others.
+    private mutating func waitForRest(
+        _ domain: DomainIndex, _ destination: Destination, _ rotation: Rotation, now: Timestamp,
+        _ effects: inout Effects
+    ) {
+        if let until = restEnd(destination, rotation, for: nil, now: now) {
+            return suspendOrMove(domain, destination, until: until, now: now, &effects)
+        }
+        let known = rotation.addresses.compactMap { siteNumbers[destination.key.from(.fixed($0))] }
+        let rests = known.compactMap { sites[$0].tenantRests[seatedTenant(of: domain)] }
+        obstacles[domain] = rests.first?.failure
+        suspend(
+            domain, until: restEnd(destination, rotation, for: domain, now: now) ?? now, now: now, &effects)
+    }
 
     /// Remembers the site's last failure for the domains that wait at it.
     mutating func noteObstacle(at site: Int) {
@@ -141,7 +155,7 @@ extension DispatchState {
     /// The first failure may be that of one address or its proxy, so another address tries at once.
     mutating func poolRetryTime(of slot: Slot, _ destination: Destination, now: Timestamp) -> Timestamp? {
         let rotation = sources.rotation(of: poolNumber(scheduler.domainIndex(slot)), to: destination.target)
-        guard let until = restEnd(destination, rotation, now: now) else {
+        guard let until = restEnd(destination, rotation, for: scheduler.domainIndex(slot), now: now) else {
             return scheduler.failures(slot) == 0 ? now : nil
         }
         return destination.isFromDNS ? nil : until
@@ -149,10 +163,11 @@ extension DispatchState {
 
     /// Lets all addresses try the destination again.
     mutating func endPoolRest(of domain: DomainIndex, _ destination: Destination, now: Timestamp) {
-        guard obstacles.removeValue(forKey: domain) != nil else { return }
+        let (tenant, hadObstacle) = (seatedTenant(of: domain), obstacles.removeValue(forKey: domain) != nil)
         for address in sources.rotation(of: poolNumber(domain), to: destination.target).addresses {
             if let site = siteNumbers[destination.key.from(.fixed(address))] {
-                sites[site].concurrency.endRest(now: now)
+                sites[site].tenantRests.end(for: tenant)
+                if hadObstacle { sites[site].concurrency.endRest(now: now) }
             }
         }
     }
@@ -160,17 +175,26 @@ extension DispatchState {
     /// Removes a site without tickets. A dead one stays for a while, so that its next rest is longer.
     mutating func forgetPooledSite(_ site: Int, now: Timestamp) {
         if let until = sites[site].restEnd, now < until + settings.limits.siteRestLongest { return }
-        removeIfIdle(site)
+        if !sites[site].tenantRests.hasRests(now: now) { removeIfIdle(site) }
     }
 
     /// When the first address may try the destination again; nil if one may now.
-    private func restEnd(_ destination: Destination, _ rotation: Rotation, now: Timestamp) -> Timestamp? {
-        let first = rotation.addresses.map { restEnd(destination, from: $0, now: now) ?? now }.min()
+    ///
+    /// - Parameter domain: With it, the rests of its tenant count too.
+    private func restEnd(
+        _ destination: Destination, _ rotation: Rotation, for domain: DomainIndex?, now: Timestamp
+    ) -> Timestamp? {
+        let first = rotation.addresses.map { restEnd(destination, from: $0, for: domain, now: now) ?? now }
+            .min()
         return first ?? now > now ? first : nil
     }
 
-    private func restEnd(_ destination: Destination, from address: IPAddress, now: Timestamp) -> Timestamp? {
-        let dead = siteNumbers[destination.key.from(.fixed(address))].flatMap { sites[$0].restEnd }
+    private func restEnd(
+        _ destination: Destination, from address: IPAddress, for domain: DomainIndex?, now: Timestamp
+    ) -> Timestamp? {
+        let dead = siteNumbers[destination.key.from(.fixed(address))].flatMap { site in
+            domain.flatMap { sites[site].restEnd(for: seatedTenant(of: $0)) } ?? sites[site].restEnd
+        }
         return [dead, paceRestEnd(destination.paceKey(from: .fixed(address)), now: now)].compactMap { $0 }
             .max()
     }

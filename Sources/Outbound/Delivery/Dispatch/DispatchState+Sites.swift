@@ -138,6 +138,10 @@ extension DispatchState {
     /// Takes the domain that has the next turn out of the site's queue, with its tickets.
     mutating func dequeue(_ domain: DomainIndex, at site: Int) {
         sites[site].queue.removeFirst()
+        noteDequeued(domain, at: site)
+    }
+
+    mutating func noteDequeued(_ domain: DomainIndex, at site: Int) {
         domains[Int(domain.rawValue)].isQueued = false
         domains[Int(domain.rawValue)].ticketCount -= sites[site].tickets.removeValue(forKey: domain) ?? 0
     }
@@ -234,8 +238,12 @@ extension DispatchState {
     }
 
     /// The worker had a connection, but then every host of the site refused or dropped the session.
-    mutating func refusedByAllHosts(_ worker: Int, _ failure: HostFailure, now: Timestamp) {
+    ///
+    /// - Parameter work: The entry, if the failure came within its transaction.
+    mutating func refusedByAllHosts(_ worker: Int, _ failure: HostFailure, during work: Work?, now: Timestamp)
+    {
         let site = workers[worker].site
+        if let work, restTenant(of: work, at: site, failure, now: now) { return }
         sites[site].concurrency.rest(now: now, limits: settings.limits, using: &random)
         sites[site].lastFailure = failure
         noteObstacle(at: site)
@@ -259,9 +267,10 @@ extension DispatchState {
             return poolRetryTime(of: slot, destination, now: now)
         }
         guard case .site(let number, _) = domains[Int(scheduler.domainIndex(slot).rawValue)].kind,
-            sites[number].concurrency.isRoute, case .dead(let until, _) = sites[number].concurrency.health
+            sites[number].concurrency.isRoute
         else { return nil }
-        return until
+        let own = sites[number].tenantRests[seatedTenant(of: scheduler.domainIndex(slot))]?.until
+        return own ?? now > now ? own : sites[number].restEnd
     }
 
     /// The last connection failure of the entry's site.
@@ -271,6 +280,7 @@ extension DispatchState {
             return nil
         }
         return sites[site].lastFailure
+            ?? sites[site].tenantRests[seatedTenant(of: scheduler.domainIndex(slot))]?.failure
     }
 
     private mutating func endOpening(_ worker: Int) {

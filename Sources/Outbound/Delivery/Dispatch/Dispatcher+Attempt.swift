@@ -47,7 +47,7 @@ extension Dispatcher {
                     envelope.recipients[$0].result($0, waitingFor: limit)
                 }
             case .settled: break
-            case .newConnection where results.isEmpty:
+            case .newConnection where results.isEmpty && !needsOwnConnection(work, after: reading, session):
                 leave(&session)
                 let now = seams.clock.now
                 let worker = session.worker
@@ -65,7 +65,7 @@ extension Dispatcher {
                     RecipientResult(index: $0, kind: .deferred, failure)
                 }
             case .nextHost(let failure):
-                if await !reopen(&session, for: &pending, &results, failure) { break }
+                if await !reopen(&session, for: &pending, &results, failure, during: work) { break }
             case .otherHost(let failure):
                 hostCount += 1
                 await tryOtherHost(&session, for: &pending, &results, failure, hostCount: hostCount)
@@ -112,6 +112,12 @@ extension Dispatcher {
         guard let key = session.paceKey else { return false }
         let now = seams.clock.now
         return state.withLock { $0.pacer.limits(for: key, now: now).connections != nil }
+    }
+
+    private func needsOwnConnection(
+        _ work: Work, after reading: OutcomeReading, _ session: SiteSession
+    ) -> Bool {
+        reading.isClosedByHost && state.withLock { $0.needsOwnConnection(work, worker: session.worker) }
     }
 
     private func mayRepeat(_ work: Work, _ session: SiteSession) -> Bool {
@@ -205,6 +211,7 @@ extension Dispatcher {
         pending = reading.unsettled + reading.again + pending
         let hasRefusals = state.withLock {
             $0.counters.transactions += 1
+            if reading.hasDelivery { $0.sites[$0.workers[session.worker].site].tenantRests.noteDelivery() }
             $0.counters.possibleDuplicates += reading.possibleDuplicates
             return $0.logins.hasRefusals
         }
@@ -260,7 +267,7 @@ extension Dispatcher {
     /// A connection to the next host of the plan. False: there is none, and `pending` is deferred.
     private func reopen(
         _ session: inout SiteSession, for pending: inout [Int], _ results: inout [RecipientResult],
-        _ cause: HostFailure?
+        _ cause: HostFailure?, during work: Work? = nil
     ) async -> Bool {
         leave(&session)
         guard let failure = await open(&session) else {
@@ -272,7 +279,7 @@ extension Dispatcher {
         pending = []
         if results.allSatisfy({ $0.kind == .deferred }) {
             let now = seams.clock.now
-            state.withLock { $0.refusedByAllHosts(session.worker, last, now: now) }
+            state.withLock { $0.refusedByAllHosts(session.worker, last, during: work, now: now) }
         }
         return false
     }

@@ -26,6 +26,7 @@ struct Site: Sendable {
     var stalledSince: Timestamp?
     /// Set while all hosts refuse all mail in their greeting, attempt after attempt.
     var refusals: Refusals?
+    var tenantRests = TenantRests()
 
     var key: SiteKey { destination.key.from(source) }
     var provider: ProviderKey? { destination.provider.map { ProviderKey(name: $0, source: source) } }
@@ -35,6 +36,11 @@ struct Site: Sendable {
     var isPooled: Bool { source != .standard }
     /// Nil unless the site is dead.
     var restEnd: Timestamp? { if case .dead(let until, _) = concurrency.health { until } else { nil } }
+
+    /// The later one of the site's rest and the tenant's.
+    func restEnd(for tenant: UInt16) -> Timestamp? {
+        tenantRests[tenant].map { max($0.until, restEnd ?? $0.until) } ?? restEnd
+    }
 
     struct Refusals: Sendable, Equatable {
         private(set) var since: Timestamp

@@ -425,7 +425,9 @@ extension DispatchState {
     /// A domain and its site are looked at again, whatever they did before.
     fileprivate mutating func endRest(of domain: DomainIndex, now: Timestamp) {
         switch domains[Int(domain.rawValue)].kind {
-        case .site(let site, _): sites[site].concurrency.endRest(now: now)
+        case .site(let site, _):
+            sites[site].concurrency.endRest(now: now)
+            sites[site].tenantRests.end(for: seatedTenant(of: domain))
         case .pooled(let destination, _): endPoolRest(of: domain, destination, now: now)
         case .never, .resting: domains[Int(domain.rawValue)].kind = .unknown
         case .unknown: break

@@ -55,6 +55,14 @@ private final class Orders: Sendable {
         }
     }
 
+    /// Accepts a message, and waits for its first attempt.
+    @discardableResult
+    func attempt(_ name: String, tenant: String) async -> QueueID {
+        let id = accept(name, tenant: tenant)
+        await settle { fixture.store.contents.envelopes[id]?.recipients[0].progress.attempts == 1 }
+        return id
+    }
+
     func obstacle(_ id: QueueID) -> String { (try? fixture.dispatcher.item(id))?.obstacle?.reply.text ?? "" }
 
     /// Lets time pass until the condition holds, and then one more second.
@@ -298,6 +306,96 @@ struct StreamTests {
             #expect(orders.sent == ["refused", "good", "good"])
             #expect(orders.obstacle(blamed).contains("from the mailing spring of acme"))
         }
+    }
+
+    /// Its 421 matches no rule.
+    private static func refusing(usesPool: Bool) -> Orders {
+        let dialer = ScriptedDialer(answering: { transaction, _, _ in
+            transaction.recipients[0].mailbox.localPart == "refused"
+                ? .allRefused(
+                    transaction, Reply(421, nil, "Not now"), command: "MAIL", connectionUsable: false)
+                : .allTaken(transaction)
+        })
+        return Orders(dialer: dialer) {
+            $0.limits.siteRestFirst = .seconds(900)
+            if usesPool { $0.pools.pools["default"] = SourcePools.Pool([address("203.0.113.1"): 1]) }
+        }
+    }
+
+    @Test("only the refused tenants wait, while the site accepts other mail", arguments: [false, true])
+    func refusedTenants(usesPool: Bool) async {
+        let orders = Self.refusing(usesPool: usesPool)
+        await orders.fixture.run {
+            for number in 1...TenantRests.countForSite {
+                await orders.attempt("refused", tenant: "t\(number)")
+                let later = orders.accept("later", tenant: "t\(number)", "spring")
+                orders.accept("good", tenant: "beta")
+                await orders.settle {
+                    orders.sent.count { $0 == "good" } == number && orders.obstacle(later) == "Not now"
+                }
+            }
+            #expect(!orders.sent.contains("later"))
+        }
+    }
+
+    @Test("a tenant's rest ends by itself, or by a retry", arguments: [false, true], [false, true])
+    func endOfRest(usesPool: Bool, isRetried: Bool) async {
+        let orders = Self.refusing(usesPool: usesPool)
+        await orders.fixture.run {
+            let (refused, dispatcher) = (
+                await orders.attempt("refused", tenant: "acme"), orders.fixture.dispatcher
+            )
+            let later = orders.accept("later", tenant: "acme")
+            await orders.settle { orders.obstacle(later) == "Not now" }
+            _ = try? await dispatcher.carryOut(
+                OperationOrder(.hold, by: "operator:0", reason: ""), on: .ids([refused]))
+            if isRetried {
+                _ = try? await dispatcher.carryOut(
+                    OperationOrder(.retry, by: "operator:0", reason: ""), on: .ids([later]))
+            } else {
+                await orders.fixture.pass(.seconds(2400))
+            }
+            await orders.settle { orders.sent.contains("later") }
+        }
+    }
+
+    @Test("a site that refuses one tenant after the other rests for all", arguments: [false, true])
+    func refusedAll(usesPool: Bool) async {
+        let orders = Self.refusing(usesPool: usesPool)
+        await orders.fixture.run {
+            for number in 1...TenantRests.countForSite {
+                await orders.attempt("refused", tenant: "t\(number)")
+            }
+            await orders.settle { orders.fixture.dispatcher.status.sitesResting == 1 }
+            let later = orders.accept("later", tenant: "beta")
+            await orders.settle { (try? orders.fixture.dispatcher.item(later))?.state == .deferred }
+            #expect(orders.sent.count == TenantRests.countForSite)
+        }
+    }
+
+    @Test("a refused message ends at most two kept connections of the other tenants")
+    func keptConnections() async {
+        let orders = Self.refusing(usesPool: false)
+        await orders.fixture.run {
+            orders.fixture.dispatcher.pause(true)
+            for number in 0..<120 {
+                orders.accept(
+                    number == 20 ? "refused" : "good", tenant: "t\(number == 20 ? 99 : number % 20)")
+            }
+            orders.fixture.dispatcher.pause(false)
+            await orders.settle { orders.fixture.dispatcher.status.messages == 1 }
+            #expect(orders.sent.count { $0 == "refused" } <= 3)
+        }
+    }
+
+    @Test("a site remembers a limited number of interrupted messages")
+    func interruptedMost() {
+        var rests = TenantRests()
+        let ids = (0...TenantRests.interruptedMost).map {
+            QueueID(at: Timestamp(seconds: Int64($0)), entropyHigh: 0, entropyLow: 1)
+        }
+        let repeated = (ids + [ids[0], ids[0]]).map { rests.noteInterruption(of: $0) }
+        #expect(repeated.firstIndex(of: true) == ids.count + 1)
     }
 
     @Test("the number of blamed senders is bounded, and each is forgotten after its rule")
