@@ -34,3 +34,13 @@ def test_three_replies_slow_only_the_authors_domain(world, monkeypatch, reply, s
     node.must("account", "add", "acme2", "--sender", "@acme2.example", "--tenant", "acme", input=PASSWORD)
     world.remote.wait(submit(node, "acme2", RETURN_PATH))
     assert world.remote.missing(later)
+
+
+def test_replies_about_the_shared_domain_count_together_and_slow_all_tenants(world):
+    node, _ = set_up(world)
+    world.remote.refuse = lambda recipient: BLAME.replace("acme.example", RETURN_PATH.split("@")[1]) if "list" in recipient else None
+    for tenant in "acme", "beta", "acme":
+        submit(node, tenant, RETURN_PATH, "list@remote.example")
+    assert wait_for(lambda: node.events(kind="pace", rule="google-domain"), "the rule")[0]["source"] == "the shared domain"
+    later = [submit(node, tenant, RETURN_PATH) for tenant in ["acme", "beta"] * 12]
+    await_reason(node, later[-1], "from the shared domain")

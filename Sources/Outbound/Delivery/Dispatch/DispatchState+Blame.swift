@@ -1,14 +1,18 @@
 import MailValues
 import Pacing
 import QueueEngine
+import RoutingPolicy
 
 /// Limits the sender's domain or the mailing that a reply blames, instead of the source address.
 extension DispatchState {
     func isBlamed(_ stream: MailStream) -> Bool { !blamedOrigins(of: stream).isEmpty }
 
     func blamedKeys(_ domain: DomainIndex, _ destination: Destination) -> [PaceKey] {
-        guard !pacer.blamed.isEmpty, let number = scheduler.stream(domain) else { return [] }
-        return blamedOrigins(of: scheduler.streams[number].stream).map(destination.paceKey(of:))
+        guard !pacer.blamed.isEmpty else { return [] }
+        let stream = scheduler.stream(domain).map { scheduler.streams[$0].stream }
+        var origins = stream.map { blamedOrigins(of: $0) } ?? []
+        if stream?.forwarder == nil, pacer.blamed.contains(.sharedDomain) { origins.append(.sharedDomain) }
+        return origins.map(destination.paceKey(of:))
     }
 
     /// Counts a reply that blames the message of an entry.
@@ -21,7 +25,7 @@ extension DispatchState {
         let record = pacer.blameRecord(of: key, now: now)
         if begun != nil { separateBlamed(key) }
         // Its hosts were not known when the rule began.
-        if record != nil, isMixed(domain) { sortAgain([domain]) }
+        if record != nil, key.origin != .sharedDomain, isMixed(domain) { sortAgain([domain]) }
         return (begun, record)
     }
 
@@ -47,6 +51,18 @@ extension DispatchState {
 }
 
 extension MailStream {
+    /// Whether a reply names a domain that all tenants use, and not the sender's own.
+    ///
+    /// The domain of an address does not count, because many hosts repeat the envelope sender in each refusal.
+    func isSharedDomain(namedIn reply: Reply, _ provider: ProviderName) -> Bool {
+        let shared = Set([provider.domain, provider.returnPath?.domain].compactMap { $0?.name })
+        guard !shared.isEmpty, forwarder == nil else { return false }
+        let words = reply.text.lowercased().split { !$0.isLetter && !$0.isNumber && !"-.@".contains($0) }
+        let names = Set(words.map { String($0.last == "." ? $0.dropLast() : $0) })
+        let namesOwn = senderDomain.map { names.subtracting(shared).contains($0.name) } ?? false
+        return !namesOwn && !names.isDisjoint(with: shared)
+    }
+
     /// The mail that a reply about one of its messages limits. It never includes the mail of another tenant.
     ///
     /// The envelope names neither the DKIM domain nor the links. `senderDomain` stands for the first, and the
@@ -65,6 +81,9 @@ extension MailStream {
 }
 
 extension PaceKey.Origin {
+    /// All mail except forwards. It lacks the `suffix`, so it belongs to no tenant.
+    static let sharedDomain = Self.blamed("the shared domain")
+
     /// No tenant's name contains a space, so a label cannot imitate it.
     fileprivate static func suffix(of tenant: String?) -> String { " of \(tenant ?? "the operator")" }
 

@@ -2,6 +2,7 @@ import DequeModule
 package import MailValues
 package import Pacing
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
 import Telemetry
@@ -68,14 +69,18 @@ extension Dispatcher {
         at destination: Destination
     ) -> Set<Reply> {
         guard !replies.isEmpty else { return [] }
-        let pace = state.withLock { $0.settings.pace }
+        let (pace, provider) = state.withLock {
+            ($0.settings.pace, $0.settings.relay?.provider ?? ProviderName())
+        }
         var (seen, blaming) = (Set<Reply>(), Set<Reply>())
         for reply in replies where seen.count < Self.repliesMost && seen.insert(reply).inserted {
             guard let blame = pace.rules(matching: reply, destination.paceKey(from: .standard)).first?.blames,
                 blame != .address
             else { continue }
             blaming.insert(reply)
-            let (key, now) = (destination.paceKey(of: stream().origin(blamedFor: blame)), seams.clock.now)
+            let isShared = blame == .domain && stream().isSharedDomain(namedIn: reply, provider)
+            let origin = isShared ? .sharedDomain : stream().origin(blamedFor: blame)
+            let (key, now) = (destination.paceKey(of: origin), seams.clock.now)
             let (begun, record) = state.withLock { $0.blame(key, for: reply, to: work, now: now) }
             if let begun { log(begun, key, after: reply) }
             if let record { shareBlame(record) }

@@ -1,6 +1,7 @@
 import MailValues
 import Pacing
 import QueueEngine
+import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
 import Synchronization
@@ -292,6 +293,22 @@ struct StreamTests {
             await second.settle { second.sent.count >= 2 }
             #expect(second.sent == ["good", "good"])
         }
+    }
+
+    @Test(
+        "a reply blames the shared domain only if it names exactly that",
+        arguments: [
+            ("your DKIM\ndomain [ESP.example 15]", true), ("SPF domain bounces.esp.example.", true),
+            ("your DKIM domain", false), ("[acme.esp.example]", false), ("[my-esp.example]", false),
+            ("<b@bounces.esp.example>: deferred", false),
+            ("acme.example is not aligned with esp.example", false),
+        ])
+    func sharedDomain(text: String, isShared: Bool) {
+        var stream = MailStream(tenant: "acme")
+        stream.senderDomain = Domain("acme.example")
+        let provider = ProviderName(
+            domain: Domain("esp.example"), returnPath: mailbox("b@bounces.esp.example"))
+        #expect(stream.isSharedDomain(namedIn: Reply(421, nil, text), provider) == isShared)
     }
 
     @Test("a reply that blames a link stops only the mailing")
