@@ -36,6 +36,29 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
     assert world.remote.missing(stopped) == stopped
 
 
+def test_deleting_a_stopped_tenant_from_the_file_cancels_its_mail(world):
+    def settings(name, tenant):
+        return {"tenants": {name: tenant}, "relay": {"domains": {f"{name}.example": tenant and {"tenant": name, "recipients": ["anna"]}}}}
+
+    node = world.node(start=False)
+    for name in "acme", "beta":
+        node.configure(settings(name, {"paused": True}))
+    node.start()
+    queued = [send(node, name) for name in ("acme", "beta")]
+    for tenant in {"paused": False, "suspended": True}, None:
+        node.configure(settings("acme", tenant))
+        node.must("reload")
+    wait_for(lambda: node.events(by="cancellation", id=queued[0].id), "the cancellation after a reload")
+
+    node.stop()
+    node.configure(settings("beta", None))
+    node.configure(settings("acme", {"title": "A successor"}))
+    node.start()
+    wait_for(lambda: node.events(by="cancellation", id=queued[1].id), "the cancellation after a start")
+    world.remote.wait(send(node, "acme"))
+    assert world.remote.missing(queued) == queued
+
+
 def test_an_order_for_a_removed_tenant_or_an_unknown_pool_names_the_cause(world):
     node = world.node()
     load(node, [{"kind": "tenant", "name": "acme"}])

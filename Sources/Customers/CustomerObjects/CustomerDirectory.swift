@@ -58,12 +58,14 @@ package final class CustomerDirectory: Sendable {
     let sentToday: Hook<String, Int>
     /// When a tenant of this name was last removed.
     package let lastRemoval: Hook<String, Timestamp?>
+    package let fileRemovals: Hook<String, FileRemovals>
     let clock: @Sendable () -> Timestamp
 
     package init(clock: @escaping @Sendable () -> Timestamp) {
         (stored, base, planned) = (StoredObjects(), nil, nil)
         sentToday = Hook<String, Int> { _ in 0 }
         lastRemoval = Hook<String, Timestamp?> { _ in nil }
+        fileRemovals = Hook<String, FileRemovals> { _ in FileRemovals() }
         self.clock = clock
     }
 
@@ -71,6 +73,7 @@ package final class CustomerDirectory: Sendable {
     package init(_ objects: FileObjects, above other: CustomerDirectory) {
         (stored, base, planned) = (other.stored, other.inForce, FileLayer(objects))
         (sentToday, lastRemoval, clock) = (other.sentToday, other.lastRemoval, other.clock)
+        fileRemovals = other.fileRemovals
     }
 
     /// The node's directory.

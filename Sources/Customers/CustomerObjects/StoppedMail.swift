@@ -5,13 +5,14 @@ package import QueueEngine
 ///
 /// Its record is in the same entry of the log as the removal, so no member can have the one without the other. The record
 /// has the tenant's name, and a field `START-END` for each removal. It has no `ObjectKind`, so no command shows or exports
-/// it, and release 0.3.0 only passes it on.
+/// it, and release 0.3.0 only passes it on. For a tenant of the file, see `FileRemovals`.
 struct StoppedMail: Sendable {
     static let kind = "stopped-mail"
     /// Removals of tenants with the same name.
     static let removalsMost = 8
     /// Stands for the tenant's forwards. No label is empty.
     static let forwards = ""
+    static let everything: Set = [MailingTerms.all, forwards]
 
     /// The mail was accepted in this time.
     let start: Timestamp
@@ -41,6 +42,9 @@ struct StoppedMail: Sendable {
 }
 
 extension ObjectRecord {
+    /// For the record of a tenant.
+    package var stopsAllMail: Bool { fields.flag("suspended") || fields.flag("paused") }
+
     /// The name of the removed tenant, if this is the record of its stopped mail.
     package var stoppedTenant: String? { key.kind == StoppedMail.kind ? key.name : nil }
 }
@@ -98,8 +102,8 @@ extension CustomerDirectory {
             let terms = MailingTerms(part.fields)
             if terms.isPaused || terms.isCancelled { labels.insert(part.name) }
         }
-        if tenant.fields.flag("suspended") || tenant.fields.flag("paused") {
-            labels = [MailingTerms.all, StoppedMail.forwards]
+        if tenant.stopsAllMail {
+            labels = StoppedMail.everything
         }
         guard !labels.isEmpty else { return nil }
         let new = StoppedMail(
@@ -127,9 +131,11 @@ extension CustomerDirectory {
     }
 
     private func stoppedMail(of name: String) -> [StoppedMail] {
+        let ofFile = fileRemovals(name).stopped
         guard let item = stored.itemOfAnyKind(ObjectRecord.Key(kind: StoppedMail.kind, name: name)) else {
-            return []
+            return ofFile
         }
-        return item.value { StoppedMail.all(in: $0.fields) }
+        let ofStored = item.value { StoppedMail.all(in: $0.fields) }
+        return ofFile.isEmpty ? ofStored : (ofStored + ofFile).sorted { $0.end < $1.end }
     }
 }

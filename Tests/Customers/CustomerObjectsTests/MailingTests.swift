@@ -78,6 +78,20 @@ struct MailingTests {
         }
     }
 
+    @Test(
+        "a stopped tenant that many members delete from their files stays cancelled, and its successor does not"
+    )
+    func fileRemoval() {
+        var removals = FileRemovals()
+        for second in Int64(1_699_999_970)..<1_700_000_000 {
+            removals.add(from: Timestamp(seconds: second), to: Timestamp(seconds: second + 1))
+        }
+        #expect(removals.words == ["1699999970000-1700000000000"])
+        site.directory.fileRemovals.set { [words = removals.words] _ in FileRemovals(words: words + ["x"]) }
+        #expect(stop(of: MailStream(tenant: "gamma")) == .cancelled(tenant: "gamma", label: nil))
+        #expect(stop(of: MailStream(tenant: "gamma"), isOld: false) == nil)
+    }
+
     @Test("orders do not apply to the mail of an earlier tenant with the same name")
     func successor() {
         remove("acme")

@@ -4,19 +4,32 @@ import MailValues
 import QueueEngine
 import Services
 import Synchronization
+import Timers
 
 /// Stores when a tenant was removed, on all members. A later tenant of that name in the file sees nothing older.
+///
+/// A record has the name, and then a line for each word of its `FileRemovals`. Release 0.3.0 reads only its time.
 final class FormerTenants: Service {
+    /// The tenants that were last in this node's configuration. They are stored, so a removal is also found at a start.
+    private struct FileTenants: Equatable {
+        var names: Set<String> = []
+        var stopped: Set<String> = []
+    }
+
     private static let namesMost = 100_000
     private static let compareInterval = Duration.seconds(300)
-    /// The names that were last in this node's configuration, so that a removal is also found at a start.
-    private static let key = Array("file-tenants".utf8)
+    private static let (namesKey, stoppedKey) = (
+        Array("file-tenants".utf8), Array("stopped-file-tenants".utf8)
+    )
 
     private let context: ServiceContext
     private let directory: CustomerDirectory
     private let table: ReplicatedTable
     private let isWriter: @Sendable () -> Bool
-    private let inFile = Mutex<Set<String>>([])
+    private let inFile = Mutex(FileTenants())
+    private let unstored = Wakeup()
+    /// Of the records that have any. Delivery reads it for each message.
+    private let removals = Mutex<[String: FileRemovals]>([:])
 
     /// - Parameter isWriter: Another member may apply the removal of a stored tenant much later.
     init(_ context: ServiceContext, _ directory: CustomerDirectory, isWriter: @escaping @Sendable () -> Bool)
@@ -28,35 +41,79 @@ final class FormerTenants: Service {
     }
 
     func prepare() {
+        table.watch { [weak self] in self?.readRemovals(in: $0) }
         table.loadBeforeRun()
-        context.store.readRecords(under: Self.key) { _, value in
-            inFile.withLock {
-                $0 = Set(value.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) })
-            }
+        context.store.readRecords(under: Self.namesKey) { _, value in
+            inFile.withLock { $0.names = Set(Self.lines(value)) }
+        }
+        context.store.readRecords(under: Self.stoppedKey) { _, value in
+            inFile.withLock { $0.stopped = Set(Self.lines(value)) }
+        }
+        directory.fileRemovals.set { [weak self] name in
+            self?.removals.withLock { $0[name] } ?? FileRemovals()
         }
         directory.lastRemoval.set { [table] in table[TableRecord.key(for: $0)]?.writtenAt }
         directory.watch { [weak self] in self?.note($0) }
         note([])
     }
 
-    func run() async { await table.run(comparingEvery: Self.compareInterval, isUrgent: true) }
-
-    private func note(_ changes: [CustomerDirectory.Change]) {
-        let stored = changes.filter { $0.new == nil && $0.old?.kind == .tenant }.compactMap(\.old?.name)
-        let names = changes.isEmpty ? takeRemovedFromFile() : !stored.isEmpty && isWriter() ? stored : []
-        for name in names where directory.record(.tenant, name).map({ $0.origin?.yields == true }) ?? true {
-            table.set(Array(name.utf8), for: TableRecord.key(for: name))
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.table.run(comparingEvery: Self.compareInterval, isUrgent: true) }
+            await unstored.run(pause: .zero) { await storeFileTenants() }
         }
     }
 
-    private func takeRemovedFromFile() -> [String] {
-        let present = Set(
-            directory.file.records(of: .tenant).filter { $0.origin?.yields != true }.map(\.name))
-        let before = inFile.withLock { exchange(&$0, with: present) }
-        guard before != present else { return [] }
+    /// The removals are stored first. After a crash in between, the node finds them again.
+    private func storeFileTenants() async {
+        let tenants = inFile.withLock { $0 }
+        guard await table.flush() == nil else { return }
         context.store.commitWithoutWaiting([
-            .note(key: Self.key, value: Array(present.joined(separator: "\n").utf8))
+            .note(key: Self.namesKey, value: Self.octets(tenants.names)),
+            .note(key: Self.stoppedKey, value: tenants.stopped.isEmpty ? nil : Self.octets(tenants.stopped)),
         ])
-        return Array(before.subtracting(present))
+    }
+
+    private func note(_ changes: [CustomerDirectory.Change]) {
+        guard !changes.isEmpty else { return compareFile() }
+        let names = changes.filter { $0.new == nil && $0.old?.kind == .tenant }.compactMap(\.old?.name)
+        for name in names where isWriter() { noteRemoval(of: name, wasStoppedInFile: false) }
+    }
+
+    private func compareFile() {
+        let records = directory.file.records(of: .tenant).filter { $0.origin?.yields != true }
+        let present = FileTenants(
+            names: Set(records.map(\.name)), stopped: Set(records.filter(\.stopsAllMail).map(\.name)))
+        let before = inFile.withLock { $0 }
+        guard before != present else { return }
+        for name in before.names.subtracting(present.names) {
+            noteRemoval(of: name, wasStoppedInFile: before.stopped.contains(name))
+        }
+        inFile.withLock { $0 = present }
+        unstored.request()
+    }
+
+    private func noteRemoval(of name: String, wasStoppedInFile: Bool) {
+        guard directory.record(.tenant, name).map({ $0.origin?.yields == true }) ?? true else { return }
+        let last = directory.lastRemoval(name)
+        let now = context.clock().after(last)
+        var all = directory.fileRemovals(name)
+        if wasStoppedInFile { all.add(from: last ?? Timestamp(seconds: 0), to: now) }
+        table.set(Self.octets([name] + all.words), for: TableRecord.key(for: name), writtenAt: now)
+    }
+
+    /// A member that has not seen the suspension writes only the name. That does not release this node's mail.
+    private func readRemovals(in records: [TableRecord]) {
+        for lines in records.map({ Self.lines($0.value) }) where lines.count > 1 {
+            removals.withLock { $0[lines[0]] = FileRemovals(words: Array(lines.dropFirst())) }
+        }
+    }
+
+    private static func lines(_ value: [UInt8]) -> [String] {
+        value.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private static func octets(_ lines: some Sequence<String>) -> [UInt8] {
+        Array(lines.joined(separator: "\n").utf8)
     }
 }
