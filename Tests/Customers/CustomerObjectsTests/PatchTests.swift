@@ -61,6 +61,24 @@ struct PatchTests {
         #expect(after["locked"] == nil)
     }
 
+    @Test(
+        "a tenant ends its own pause of a moved mailing, unless the provider repeats it",
+        arguments: [true, false])
+    func ownPause(isPausedFirst: Bool) {
+        func pause(_ isOn: Bool, isByTenant: Bool = true) -> AdminProblem.Code? {
+            patch(.mailing, "spring", ["paused": .value(.flag(isOn))], isByTenant: isByTenant)
+        }
+        #expect(pause(isPausedFirst) == nil)
+        #expect(patch(.mailing, "spring", ["pool": .value(.text("slow"))]) == nil)
+        for isOn in [true, false, true] { #expect(pause(isOn) == nil) }
+        #expect(pause(true, isByTenant: false) == nil)
+        #expect(pause(true) == nil)
+        #expect(
+            patch(.mailing, "spring", ["pausedByTenant": .value(.flag(true))], isByTenant: true) == .forbidden
+        )
+        #expect(pause(false) == .forbidden)
+    }
+
     @Test("a patch never undoes a change that came between")
     func concurrent() throws {
         let late = try change(.tenant, "acme", ["title": .value(.text("Acme"))])

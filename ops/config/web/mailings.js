@@ -30,7 +30,7 @@ export function mailingActions(orders, name, tenant) {
   const change = (label, fields, done, explanation, tone) =>
     action(label, 'administrator', {
       about: tenant && !user.tenant ? `${tenant}: ${name}` : name,
-      explanation: explanation + warning,
+      explanation: explanation + (fields.cancelled ? warning : ''),
       tone,
       usualReason: 'changed on the web page',
       async run({reason}) {
@@ -40,12 +40,12 @@ export function mailingActions(orders, name, tenant) {
     });
   return [
     !order.paused && change('Pause mailing', {paused: true}, 'Paused', 'Its queued and later mail waits on all nodes.'),
-    order.paused && !isLocked && change('Resume mailing', {paused: false}, 'Resumed', 'Ends the pause on all nodes.'),
+    order.paused && (!isLocked || order.pausedByTenant) && change('Resume mailing', {paused: false}, 'Resumed', 'Ends the pause on all nodes.'),
     change(
       'Cancel mailing',
       {cancelled: true},
       'Cancelled',
-      'All nodes drop its queued mail without a bounce, and later mail with this label until the order is removed.',
+      'All nodes drop its queued mail without a bounce, and refuse later mail with this label until the order is removed.',
       'danger',
     ),
   ];

@@ -2,11 +2,15 @@ import AdminProtocol
 import MailValues
 
 extension ChangeDraft {
-    /// The provider's orders get a lock. A tenant can then only add a pause or a cancellation.
+    /// The provider's orders get a lock. A tenant can then only add a cancellation, or add and end a pause of its own.
     func checkMailing(
         _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ old: ObjectRecord?
     ) throws(AdminProblem) {
-        let (before, after) = (MailingTerms(old?.fields ?? [:]), MailingTerms(fields))
+        let before = MailingTerms(old?.fields ?? [:])
+        fields["pausedByTenant"] =
+            isPausedByTenant(change, from: before, to: MailingTerms(fields)) ? ["true"] : nil
+        defer { if !fields.flag("locked") { fields["pausedByTenant"] = nil } }
+        let after = MailingTerms(fields)
         guard let tenant = change.tenant else {
             guard change.name != MailingTerms.all else {
                 throw AdminProblem(
@@ -33,5 +37,15 @@ extension ChangeDraft {
         throw AdminProblem(
             .forbidden, "\(tenant) cannot choose the pool \(pool.printable(limit: 60))",
             advice: "the tenant's field `pools` must name both this pool and its present one")
+    }
+
+    /// A move by the provider leaves the pause to the tenant. With any other change, the provider adopts the pause.
+    private func isPausedByTenant(
+        _ change: PreparedChange, from before: MailingTerms, to after: MailingTerms
+    ) -> Bool {
+        guard after.isPaused else { return false }
+        let wasOwn = before.isPaused && (before.isPausedByTenant || !before.isLocked)
+        guard author.tenant == nil else { return wasOwn || !before.isPaused }
+        return change.change.isImported == true ? after.isPausedByTenant : wasOwn && after.pool != before.pool
     }
 }

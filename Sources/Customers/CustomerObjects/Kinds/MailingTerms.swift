@@ -10,15 +10,18 @@ struct MailingTerms: Sendable {
     let isCancelled: Bool
     let pool: String?
     let isLocked: Bool
+    let isPausedByTenant: Bool
 
     init(_ fields: ObjectRecord.Fields) {
         (isPaused, isCancelled) = (fields.flag("paused"), fields.flag("cancelled"))
         (pool, isLocked) = (fields.text("pool"), fields.flag("locked"))
+        isPausedByTenant = fields.flag("pausedByTenant")
     }
 
-    /// Whether it stops or moves mail that `other` does not.
+    /// Whether it stops or moves mail that `other` does not. A pause by the tenant does not count.
     func adds(to other: MailingTerms) -> Bool {
-        isPaused && !other.isPaused || isCancelled && !other.isCancelled || pool != nil && pool != other.pool
+        isPaused && !isPausedByTenant && !other.isPaused || isCancelled && !other.isCancelled
+            || pool != nil && pool != other.pool
     }
 }
 
