@@ -78,6 +78,9 @@ def test_a_message_has_its_mailing_and_keeps_its_start_time_and_its_expiry(world
         node.run("queue", action, waiting.id, "--reason", "scenario")
     shown = node.must("queue", "show", waiting.id)
     assert all(word in shown for word in ("receipts", "transactional", "not before")), shown
+    for command in ["queue", "ls"], ["queue", "summary", "--by", "state"], ["status"]:
+        wait_for(lambda command=command: "scheduled" in node.run(*command).stdout, f"scheduled mail in {command}")
+    assert waiting.id in node.must("queue", "ls", "--state", "deferred")
 
     world.remote.wait(later := submit_with(node, "HOLDFOR=2", "MT-PRIORITY=4"))
     assert wait_for(lambda: node.events(kind="delivery", id=later.id), "the event")[0]["age_ms"] > 1500

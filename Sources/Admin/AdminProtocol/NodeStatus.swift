@@ -55,6 +55,8 @@ package struct NodeStatus: Codable, Hashable, Sendable {
         /// Messages in quarantine, which the other figures leave out. Absent if there are none.
         package var quarantined: Int?
         package var deferred = 0
+        /// Those of `deferred` that wait for their start time. Absent if nothing is deferred.
+        package var scheduled: Int?
         package var active = 0
         package var oldest: Moment?
         package var dueWithinMinute: Int?

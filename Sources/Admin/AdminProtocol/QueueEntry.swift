@@ -79,6 +79,8 @@ package struct QueueEntry: Codable, Hashable, Sendable {
     /// the answer, and here for nothing else.
     package var offeredTo: String?
     package var notBefore: Moment?
+    /// True while it waits for the start time that its client has set. `state` is then `deferred`.
+    package var isScheduled: Bool?
     package var deadline: Moment?
     package var nextAttempt: Moment?
     /// What keeps its destination from taking mail, as the last connection to it found; the message itself need not
@@ -119,6 +121,9 @@ package struct QueueEntry: Codable, Hashable, Sendable {
 }
 
 extension QueueEntry {
+    /// The state as people read it.
+    package var stateText: String { isScheduled == true ? "scheduled" : state.rawValue }
+
     /// Why it is held, as people read it: by whom, or to whom it was offered.
     package var holdText: String? {
         hold.map { first in

@@ -58,7 +58,7 @@ extension QueueSummary {
             switch grouping {
             case .domain: return Set(waiting.map { $0.domain.lowercased() })
             case .sender: return [entry.sender.isEmpty ? "<>" : entry.sender]
-            case .state: return [entry.state.rawValue]
+            case .state: return [entry.stateText]
             case .reply: return Set(waiting.map { $0.lastReply ?? entry.obstacle ?? "not tried" })
             }
         }
@@ -67,7 +67,7 @@ extension QueueSummary {
             row.messages += 1
             row.octets += entry.sizeOctets
             if entry.state == .held { row.held += 1 }
-            if entry.state == .deferred { row.deferred += 1 }
+            if entry.state == .deferred, entry.isScheduled != true { row.deferred += 1 }
             row.oldest = row.oldest.map { min($0, entry.acceptedAt) } ?? entry.acceptedAt
             let minutes = (now - entry.acceptedAt.timestamp).wholeMilliseconds / 60_000
             row.ages[QueueSummary.ageBounds.firstIndex { minutes < $0 } ?? QueueSummary.ageBounds.count] += 1

@@ -59,13 +59,14 @@ struct StatusCommand: ReportingCommand {
     }
 
     private static func queue(_ status: NodeStatus, now: Moment) -> String {
-        let queue = status.queue
+        let (queue, scheduled) = (status.queue, status.queue.scheduled ?? 0)
         var parts = [
             Wording.count(queue.messages, "message") + (queue.isLoaded ? "" : " so far (still reading)")
         ]
         // A message has a delivery for each destination, so these may be more than there are messages.
         parts.append(
-            "deliveries: \(Wording.count(queue.active)) active, \(Wording.count(queue.deferred)) deferred, "
+            "deliveries: \(Wording.count(queue.active)) active, \(Wording.count(queue.deferred - scheduled)) deferred, "
+                + (scheduled > 0 ? "\(Wording.count(scheduled)) scheduled, " : "")
                 + "\(Wording.count(queue.held)) held")
         if let offered = queue.offered, offered > 0 {
             parts.append("\(Wording.count(offered)) offered to others")

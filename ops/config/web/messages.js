@@ -117,7 +117,7 @@ function outcome(entry, events, isQuarantined) {
   }
   if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(hold.by, 40), ': ', text(hold.reason, 400), '. '])];
   const cause = entry.obstacle ?? entry.recipients.find(each => each.state === 'waiting')?.lastReply;
-  return [badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' Cause: ', text(cause, 400)]];
+  return [entry.isScheduled ? badge('scheduled') : badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' Cause: ', text(cause, 400)]];
 }
 
 function changes(id, entry) {

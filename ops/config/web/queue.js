@@ -2,7 +2,7 @@
 import {badge, h, sender, table, text, time} from './dom.js';
 import {choice, field, get, link, panel, searchForm, tenantField} from './page.js';
 
-const states = [['', 'Any'], ['deferred', 'Deferred'], ['held', 'Held'], ['waiting', 'Waiting']];
+const states = [['', 'Any'], ['deferred', 'Deferred or scheduled'], ['held', 'Held'], ['waiting', 'Waiting']];
 const cause = entry => entry.hold ? `${entry.hold.by}: ${entry.hold.reason}` : entry.obstacle ?? entry.recipients[0]?.lastReply;
 
 export const queue = given => [
@@ -10,7 +10,7 @@ export const queue = given => [
     field('Mailing', 'mailing', given.mailing), choice('State', 'state', states, given.state), tenantField(given)),
   panel(null, () => get('overview/queued', given), page => [
     table([
-      ['Accepted', entry => h('a', {href: link('message', {id: entry.id})}, time(entry.acceptedAt))], ['State', entry => badge(entry.state, entry.state === 'active' ? 'good' : 'warn')],
+      ['Accepted', entry => h('a', {href: link('message', {id: entry.id})}, time(entry.acceptedAt))], ['State', entry => entry.isScheduled ? badge('scheduled') : badge(entry.state, entry.state === 'active' ? 'good' : 'warn')],
       ['From', entry => sender(entry.sender, 60)], ['To', entry => text(entry.recipients.map(each => each.address).join(', '), 80)],
       ['Mailing', entry => entry.mailing && h('a', {href: link('queue', {...given, mailing: entry.mailing, cursor: null})}, text(entry.mailing, 60))],
       ['Cause', entry => text(cause(entry))], ['Next attempt', entry => time(entry.nextAttempt)], ['Node', entry => text(page.nodes[entry.id]), 'short'],

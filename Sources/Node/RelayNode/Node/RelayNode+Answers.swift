@@ -1,9 +1,11 @@
 package import AdminProtocol
 import ClusterInterface
 import ClusterNode
+import Delivery
 import Glibc
 import HostSystem
 import QueueCopies
+import QueueEngine
 import Synchronization
 import Timers
 
@@ -23,6 +25,9 @@ extension RelayNode {
             )
         }
         var status = await own ?? unansweredStatus()
+        if status.queue.deferred > 0 {
+            status.queue.scheduled = min(dispatcher.intendedWaits.scheduled, status.queue.deferred)
+        }
         guard let others = await shared else {
             status.problems.append(
                 .init(

@@ -214,6 +214,9 @@ extension QueueEntry {
             offeredTo: envelope.offered.map { $0.node.hex },
             recipients: envelope.recipients.map(Recipient.init))
         (mailing, mailingKind) = (envelope.mailing.label, envelope.declaredKind)
+        if state == .deferred, let start = envelope.requestedStart, start > WallClock.now() {
+            isScheduled = true
+        }
         if holds.count > 1 { otherHolds = Array(holds.dropFirst()) }
         if envelope.changesOwner { keptBy = envelope.keeper.eventName }
         let names =

@@ -29,7 +29,7 @@ struct FilterOptions: ParsableArguments {
     @Option(
         name: .long,
         help: """
-            Select by state: waiting (due now), active (being delivered), deferred (to be retried later) or \
+            Select by state: waiting (due now), active (being delivered), deferred (to be retried later, or scheduled) or \
             held (until released).
             """)
     var state: String?

@@ -67,7 +67,7 @@ struct QueueListCommand: ReportingCommand {
             let first = waiting.first ?? entry.recipients.first
             let others = max(waiting.count, 1) - 1
             var row = [
-                entry.id, entry.state.rawValue, Wording.age(of: entry.acceptedAt, now: now),
+                entry.id, entry.stateText, Wording.age(of: entry.acceptedAt, now: now),
                 Wording.octets(entry.sizeOctets),
                 entry.state == .held ? "-" : Wording.wait(until: entry.nextAttempt, now: now),
                 Wording.sender(entry.sender), (first?.address ?? "-") + (others > 0 ? " +\(others)" : ""),

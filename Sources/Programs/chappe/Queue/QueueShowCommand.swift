@@ -25,7 +25,7 @@ struct QueueShowCommand: ReportingCommand {
     static func facts(_ entry: QueueEntry, now: Timestamp) -> Table {
         var table = Table([("", .left), ("", .left)])
         table.add(["id", entry.id])
-        table.add(["state", entry.state.rawValue])
+        table.add(["state", entry.stateText])
         for hold in (entry.hold.map { [$0] } ?? []) + (entry.otherHolds ?? []) {
             table.add([
                 "held",
