@@ -16,6 +16,8 @@ struct DrainCommand: ReportingCommand {
     var reason: String
 
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        other.warnOfSolePools(
+            "that mail waits on the other members until `chappe undrain`", client, on: screen)
         let given = try other.give(.drain, "drains", reason: reason, client, form, on: screen)
         if let given { return given.outcome }
         try DrainPage.tell(client.send(DrainRequest(reason: reason), to: Routes.drain), form, on: screen)

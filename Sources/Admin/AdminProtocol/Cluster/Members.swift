@@ -73,6 +73,8 @@ package struct MemberRow: Codable, Hashable, Sendable {
             self.set = set
         }
     }
+    /// The pools for which no other member that accepts mail has an address. Nil if there are none.
+    package var solePools: [String]?
 
     package init(
         node: String, name: String, isSelf: Bool, state: State, address: String?, load: Load?,
@@ -102,5 +104,16 @@ package struct MemberRow: Codable, Hashable, Sendable {
         case .parked, .dead: "DN"
         case .left: "DL"
         }
+    }
+}
+
+extension MemberRow {
+    private static let poolsShown = 5
+
+    /// The start of a warning about `solePools`.
+    package static func text(ofSolePools pools: [String], at node: String) -> String {
+        let names =
+            pools.prefix(poolsShown).joined(separator: ", ") + (pools.count > poolsShown ? " and others" : "")
+        return "only \(node) has source addresses for \(pools.count == 1 ? "the pool" : "the pools") \(names)"
     }
 }

@@ -4,6 +4,7 @@ import ClusterNode
 import Delivery
 import Glibc
 import HostSystem
+import MailValues
 import QueueCopies
 import QueueEngine
 import Synchronization
@@ -50,11 +51,16 @@ extension RelayNode {
 
     package func members() async throws(AdminProblem) -> MemberList {
         let list = await Timeout.answer(within: Self.answerLongest) { [cluster] in await cluster.list() }
-        guard let list else {
+        guard var list else {
             throw AdminProblem(
                 .unavailable,
                 "this node's cluster service has not answered within \(Self.answerLongest.components.seconds) s",
                 advice: "is the machine overloaded, or its disk stalled? Run the command on another member")
+        }
+        let others = dispatcher.poolsOnlyAtMembers
+        for (index, row) in list.members.enumerated() {
+            let pools = row.isSelf ? dispatcher.poolsOnlyHere : others.first { $0.key.hex == row.node }?.value
+            if pools?.isEmpty == false { list.members[index].solePools = pools }
         }
         return list
     }

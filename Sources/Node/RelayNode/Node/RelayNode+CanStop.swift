@@ -21,9 +21,8 @@ extension RelayNode {
         let pools = dispatcher.poolsOnlyHere
         let warning = Checkup.Finding(
             .ok,
-            "only this node has source addresses for \(pools.count == 1 ? "the pool" : "the pools") "
-                + "\(pools.prefix(5).joined(separator: ", "))\(pools.count > 5 ? " and others" : ""); "
-                + "unless an address floats, that mail waits while the node is stopped")
+            MemberRow.text(ofSolePools: pools, at: "this node")
+                + "; unless an address floats, that mail waits while the node is stopped")
         return await cluster.examineStop(queued: queued, copied: queued - uncopied)
             + (pools.isEmpty ? [] : [warning])
     }

@@ -59,6 +59,9 @@ struct LeaveCommand: ReportingCommand {
         {
             screen.warn("chappe: warning: \(warning)")
         }
+        if !stay {
+            other.warnOfSolePools("that mail waits until another member gets an address", client, on: screen)
+        }
         let ordered = try other.give(
             .leave, stay ? "stays" : "leaves", isLifted: stay, reason: reason, client, form, on: screen)
         if let ordered = ordered?.member {

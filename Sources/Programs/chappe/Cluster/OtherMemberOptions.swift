@@ -13,6 +13,16 @@ struct OtherMemberOptions: ParsableArguments {
 
     @OptionGroup var key: OperatorKeyOptions
 
+    /// Warns if the mail of a pool needs the member that the command acts on.
+    func warnOfSolePools(_ consequence: String, _ client: AdminClient, on screen: Screen) {
+        guard let list = try? client.get(Routes.members),
+            let row = try? member.map(list.member) ?? list.members.first(where: \.isSelf),
+            let pools = row.solePools
+        else { return }
+        let text = MemberRow.text(ofSolePools: pools, at: row.name)
+        screen.warn(Table.harmless("chappe: warning: \(text); unless an address floats, \(consequence)"))
+    }
+
     /// Sends the order, and returns the member and whether it received the order. Nil without --node.
     func give(
         _ kind: OrderKind, _ does: String, isLifted: Bool = false, reason: String, _ client: AdminClient,
