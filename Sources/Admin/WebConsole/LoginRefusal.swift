@@ -1,6 +1,6 @@
 /// Why a login at the page has failed. The raw value is the `result` of its event.
 enum LoginRefusal: String, Error, CustomStringConvertible {
-    case wrong, limited, unavailable, expired
+    case wrong, limited, unavailable, expired, suspended
     case needsCode = "needs-code"
     case wrongCode = "wrong-code"
     case noSecondFactor = "no-second-factor"
@@ -10,7 +10,7 @@ enum LoginRefusal: String, Error, CustomStringConvertible {
     var status: Int {
         switch self {
         case .wrong, .expired, .needsCode, .wrongCode: 401
-        case .noSecondFactor, .noRole: 403
+        case .noSecondFactor, .noRole, .suspended: 403
         case .limited: 429
         case .unavailable, .inDoubt: 503
         }
@@ -24,6 +24,7 @@ enum LoginRefusal: String, Error, CustomStringConvertible {
         case .limited: "Too many logins have failed. Try again in some minutes."
         case .unavailable: "The server that checks logins has failed. Try again later."
         case .expired: "The login has expired, or it began at another address. Try again."
+        case .suspended: "This customer is suspended. Ask your provider."
         case .needsCode: "Enter the code from your authenticator app."
         case .wrongCode: "The code is wrong, or it was used already."
         case .noSecondFactor: "This account needs a second factor. Ask your administrator for one."

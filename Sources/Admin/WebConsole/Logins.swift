@@ -67,6 +67,9 @@ final class Logins: Sendable {
         }
         if answer == AuthenticationReplies.sourceFailed { return .failure(.unavailable) }
         if case .refuse(let reply) = answer, reply.isTransient { return .failure(.limited) }
+        if case .authenticated(let name) = answer, customers.isSuspended(account: name) {
+            return .failure(.suspended)
+        }
         guard case .authenticated(let name) = answer, caller(name, login.externalUser, settings) != nil
         else {
             return .failure(.wrong)

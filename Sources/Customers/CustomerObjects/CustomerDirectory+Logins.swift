@@ -15,11 +15,17 @@ extension CustomerDirectory: AccountDirectory {
 
     package func hasAccount(_ name: PreparedName) -> Bool { record(.account, name.text) != nil }
 
+    /// It also finds the account of a suspended tenant, which is refused after its password is checked.
     package func login(_ name: PreparedName) -> (account: Account, since: UInt64)? {
-        guard let item = item(.init(.account, name.text, tenant: nil)), isActive(item.record.tenant),
+        guard let item = item(.init(.account, name.text, tenant: nil)),
+            item.record.tenant.map({ terms(ofTenant: $0) != nil }) ?? true,
             let account = terms(ofAccount: item).account
         else { return nil }
         return (account, item.since)
+    }
+
+    package func isSuspended(account name: String) -> Bool {
+        record(.account, name)?.tenant.flatMap(terms(ofTenant:))?.isSuspended == true
     }
 
     package func account(forToken token: [UInt8]) -> String? {

@@ -28,6 +28,7 @@ extension IntakeSession {
         var answer = answer
         if case .authenticated(let name) = answer {
             if authentication.externalUser?.maySubmit == false { answer = AuthenticationReplies.wrong }
+            if flow.policy.relay.isSuspended(account: name) { answer = AuthenticationReplies.suspended }
             if let refusal = refusal(ofAccount: name) { answer = .refuse(refusal) }
         } else if answer == AuthenticationReplies.wrong {
             // The other members may have the account, or a newer password. The limit on failed attempts still applies.

@@ -16,6 +16,8 @@ package protocol CustomerRules: AnyObject, Sendable {
     func sendingTerms(account: String?, tenant: String?) -> SendingTerms
     /// Why the tenant may not send to one more recipient, after `pending` that are not counted yet; nil if it may.
     func refusal(ofTenant name: String, pending: Int) -> Reply?
+    /// Whether the tenant of the account is suspended.
+    func isSuspended(account name: String) -> Bool
     /// Why new mail with this label is refused; nil if it is not. Without a tenant, for the provider's mail.
     func refusal(ofMailing label: String?, tenant: String?) -> Reply?
     /// Whether the recipient's tenant has a block entry for this sender.
@@ -55,6 +57,8 @@ extension RelayPolicy {
     package func refusal(ofTenant name: String, pending: Int = 0) -> Reply? {
         customers?.refusal(ofTenant: name, pending: pending)
     }
+
+    package func isSuspended(account name: String) -> Bool { customers?.isSuspended(account: name) == true }
 
     package func tenantBlocks(_ sender: ReversePath, to recipient: Mailbox) -> Bool {
         customers?.blocks(sender, to: recipient) == true

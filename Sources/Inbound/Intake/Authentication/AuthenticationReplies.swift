@@ -4,6 +4,8 @@ package import SMTPProtocol
 /// What clients hear (RFC 4954 §6). The same words for a wrong name and a wrong password.
 package enum AuthenticationReplies {
     static let wrong = Answer.refuse(Reply(535, EnhancedStatus(5, 7, 8), "authentication failed"))
+    static let suspended = Answer.refuse(
+        Reply(535, EnhancedStatus(5, 7, 8), "Sending is suspended for this customer"))
     static let tooManyFailures = Answer.refuse(
         Reply(454, EnhancedStatus(4, 7, 0), "too many failed attempts, try later"))
     static let busy = Answer.refuse(Reply(454, EnhancedStatus(4, 7, 0), "authentication is busy, try later"))
