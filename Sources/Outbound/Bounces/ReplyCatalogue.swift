@@ -12,6 +12,8 @@ package struct ReplyCatalogue: Sendable, Equatable {
     package var otherCauses: [KnownReply] = []
     /// Replies of a smarthost about the account that the node sends with.
     package var logins: [KnownReply] = []
+    /// The shipped names of providers, by suffix of the MX host name.
+    package var providers: [String: String] = [:]
 
     package init() {}
 
@@ -20,6 +22,7 @@ package struct ReplyCatalogue: Sendable, Equatable {
     /// These entries, followed by those of `other` that are not `excluded`.
     package func followed(by other: ReplyCatalogue, without excluded: [String]) -> ReplyCatalogue {
         var all = self
+        all.providers.merge(other.providers) { own, _ in own }
         let tables: [WritableKeyPath<Self, [KnownReply]>] = [
             \.blocks, \.classes, \.doubts, \.otherCauses, \.logins,
         ]

@@ -6,10 +6,6 @@ package struct Providers: Sendable {
     /// Hosts and domains that it remembers. Then it starts again.
     static let namesMost = 20_000
 
-    private static let byHostSuffix = [
-        (".google.com", "google"), (".googlemail.com", "google"), (".protection.outlook.com", "microsoft"),
-        (".mx.microsoft", "microsoft"), (".yahoodns.net", "yahoo"), (".mail.icloud.com", "apple"),
-    ]
     /// For a complaint that reaches a node before it has delivered to the domain.
     private static let usualHosts = [
         "gmail.com": "gmail-smtp-in.l.google.com", "yahoo.com": "mta5.am0.yahoodns.net",
@@ -22,12 +18,12 @@ package struct Providers: Sendable {
     private var byHost: [String: String] = [:]
     private var byDomain: [String: String] = [:]
 
-    /// - Parameter configured: The name from `delivery.providers`.
+    /// - Parameter configured: The name from `delivery.providers` or `replies.yaml`.
     package init(configured: @escaping @Sendable (_ host: String) -> String? = { _ in nil }) {
         self.configured = configured
     }
 
-    /// Whether the operator or this file has chosen the name. A stranger can choose any number of the others.
+    /// Whether the operator or `replies.yaml` has chosen the name. A stranger can choose any number of the others.
     package static func isShortName(_ name: String) -> Bool { !name.utf8.contains(0x2E) }
 
     /// Without a host, it is the provider of the last attempt for the domain.
@@ -44,8 +40,7 @@ package struct Providers: Sendable {
 
     private func name(of text: String) -> String {
         let host = text.lowercased()
-        return configured(host)?.lowercased() ?? Self.byHostSuffix.first { host.hasSuffix($0.0) }?.1
-            ?? Self.owner(of: host)
+        return configured(host)?.lowercased() ?? Self.owner(of: host)
     }
 
     private static func owner(of host: String) -> String {

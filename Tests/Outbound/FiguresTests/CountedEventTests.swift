@@ -16,7 +16,7 @@ struct CountedEventTests {
     }
 
     private func counted(_ line: [UInt8]) throws -> CountedEvent {
-        var providers = Providers()
+        var providers = Providers { $0.hasSuffix(".google.com") ? "google" : nil }
         return try #require(CountedEvent(line, providers: &providers))
     }
 
@@ -83,9 +83,10 @@ struct CountedEventTests {
         #expect(identity(sole: true) != identity(to: "c@b.example", sole: true))
     }
 
-    @Test("a provider has the operator's name, a shipped one, or that of its domain")
+    @Test("a provider has its configured name, or that of its domain")
     func providers() {
-        var providers = Providers { $0.hasSuffix(".yahoodns.net") ? "Verizon" : nil }
+        let names = [".yahoodns.net": "Verizon", ".outlook.com": "microsoft", ".google.com": "google"]
+        var providers = Providers { host in names.first { host.hasSuffix($0.key) }?.value }
         let cases: [(String?, String, String)] = [
             ("shop-example.mail.protection.outlook.com", "shop.example", "microsoft"),
             (nil, "shop.example", "microsoft"),

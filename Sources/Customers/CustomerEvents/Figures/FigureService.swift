@@ -92,7 +92,7 @@ package final class FigureService: Service, LedgerWatcher {
         answerCalls()
     }
 
-    /// - Parameter provider: The name that `delivery.providers` gives a host.
+    /// - Parameter provider: The name that `delivery.providers` or `replies.yaml` gives a host.
     package func adopt(provider: @escaping @Sendable (_ host: String) -> String?) {
         open.withLock { $0.providers = Providers(configured: provider) }
     }

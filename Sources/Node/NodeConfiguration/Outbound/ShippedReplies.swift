@@ -8,8 +8,6 @@ import Yams
 package struct ShippedReplies: Sendable {
     package private(set) var catalogue = ReplyCatalogue()
     package private(set) var paceRules: [ReplyRule] = []
-    /// Provider names by suffix of the MX host name.
-    private(set) var providers: [String: String] = [:]
     private(set) var smarthosts: [SmarthostPreset] = []
     /// Why the file cannot be used. Then nothing of it applies.
     package private(set) var problem: String?
@@ -26,7 +24,7 @@ package struct ShippedReplies: Sendable {
         }
         if let first = paths.problems.inOrder.first(where: { $0.severity == .error }) {
             problem = "\(path):\(first.line): \(first.message)"
-            (catalogue, paceRules, providers, smarthosts) = (ReplyCatalogue(), [], [:], [])
+            (catalogue, paceRules, smarthosts) = (ReplyCatalogue(), [], [])
         }
     }
 
@@ -39,7 +37,7 @@ package struct ShippedReplies: Sendable {
             paceRules.append(PaceSettings.rule(name, in: rules.section(name), &configuration))
         }
         for (name, _) in hosts.keys(.listName) {
-            for suffix in hosts.values(name, .domain) { providers[suffix.name] = name }
+            for suffix in hosts.values(name, .domain) { catalogue.providers[suffix.name] = name }
         }
         let presets = top.section("smarthosts")
         for (name, _) in presets.keys(.listName) {
@@ -57,7 +55,7 @@ package struct ShippedReplies: Sendable {
     /// Other providers are not added, because that would change which hosts share the limits of `default`.
     func providers(completing own: [String: String]) -> [String: String] {
         var all = own
-        for (suffix, provider) in providers
+        for (suffix, provider) in catalogue.providers
         where !own.keys.contains(where: { ".\(suffix)".hasSuffix(".\($0)") }) {
             all[suffix] = own.values.filter { $0.lowercased() == provider }.min()
         }

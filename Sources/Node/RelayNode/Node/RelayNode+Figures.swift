@@ -1,3 +1,4 @@
+import Bounces
 import CustomerEvents
 import CustomerService
 import Delivery
@@ -11,7 +12,11 @@ extension RelayNode {
         let figures = FigureService(context, customers.directory)
         store.add(figures)
         services.add(figures, stops: .afterDelivery) { plan in
-            figures.adopt { [providers = plan.delivery.providers] in providers.provider(of: $0) }
+            let shipped = ProviderRules(
+                plan.outbound.replies.catalogue.providers.map { (suffix: $0.key, name: $0.value) })
+            figures.adopt { [own = plan.delivery.providers] in
+                own.provider(of: $0) ?? shipped.provider(of: $0)
+            }
         }
         let watch = TenantWatch(figures, customers.directory) { [customers] change, author, reason in
             await customers.service.change([change], by: author, reason: reason).first?.problem
