@@ -1,5 +1,7 @@
 """One order stops or moves a tenant's mail on all nodes, and a reply about one sender slows only that sender."""
 
+import time
+
 from harness import HOST, wait_for
 from test_customers import DOMAIN, load
 
@@ -60,6 +62,29 @@ def test_a_suspension_a_pause_and_a_cancellation_hold_on_all_nodes(world):
     first.must("tenant", "set", "acme", "paused=false")
     world.remote.wait(send(first, "acme"))
     assert world.remote.missing(queued) == queued
+
+
+def test_a_frozen_node_obeys_a_pause_that_it_has_missed(world):
+    first, second = customers(world, count=3)[:2]
+    # The mail must become due during the freeze. A slow machine needs a later start time.
+    for delay in 4, 16, 64:
+        start = int(time.time()) + delay
+        field = {"X-Schedule": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(start))}
+        paused, other = (send(second, name, headers=field) for name in ("acme", "beta"))
+        second.freeze()
+        if time.time() < start - 1:
+            break
+        second.thaw()
+    # A node notices a freeze of more than three seconds.
+    end = max(start, time.time() + 4)
+    first.must("tenant", "set", "acme", "paused=true")
+    time.sleep(max(0, end - time.time()))
+    second.thaw()
+    world.remote.wait(other)
+    world.remote.wait(send(second, "beta"))
+    assert world.remote.missing([paused])
+    first.must("tenant", "set", "acme", "paused=false")
+    world.remote.wait(paused)
 
 
 def test_a_new_pool_of_a_tenant_takes_its_queued_mail(world):

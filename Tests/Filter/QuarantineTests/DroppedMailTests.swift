@@ -1,4 +1,6 @@
 import AdminProtocol
+import ClusterInterface
+import ClusterSharing
 import Delivery
 import MailValues
 import QueueEngine
@@ -63,6 +65,20 @@ struct DroppedMailTests {
         #expect(await nodes[2].recover(Self.request { $0.member = "node2" }).changed["node1"] == 1)
         #expect(site.queued == ["bob: text"] && dispatcher.status.messages == 1 && dispatcher.dropped.isEmpty)
         #expect(stored[id]?.acceptedAt == site.cluster.clock.now, "the same drop must not cover it again")
+    }
+
+    @Test("a member of 0.3.0 is not asked for the mail of a tenant, because it would select all mail")
+    func olderMember() async throws {
+        let mixed = try QuarantineFixture()
+        let asking = DroppedMail(beside: mixed.nodes[0])
+        mixed.nodes[1].cluster.answer("dropped/recover", to: DroppedRequest.self) { _ in 7 }
+        mixed.nodes[1].cluster.answer("dropped/list", to: DroppedRequest.self) { _ in [DroppedPage.Entry]() }
+        #expect(await asking.recover(Self.request()).changed["node2"] == 7)
+        #expect(await asking.page(Self.request()).unanswered["node2"] == nil)
+        let request = Self.request { $0.tenant = "acme" }
+        let change = await asking.recover(request)
+        #expect(change.changed == ["node1": 0] && change.unanswered["node2"] != nil)
+        #expect(await asking.page(request).unanswered["node2"] != nil)
     }
 
     @Test("only this node's own operator destroys mail", arguments: ["operator:0", "host:192.0.2.1"])

@@ -155,6 +155,16 @@ struct MailingTests {
         #expect(fixture.feed.arrived.map(\.notBefore) == [nil, start])
     }
 
+    @Test("a Date that the node writes has the start time, unless that has passed", arguments: [1, -1])
+    func date(days: Int) async {
+        let fixture = IntakeFixture()
+        let now = fixture.clock.now
+        await send("X-Schedule: \((now + Self.day * days).rfc3339)", with: fixture)
+        var field: [UInt8] = []
+        SubmissionFields.appendDate(days > 0 ? now + Self.day : now, to: &field)
+        #expect(fixture.onlyContent?.contains(String(decoding: field, as: UTF8.self)) == true)
+    }
+
     @Test("MAIL decides before the header, and the lifetime counts from the start")
     func schedule() async throws {
         let fixture = IntakeFixture()
