@@ -29,8 +29,9 @@ def send(node, tenant, to, **parts):
 
 
 def test_the_figures_equal_the_receivers_counts_also_after_a_node_was_lost(world):
-    world.dns["second.example"] = {"A": [SECOND_PROVIDER]}
-    receivers = {"remote.example": world.remote, "second.example": world.receiver(SECOND_PROVIDER)}
+    # replies.yaml names the provider of this host.
+    world.dns["second.example"], world.dns["mx.zoho.eu"] = {"MX": ["10 mx.zoho.eu"]}, {"A": [SECOND_PROVIDER]}
+    receivers = {"remote.example": world.remote, "zoho": world.receiver(SECOND_PROVIDER)}
     first, lost, third = nodes = world.cluster(3, PAGE)
     world.await_etcd(nodes)
     add_tenants(first)
@@ -61,7 +62,7 @@ def test_the_figures_equal_the_receivers_counts_also_after_a_node_was_lost(world
     world.remote.defer()
     for _ in range(3):
         send(lost, "beta", "carl@remote.example")
-    slow, is_dead = receivers["second.example"], threading.Event()
+    slow, is_dead = receivers["zoho"], threading.Event()
     slow.took = lambda message, took=slow.took: (took(message), is_dead.wait(PATIENCE))
     in_flight = send(lost, "acme", "carl@second.example")
     slow.wait(in_flight)

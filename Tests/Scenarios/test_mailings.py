@@ -96,6 +96,12 @@ def test_a_message_has_its_mailing_and_keeps_its_start_time_and_its_expiry(world
     assert b"Status: 5.4.7" in report.content and not world.remote.arrivals(short)
     assert sum("mailing" in event for event in node.events(id=node.events(kind="dsn")[0]["report"])) == 0
 
+    with session(node) as client:
+        node.must("tenant", "set", "acme", "suspended=true")
+        assert client.mail(SHOP)[0] == 550
+    right, wrong = submit(node), node.send(CARL, SHOP, port=587, login=(SHOP, "another password"))
+    assert right.code == wrong.code == 535 and "suspended" in right.text and "suspended" not in wrong.text
+
 
 @pytest.mark.feature("Bounces and complaints")
 def test_a_complaint_spares_transactional_mail_and_suppressed_recipients_are_no_errors(world):

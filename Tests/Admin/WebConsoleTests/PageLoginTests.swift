@@ -1,5 +1,7 @@
 import AdminProtocol
 import Cryptography
+import CustomerObjects
+import CustomerSupport
 import Intake
 import MailValues
 import NodeConfiguration
@@ -27,6 +29,17 @@ struct PageLoginTests {
     /// A moment and its code, from RFC 6238.
     private let moment = Timestamp(seconds: 2_000_000_000)
     private let code = "279037"
+
+    @Test("only the right password shows that a tenant is suspended")
+    func suspension() async {
+        let (name, password) = ("bob@acme.example", "a long password")
+        page.customers.set(.account, name, ["tenant": "acme", "password": .text(password), "role": "view"])
+        #expect(await page.logIn(name, password: password).contains("Set-Cookie"))
+        page.customers.set(.tenant, "acme", ["suspended": true])
+        let (right, wrong) = (await page.logIn(name, password: password), await page.logIn(name))
+        #expect(right.contains("is suspended") && !right.contains("Set-Cookie"))
+        #expect(wrong.contains("is wrong") && !wrong.contains("suspended"))
+    }
 
     @Test("a new second factor ends sessions, and a login then needs the password and an unused code")
     func secondFactor() async {
