@@ -125,6 +125,9 @@ tls:
   # To make the first copy, run as root:
   # RENEWED_LINEAGE=/etc/letsencrypt/live/mx.example.org /etc/letsencrypt/renewal-hooks/deploy/chappe
 
+  # Next hops that get the certificate for `hostname` as a client certificate. `.example.net` means all subdomains.
+  present-to: []
+
   # CA certificates (PEM) for verifying client certificates. Default: none.
   #client-authorities: tls/clients.pem
 
