@@ -1134,8 +1134,8 @@ dns:                               # [restart]
   #hosts:
   #  relay.corp.example: 10.0.0.25
 
-  # Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: 256,
-  # growing to 1024 from 16 to 64 cores.
+  # Concurrent DNS lookups; further ones wait. A lookup stops counting after 1s without an answer. Default: 256, growing
+  # to 1024 from 16 to 64 cores.
   #lookups: 256
 
   # File with the DNSSEC root key (Debian package dns-root-data), or none to turn validation off.

@@ -24,8 +24,8 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private var unknownWaiting = FIFO<ID>()
     private var failingWaiting = FIFO<ID>()
     private var lastStarted = History.unknown
-    /// While queries are being lost, only a quarter of the prompt tier is used.
-    var isThrottled = false
+    /// While queries are being lost, the prompt tier is divided by this.
+    var throttle = 1
 
     init(limits: ResolverLimits) { self.limits = limits }
 
@@ -35,7 +35,7 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// More lookups wait than can run, not counting those that wait behind dead names.
     var hasBacklog: Bool { provenWaiting.count + (hasManyDead ? 0 : unknownWaiting.count) > promptMost }
 
-    private var promptMost: Int { isThrottled ? (limits.promptLookups + 3) / 4 : limits.promptLookups }
+    private var promptMost: Int { max(1, limits.promptLookups / throttle) }
 
     mutating func request(_ id: ID, history: History) -> Admission {
         if mayRun(history) && waiting(history).isEmpty { return .run(occupy(history)) }

@@ -60,9 +60,11 @@ final class ResolverCore: Sendable {
 
     private let context: UnboundContext
     private let limits: ResolverLimits
+    private let loss: ResolverLoad.SharedLoss
     private let state: Mutex<State>
 
-    init(_ context: UnboundContext, limits: ResolverLimits) {
+    init(_ context: UnboundContext, limits: ResolverLimits, loss: ResolverLoad.SharedLoss) {
+        self.loss = loss
         self.context = context
         self.limits = limits
         state = Mutex(
@@ -123,6 +125,7 @@ final class ResolverCore: Sendable {
     func abandoned(_ key: LookupKey) -> LookupOutcome {
         state.withLock { state in
             let now = Instant.now
+            state.load.exchange(with: loss)
             return Self.cached(key, in: &state, now: now)
                 ?? .temporary(
                     "the DNS lookup was cancelled",
@@ -265,7 +268,7 @@ final class ResolverCore: Sendable {
     }
 
     private func beginNext(in state: inout State, now: Instant) {
-        state.gate.isThrottled = state.load.losesQueries(now: now)
+        state.gate.throttle = state.load.throttle(now: now)
         while let next = state.gate.next() {
             guard var flight = state.flights[next.id], case .waiting = flight.phase else {
                 preconditionFailure("a queued lookup is missing from the table")
@@ -353,6 +356,8 @@ final class ResolverCore: Sendable {
         let replies: [Reply] = state.withLock { state in
             let now = Instant.now
             state.needsWakeUp = false
+            state.load.exchange(with: loss)
+            defer { state.load.exchange(with: loss) }
             var replies = answers.map { finish($0.key, $0.outcome, in: &state, now: now) }
             replies += tick(in: &state, now: now)
             beginNext(in: &state, now: now)

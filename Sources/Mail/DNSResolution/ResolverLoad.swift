@@ -1,3 +1,5 @@
+import Synchronization
+
 /// Tells lookups that fail from overload from those whose name servers are dead.
 ///
 /// A dead zone fails alone and stays silent. An overloaded resolver loses queries of many zones that have just answered.
@@ -20,6 +22,11 @@ struct ResolverLoad: Sendable {
         var stage: Stage
     }
 
+    /// When a thread last saw that queries are lost. One thread alone may ask too few zones to see it.
+    final class SharedLoss: Sendable {
+        fileprivate let last = Mutex<Instant?>(nil)
+    }
+
     static let interval = Duration.seconds(2)
     /// How long a sign of load, or an answer of a zone, counts.
     static let memory = Duration.seconds(15)
@@ -36,7 +43,7 @@ struct ResolverLoad: Sendable {
     private var start: Instant
     private var (lookupCount, answeringCount) = (0, 0)
     private var stalled: Set<Int> = []
-    private var lastAnswer, lastBurst, lastQueue, lastLoss: Instant?
+    private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss: Instant?
 
     init(burstLookups: Int, now: Instant) { (self.burstLookups, start) = (burstLookups, now) }
 
@@ -50,6 +57,7 @@ struct ResolverLoad: Sendable {
     mutating func answered(zone: Int, isPrompt: Bool, now: Instant) {
         lastAnswer = now
         guard isPrompt else { return }
+        lastPromptAnswer = now
         advance(to: now)
         if zones.value(zone).map({ $0.answeredAt < start }) ?? true { answeringCount += 1 }
         zones.set(zone, (now, false))
@@ -57,6 +65,7 @@ struct ResolverLoad: Sendable {
 
     /// A lookup has become slow or has failed. A zone counts only once until it answers again.
     mutating func stalled(zone: Int, now: Instant) {
+        if isSwamped(now: now) { noteLoss(at: now) }
         guard let known = zones.value(zone), !known.hasStalled, isRecent(known.answeredAt, now) else {
             return
         }
@@ -64,8 +73,18 @@ struct ResolverLoad: Sendable {
         advance(to: now)
         stalled.insert(zone)
         let needed = max(Self.stalledZonesLeast, answeringCount / Self.answeringPerStalled)
-        if stalled.count >= needed, isRecent(lastBurst, now) { lastLoss = now }
+        if stalled.count >= needed, isRecent(lastBurst, now) { noteLoss(at: now) }
     }
+
+    mutating func exchange(with shared: SharedLoss) {
+        shared.last.withLock { last in
+            if let last, last >= lastLoss ?? last { noteLoss(at: last) }
+            last = lastLoss
+        }
+    }
+
+    /// The running lookups are limited to one in this many. libunbound repeats each lost query several times.
+    func throttle(now: Instant) -> Int { isSwamped(now: now) ? 16 : losesQueries(now: now) ? 4 : 1 }
 
     func isUp(now: Instant) -> Bool { isRecent(lastAnswer, now, within: Self.silenceLongest) }
     func losesQueries(now: Instant) -> Bool { isRecent(lastLoss, now) }
@@ -76,7 +95,9 @@ struct ResolverLoad: Sendable {
         guard isUp(now: now) else { return false }
         let answeredAt = zones.value(lookup.zone)?.answeredAt
         // All mail asks the lists, so a list that works answers some queries also during an overload.
-        if losesQueries(now: now), !lookup.isOfList || isRecent(answeredAt, now) { return true }
+        let works =
+            isRecent(answeredAt, firstLoss ?? now) && isRecent(answeredAt, now, within: Self.silenceLongest)
+        if losesQueries(now: now), !lookup.isOfList || works { return true }
         switch lookup.stage {
         case .queued: return true
         case .young: return isOverloaded(now: now)
@@ -89,6 +110,16 @@ struct ResolverLoad: Sendable {
                 && (!lookup.isOfList || isRecent(answeredAt, now, within: Self.interval))
         case .failed: return false
         }
+    }
+
+    /// The resolver's queue has become so long that no answer comes in time.
+    private func isSwamped(now: Instant) -> Bool {
+        losesQueries(now: now) && isUp(now: now) && !isRecent(lastPromptAnswer, now, within: Self.interval)
+    }
+
+    private mutating func noteLoss(at time: Instant) {
+        if !losesQueries(now: time) { firstLoss = time }
+        lastLoss = time
     }
 
     private func isRecent(_ time: Instant?, _ now: Instant, within span: Duration = memory) -> Bool {

@@ -26,7 +26,8 @@ package final class UnboundResolver: DNSResolver {
             for context in contexts { context.delete() }
             throw error
         }
-        cores = contexts.map { [limits = settings.limits] in ResolverCore($0, limits: limits) }
+        let (limits, loss) = (settings.limits, ResolverLoad.SharedLoss())
+        cores = contexts.map { ResolverCore($0, limits: limits, loss: loss) }
         for (number, core) in cores.enumerated() { core.run(as: "dns-\(number)") }
     }
 

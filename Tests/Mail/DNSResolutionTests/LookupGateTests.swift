@@ -60,10 +60,10 @@ import Testing
     @Test("while queries are being lost, a quarter of the lookups run, and the others are a backlog")
     func throttled() {
         var gate = LookupGate<Int>(limits: Self.limits)
-        gate.isThrottled = true
+        gate.throttle = 4
         #expect((0..<3).map { gate.request($0, history: .proven) } == [.run(.prompt), .wait, .wait])
         #expect(gate.hasBacklog && gate.next() == nil)
-        gate.isThrottled = false
+        gate.throttle = 1
         #expect(!gate.hasBacklog && gate.next()?.id == 1)
     }
 

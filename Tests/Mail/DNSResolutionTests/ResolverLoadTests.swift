@@ -28,6 +28,20 @@ import Testing
         #expect(!load(zones: 200, stalled: [1, 2, 3]).losesQueries(now: at(2)))
     }
 
+    @Test("a loss reaches the other threads, and lasts while nothing is answered, until DNS counts as down")
+    func lastingLoss() {
+        var (first, second) = (load(stalled: [1, 2, 3]), load())
+        let shared = ResolverLoad.SharedLoss()
+        first.exchange(with: shared)
+        second.exchange(with: shared)
+        #expect(second.throttle(now: at(1)) == 4)
+        for time in 2...40 { second.stalled(zone: 1, now: at(time)) }
+        #expect(second.throttle(now: at(40)) == 16)
+        #expect(second.explains(.init(zone: 1, isOfList: true, stage: .failed), now: at(40)))
+        for time in 41...80 { second.stalled(zone: 1, now: at(time)) }
+        #expect(second.throttle(now: at(80)) == 1)
+    }
+
     @Test("nobody waits for a dead list, also during an overload")
     func lists() {
         func slow(_ zone: Int) -> ResolverLoad.Lookup {
