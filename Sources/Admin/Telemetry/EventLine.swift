@@ -37,6 +37,9 @@ package enum EventLine {
         line.withUnsafeBytes { line in
             guard var rest = rest(after: name, in: line)?.drop(while: { $0 == 0x5B }), rest.popFirst() == 0x22
             else { return nil }
+            if let end = rest.firstIndex(where: { $0 == 0x22 || $0 == 0x5C }), rest[end] == 0x22 {
+                return String(decoding: UnsafeRawBufferPointer(rebasing: rest[..<end]), as: UTF8.self)
+            }
             var octets: [UInt8] = []
             while let octet = rest.popFirst(), octet != 0x22 {
                 guard octet == 0x5C, let mark = rest.popFirst() else {
@@ -75,11 +78,12 @@ package enum EventLine {
     ) -> Slice<UnsafeRawBufferPointer>? {
         let (mark, length) = (name.utf8Start, name.utf8CodeUnitCount)
         // A text cannot contain `,"`, because its quotation marks are escaped.
-        // One comparison covers these two octets and the name's first, because a branch at each comma is slow.
         let start = 0x222C | UInt32(mark[0]) << 16
         let end = line.count - length - 4
         var index = 0
         while index < end {
+            index = skip(from: index, toCommaBefore: mark[0], in: line)
+            guard index < end else { break }
             defer { index += 1 }
             let next = UInt32(littleEndian: line.loadUnaligned(fromByteOffset: index, as: UInt32.self))
             guard next & 0xFF_FFFF == start, line[index + length + 2] == 0x22,
@@ -89,6 +93,26 @@ package enum EventLine {
             return line[(index + length + 4)...]
         }
         return nil
+    }
+
+    /// Passes eight octets at a time, up to a comma that has `first` two octets later, or nearly to the end.
+    private static func skip(
+        from start: Int, toCommaBefore first: UInt8, in line: UnsafeRawBufferPointer
+    ) -> Int {
+        func word(_ index: Int) -> UInt64 {
+            UInt64(littleEndian: line.loadUnaligned(fromByteOffset: index, as: UInt64.self))
+        }
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let (commas, firsts, last) = (ones &* 0x2C, ones &* UInt64(first), line.count - 10)
+        var index = start
+        while index <= last {
+            let difference: UInt64 = (word(index) ^ commas) | (word(index &+ 2) ^ firsts)
+            // The lowest bit that remains is in the first octet that is zero.
+            let zeros: UInt64 = (difference &- ones) & ~difference & (ones << 7)
+            if zeros != 0 { return index + zeros.trailingZeroBitCount / 8 }
+            index &+= 8
+        }
+        return index
     }
 
     /// Whether a reception is that of a message from one of our own clients.

@@ -81,8 +81,9 @@ package struct HeaderEdit: Sendable {
     /// The value of each field of that name, unfolded and trimmed.
     package func values(of name: String) -> [[UInt8]] {
         guard let first = pieces.first else { return [] }
+        let length = name.utf8.count
         return scan.fields
-            .filter { first[$0.nameOctets].equalsIgnoringCase(name.utf8) }
+            .filter { $0.nameOctets.count == length && first[$0.nameOctets].equalsIgnoringCase(name.utf8) }
             .map { unfolded(first[$0.valueOctets]) }
     }
 
