@@ -9,7 +9,7 @@ import shutil
 import socket
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Literal
@@ -75,6 +75,7 @@ class Site:
 
     def __init__(self, folder: Path, sink_port: int, dkim_key: bytes, verdict: Verdict) -> None:
         self.folder, self.sink_port, self.port, self.verdict = folder, sink_port, sink_port, verdict
+        self.data = folder
         self.certificate, self.tls_key = map(str, certificate(folder, "tls", "relay.bench.example"))
         self.dkim_key = folder / "dkim" / OWN_DOMAIN / "bench.key"
         self.dkim_key.parent.mkdir(parents=True)
@@ -82,10 +83,12 @@ class Site:
         self.dkim_key.write_bytes(dkim_key)
 
     @contextlib.contextmanager
-    def chappe(self, name: str, job: Job, build: str, dns: str = SLOW_DNS) -> Iterator[Contender]:
+    def chappe(self, name: str, job: Job, build: str, dns: str = SLOW_DNS, wrapper: Sequence[str] = ()) -> Iterator[Contender]:
         builds.use(build)
         self.port += 1
-        node = Node(f"{self.folder}/{job}-{self.port}", self.port, self.sink_port, dns={"forward": [dns], "trust-anchor": "none"})
+        node = Node(f"{self.folder}/{job}-{self.port}", self.port, self.sink_port, f"{self.data}/{job}-{self.port}.data",
+                    dns={"forward": [dns], "trust-anchor": "none"})
+        node.wrapper = list(wrapper)
         if job == "sender":
             node.configure(dkim={"directory": str(self.folder / "dkim")})
         if job == "gateway":
@@ -97,6 +100,7 @@ class Site:
                         "thresholds": {"incoming": {"quarantine": "off", "reject": "off"}},
                         "hard-reasons": dict.fromkeys(("program", "forged-own-domain", "open-relay", "test"), "tag")})
         node.start(patience=300)
+        node.wrapper = []  # Its process has become the node.
         if job == "gateway":
             wait_for(lambda: all(row["state"] != "untested" for row in lists(node)), 60, "the health test of the lists")
         contender = Contender(name, job, node.port, [node.program_pid])

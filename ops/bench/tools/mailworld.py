@@ -1,5 +1,6 @@
 """The mail of `compare` in the format of traffic.c, and the DNS records of its senders in the format of slowdns.c."""
 
+import email.utils
 import ipaddress
 import itertools
 import json
@@ -51,6 +52,13 @@ def model_written() -> Iterator[bytes]:
     random.Random(0).shuffle(written)
     for number, letter in enumerate(written):
         yield compose(letter, f"letter-{number}").as_bytes()
+
+
+def from_new_domains() -> Iterator[bytes]:
+    for number in itertools.count():
+        links = "".join(f"https://{word}{number}.com/\n" for word in ("agenda", "minutes", "slides"))
+        yield (f"From: office@sender{number}.com\nTo: {RECIPIENT}\nSubject: Meeting {number}\nMessage-ID: <{number}@sender{number}.com>\n"
+               f"Date: {email.utils.formatdate()}\n\nThe papers for our meeting:\n{links}").encode()
 
 
 class World:

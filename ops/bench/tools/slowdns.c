@@ -1,4 +1,7 @@
-// slowdns ADDRESS MILLISECONDS < RECORDS: a DNS server that delays each answer. Unlike tinydns.py, it is fast enough for load.
+// slowdns ADDRESS MILLISECONDS [RATE queue|drop|refuse] < RECORDS: a DNS server that delays each answer.
+//
+// Unlike tinydns.py, it is fast enough for load. With RATE, it answers that many queries a second. It queues the others,
+// or it drops or refuses them once the allowance of a second is used up.
 //
 // A record is a line "NAME/TYPE OCTETS" and its data. NAME ends with a dot, and TYPE is a number. Type 0 says that the
 // name exists. The server prints a line when it is ready. It serves only UDP.
@@ -14,7 +17,7 @@
 #include <time.h>
 
 enum { HEADER_OCTETS = 12, QUERY_OCTETS = 512, DATA_OCTETS = 600, RECORDS_MOST = 1 << 21, WAITING_MOST = 1 << 14 };
-enum { SOA = 6, NO_SUCH_NAME = 3, TTL_SECONDS = 300 };
+enum { SOA = 6, NO_SUCH_NAME = 3, REFUSED = 5, TTL_SECONDS = 300, QUEUE_SECONDS = 5 };
 
 struct record { size_t octets; unsigned char data[]; };
 static struct reply { long due; struct sockaddr_in client; int octets; unsigned char packet[1232]; } waiting[WAITING_MOST];
@@ -65,10 +68,11 @@ static int answer(unsigned char *packet, int octets) {
 }
 
 int main(int count, char **arguments) {
-    if (count != 3) errx(64, "usage: slowdns ADDRESS MILLISECONDS < RECORDS");
+    if (count != 3 && count != 5) errx(64, "usage: slowdns ADDRESS MILLISECONDS [RATE queue|drop|refuse] < RECORDS");
     load();
     if (!find(".", SOA)) errx(1, "the records lack the SOA of the root");
-    long delay = atol(arguments[2]) * 1000;
+    long delay = atol(arguments[2]) * 1000, cost = count == 5 ? 1e6 / atof(arguments[3]) : 0, busy_until = 0;
+    const char *excess = count == 5 ? arguments[4] : "queue";
     int server = socket(AF_INET, SOCK_DGRAM, 0);
     struct sockaddr_in own = {.sin_family = AF_INET, .sin_port = htons(53), .sin_addr = {inet_addr(arguments[1])}};
     setsockopt(server, SOL_SOCKET, SO_RCVBUFFORCE, &(int){16 << 20}, sizeof(int));
@@ -88,7 +92,12 @@ int main(int count, char **arguments) {
         if (octets < 0) {
             poll(&(struct pollfd){server, POLLIN, 0}, 1, sent < received ? (oldest->due - now + 999) / 1000 : -1);
         } else if ((newest->octets = answer(newest->packet, octets))) {
-            newest->due = now + delay;
+            if (busy_until < now) busy_until = now;
+            int queues = !strcmp(excess, "queue");
+            if (busy_until - now < (queues ? QUEUE_SECONDS : 1) * 1000000) busy_until += cost;
+            else if (!strcmp(excess, "refuse")) newest->packet[3] = 0x80 | REFUSED;
+            else continue;
+            newest->due = (queues ? busy_until : now) + delay;
             received++;
         }
     }

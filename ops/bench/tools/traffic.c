@@ -6,6 +6,7 @@
 // FILE holds messages, each as a line "CLIENT-ADDRESS HELO SENDER RECIPIENT OCTETS" and the octets that follow DATA.
 // After the last message comes the first again. If STRANGERS is 1, each message has its own connection with a full
 // STARTTLS handshake. A message is marked if it arrives with every TEXT near its start.
+// With 0 SESSIONS there is one, which pauses until each message has arrived and the relay has come to rest.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -18,13 +19,14 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { BUFFER_OCTETS = 65536, START_OCTETS = 16384, PATIENCE_SECONDS = 120, TEXTS_MOST = 3 };
+enum { BUFFER_OCTETS = 65536, START_OCTETS = 16384, PATIENCE_SECONDS = 120, TEXTS_MOST = 3, REST_MICROSECONDS = 5000 };
 
 struct message { char address[16], helo[256], sender[320], recipient[320], *data; size_t octets; };
 struct peer { int socket; SSL *tls; size_t from, to; char buffer[BUFFER_OCTETS]; };
 
 static struct message *messages;
 static int message_count, port, end, strangers, text_count;
+static bool one_by_one;
 static char texts[TEXTS_MOST][64];
 static atomic_int next, accepted, arrived, marked;
 static SSL_CTX *tls_context;
@@ -120,6 +122,10 @@ static bool transact(struct peer *peer, const struct message *message) {
         && put(peer, message->data, message->octets) && good_reply(peer);
 }
 
+static void await_arrivals(void) {
+    for (double limit = now() + PATIENCE_SECONDS; arrived < accepted && now() < limit;) usleep(2000);
+}
+
 static void *client(void *unused) {
     struct peer peer = {.socket = -1};
     for (int number; (number = next++) < end;) {
@@ -127,6 +133,10 @@ static void *client(void *unused) {
         bool is_good = (peer.socket >= 0 || open_session(&peer, message)) && transact(&peer, message);
         accepted += is_good;
         if (strangers || !is_good) close_session(&peer, is_good);
+        if (one_by_one) {
+            await_arrivals();
+            usleep(REST_MICROSECONDS);
+        }
     }
     if (peer.socket >= 0) close_session(&peer, true);
     return unused;
@@ -199,6 +209,8 @@ static void load(const char *path) {
 }
 
 static void run(int first, int count, int sessions) {
+    one_by_one = !sessions;
+    sessions += one_by_one;
     next = first;
     end = first + count;
     accepted = arrived = marked = 0;
@@ -206,7 +218,7 @@ static void run(int first, int count, int sessions) {
     pthread_t clients[sessions];
     for (int i = 0; i < sessions; i++) clients[i] = spawn(client, 0);
     for (int i = 0; i < sessions; i++) pthread_join(clients[i], NULL);
-    for (double limit = now() + PATIENCE_SECONDS; arrived < accepted && now() < limit;) usleep(2000);
+    await_arrivals();
     printf("%d %d %d %f\n", accepted, arrived, marked, now() - begun);
     fflush(stdout);
 }
