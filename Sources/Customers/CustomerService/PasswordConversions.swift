@@ -21,12 +21,17 @@ final class PasswordConversions: Sendable {
         }
     }
 
-    /// If a change is refused, the account keeps its hash until a later login.
+    /// A change waits for a writer. If it is refused, the account keeps its hash until a later login.
     func run(_ service: CustomerService) async {
         await wakeup.run(pause: Self.pause) {
             let changes = Array(waiting.withLock { exchange(&$0, with: [:]) }.values)
-            _ = await service.change(
+            let outcomes = await service.change(
                 changes, by: Self.author, reason: "convert the imported hash", isBulk: true)
+            for (change, outcome) in zip(changes, outcomes)
+            where [.unavailable, .unconfirmed].contains(outcome.problem?.code) {
+                waiting.withLock { $0.merge([change.body.text("name"): change]) { newer, _ in newer } }
+                wakeup.request()
+            }
         }
     }
 }

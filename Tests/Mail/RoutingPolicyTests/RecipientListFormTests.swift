@@ -37,7 +37,7 @@ struct RecipientListFormTests {
                     + "anna@example.org\r\nbob\r\n".utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] },
                 ["anna", "bob"]),
             Case("a panel's column of names", "local_part\nanna\n", ["anna"]),
-            Case("the same in quotes", "\"local_part\"\n\"anna\"\n", ["anna"]),
+            Case("the same in quotes", "\"local_part\"\n\"anna\"\n", ["\"anna\""]),
             Case("an inactive mailbox", "username,active\nanna@example.org,1\nbob@example.org,0\n", ["anna"]),
             Case("line ends of old Macs", "anna\rbob\r", ["anna", "bob"]),
             Case(

@@ -57,6 +57,9 @@ struct CustomersImportCommand: NodeCommand {
             return try importTables(input.tables, client, screen)
         }
         guard input.tables.isEmpty, route.isEmpty, tenant == nil, !tenantPerDomain else {
+            guard !input.objects.isEmpty || !input.refusals.isEmpty else {
+                throw Complaint("the input is empty; export the tables again", .usage)
+            }
             throw Complaint("an export cannot be combined with tables or their options", .usage)
         }
         report(input.refusals, screen)
