@@ -3,7 +3,7 @@
 from harness import wait_for
 from test_moving import start
 
-WARNING = "only mx2.demo.example has source addresses for the pool out"
+WARNING = "only mx2 has source addresses for the pool out"
 
 
 def test_drain_and_leave_warn_of_the_only_node_of_a_pool(world):

@@ -87,7 +87,8 @@ extension BothOrigins {
         #expect(try maySend(as: "x@beta.example", login: Self.login, site) == [false, false])
         #expect(site.customers.set(.token, "new", ["tenant": "acme", "account": .text(Self.login)]) == nil)
         site.customers.set(.tenant, "acme", ["suspended": true])
-        #expect(site.plan.accounts[anna] == nil && site.directory.caller(token: Self.apiSecret) == nil)
+        #expect(site.plan.intake.relay.isSuspended(account: anna.text))
+        #expect(site.directory.caller(token: Self.apiSecret) == nil)
     }
 
     @Test("a key signs for its domain and below, but not for another owner", arguments: Origin.allCases)
