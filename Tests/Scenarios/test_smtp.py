@@ -87,7 +87,7 @@ def test_input_is_bounded_and_a_bare_line_end_never_ends_a_message(world):
 
 @pytest.mark.feature("SMTP")
 def test_one_session_uses_the_extensions_and_the_next_hop_gets_their_parameters(world):
-    node = with_account(world, "authentication: {mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, PLAIN, LOGIN]}")
+    node = with_account(world, "authentication: {mechanisms: null}")
     client = connect(node, 587)
     assert "AUTH" not in client.offers
     assert client.command("STARTTLS").code == 220

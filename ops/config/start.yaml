@@ -15,6 +15,7 @@ listeners:
 
 authentication:
   accounts: accounts                 # the file of `chappe account add`
+  mechanisms: [SCRAM-SHA-256, EXTERNAL, PLAIN, LOGIN]   # Debian's mutt fails with SCRAM-SHA-256-PLUS
 
 filter:
   mode: on

@@ -38,7 +38,7 @@ struct ConfigurationRestartTests {
             Case("relay: {networks: [10.0.0.0/8]}"),
             Case("delivery: {concurrency: {per-site: 7}, retry: {first: 7m}}"),
             Case("limits: {drain-timeout: 7s}\nshutdown: {grace: 7s}"),
-            Case("authentication: {mechanisms: [PLAIN]}"),
+            Case("authentication: {mechanisms: [SCRAM-SHA-256-PLUS, PLAIN]}"),
             Case("listeners: [{kind: mx, address: \"127.0.0.1:25\", greeting: ESMTP hello}]"),
             Case("data-directory: /elsewhere", "data-directory"),
             Case("user: somebody\ngroup: staff", "user", "group"),
@@ -50,7 +50,7 @@ struct ConfigurationRestartTests {
             Case("events: {file: none}", "events"),
             Case("limits: {octets-in-flight: 64MiB}", "limits.octets-in-flight"),
             Case("delivery: {connect-timeout: 7s}", "delivery.connect-timeout"),
-            Case("authentication: {mechanisms: [SCRAM-SHA-256-PLUS, PLAIN]}", "authentication.mechanisms"),
+            Case("authentication: {mechanisms: [PLAIN]}", "authentication.mechanisms"),
             Case(
                 "delivery: {concurrency: {opening-probes: 7}}", "delivery.concurrency.opening-probes"),
             Case("listeners: [{kind: mx, address: \"127.0.0.1:26\"}]", "listeners[0].address"),

@@ -69,7 +69,11 @@ package struct FirstConfiguration {
 
     private var logins: [YAMLEntry] {
         let usual = [YAMLEntry("accounts", "accounts"), YAMLEntry("send-as-aliases", "true")]
-        guard let directory else { return [YAMLEntry("authentication", usual)] }
+        guard let directory else {
+            // Debian's mutt fails with -PLUS. With a directory, the node offers no SCRAM.
+            let mechanisms = YAMLEntry("mechanisms", list: ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"])
+            return [YAMLEntry("authentication", usual + [mechanisms])]
+        }
         var settings = [
             YAMLEntry("kind", directory.kind), YAMLEntry("servers", list: directory.servers),
             YAMLEntry("base", directory.base),

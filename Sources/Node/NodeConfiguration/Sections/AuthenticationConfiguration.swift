@@ -2,22 +2,22 @@ package import Intake
 
 /// How clients log in.
 package struct AuthenticationConfiguration: Sendable, Equatable {
-    private static let allMechanisms = ["SCRAM-SHA-256-PLUS"] + Self().mechanisms
+    /// For new installations. Debian's mutt chooses -PLUS, has no channel binding, and tries nothing else.
+    private static let mechanismsWithoutBinding = ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
 
     package var accountsFile: String?
     var tokensFile: String?
     var sendsAsAliases = false
-    /// Without -PLUS: Debian's mutt chooses it, has no channel binding, and tries nothing else.
-    package var mechanisms = ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
+    package var mechanisms = ["SCRAM-SHA-256-PLUS"] + mechanismsWithoutBinding
     package var external = ExternalLoginSettings()
     package init() {}
 
     /// Whether names outside the account file can log in.
     var hasOtherUsers: Bool { external.isUsed }
 
-    /// Also if the list is written out, as in the example file. That of release 0.3.0 has all mechanisms.
+    /// Also if the list is written out, with or without -PLUS.
     package var hasDefaultMechanisms: Bool {
-        mechanisms == Self().mechanisms || mechanisms == Self.allMechanisms
+        mechanisms == Self().mechanisms || mechanisms == Self.mechanismsWithoutBinding
     }
 
     /// LDAP and Dovecot need the password itself, and a client that fails with SCRAM seldom tries PLAIN.
@@ -31,7 +31,7 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
             "create it with `chappe account add NAME --file \(path)`, or remove the setting if no client logs in"
         }
         let mechanism = SettingKind<String>("SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN or LOGIN") {
-            allMechanisms.contains($0) ? $0 : nil
+            Self().mechanisms.contains($0) ? $0 : nil
         }
         return SettingTable<Self> {
             Setting(
@@ -49,7 +49,7 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
                 """
                 SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. \
                 With `ldap` or `dovecot`, or while an account has an imported hash, the node leaves SCRAM out of the \
-                default list. You can add SCRAM-SHA-256-PLUS, but Debian's mutt then fails.
+                default list. Debian's mutt fails with -PLUS, so the file of a new installation leaves that out.
                 """,
                 .needsRestartIf("-PLUS is added or removed") { $0.bindsChannel != $1.bindsChannel })
             Setting(
