@@ -12,18 +12,23 @@ export function overview() {
 }
 
 async function attention() {
-  const [{findings}, {total}] = await Promise.all([get('cluster/doctor', {quick: 'true'}), get('overview/held')]);
-  return {findings, held: total};
+  const [{findings}, {total}, queued] = await Promise.all([get('cluster/doctor', {quick: 'true'}), get('overview/held'), get('overview/queue')]);
+  return {findings, held: total, heldInAll: queued.total.held};
 }
 
-function checkup({findings, held}) {
+const otherHolds = number => h('p', {},
+  badge('held', 'warn'), ` Held in all queues: ${count(number)}. A campaign's mail is delivered when its hold ends, unless you delete it. Review the `,
+  h('a', {href: link('filter')}, 'campaigns'), ', the ', h('a', {href: link('hosts')}, 'hosts'), ' and the ', h('a', {href: link('queue')}, 'queue'), '.');
+
+function checkup({findings, held, heldInAll}) {
   const problems = findings.filter(finding => finding.severity !== 'ok'), notes = findings.filter(finding => finding.severity === 'ok');
   const list = some => h('ul', {class: 'plain'}, some.map(finding => h('li', {},
     finding.severity !== 'ok' && [badge(finding.severity, finding.severity === 'critical' ? 'bad' : 'warn'), ' '], advice(finding.what),
     finding.advice && h('div', {class: 'soft'}, 'What to do: ', advice(finding.advice)))));
   return [
     held > 0 && h('p', {}, badge('held', 'warn'), ` The filter or a milter holds ${plural(held, 'message')}. `, h('a', {href: link('held')}, 'Review the held mail.')),
-    problems.length ? list(problems) : !held && h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
+    heldInAll > held && otherHolds(heldInAll),
+    problems.length ? list(problems) : !held && !heldInAll && h('p', {class: 'good'}, 'Nothing. All checks have passed.'),
     notes.length > 0 && h('details', {}, h('summary', {}, `Passed checks and notes (${notes.length})`), list(notes)),
   ];
 }
