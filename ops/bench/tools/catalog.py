@@ -128,7 +128,7 @@ TRIALS = [
     Trial("tenants"),
     Trial("tls-auth", commands="swaks gsasl", busy=True),
     Trial("tls-policies", root=True, commands="nsd ldns-signzone"),
-    Trial("turns", small="--tenants 20 --bulk 3000 --rate 40 --seconds 8 --few 600 --many 3000", busy=True),
+    Trial("turns", small="--tenants 20 --bulk 3000 --rate 40 --seconds 8 --few 600 --many 3000", root=True, busy=True),
     Trial("versions.same"),
     Trial("versions.old", "--other {old}"),
     Trial("viruses", root=True, commands="clamd freshclam c-icap"),
