@@ -244,7 +244,11 @@ extension DispatchState {
     {
         let site = workers[worker].site
         if let work, restTenant(of: work, at: site, failure, now: now) { return }
-        sites[site].concurrency.rest(now: now, limits: settings.limits, using: &random)
+        rest(site, after: failure, limits: settings.limits, now: now)
+    }
+
+    mutating func rest(_ site: Int, after failure: HostFailure, limits: ConcurrencyLimits, now: Timestamp) {
+        sites[site].concurrency.rest(now: now, limits: limits, using: &random)
         sites[site].lastFailure = failure
         noteObstacle(at: site)
         rest(site, now: now)

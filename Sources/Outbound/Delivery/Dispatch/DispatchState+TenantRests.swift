@@ -7,14 +7,21 @@ import RoutingPolicy
 extension DispatchState {
     func seatedTenant(of domain: DomainIndex) -> UInt16 { domains[Int(domain.rawValue)].seat.tenant }
 
-    /// All hosts have failed, the last one within the entry's transaction. False if the whole site must rest.
+    /// All hosts have failed, the last one within the entry's transaction. False if it is no tenant's fault.
     mutating func restTenant(of work: Work, at site: Int, _ failure: HostFailure, now: Timestamp) -> Bool {
         guard failure.reply.code == 421, let tenant = separableTenant(of: work, at: site),
             settings.pace.rules(matching: failure.reply, sites[site].paceKey).isEmpty
         else { return false }
         // Longer than the rest of a site, so that the mail of another tenant probes the site afterwards.
         let until = now + settings.limits.siteRestFirst * 2
-        if sites[site].tenantRests.begin(for: tenant, failure, until: until, now: now) { return false }
+        let steps = sites[site].tenantRests.begin(for: tenant, failure, until: until, now: now)
+        guard steps == 0 else {
+            var limits = settings.limits
+            limits.siteRestLongest = min(
+                limits.siteRestLongest, limits.siteRestFirst * steps / TenantRests.stepsInSiteRest)
+            rest(site, after: failure, limits: limits, now: now)
+            return true
+        }
         let leaving = sites[site].queue.filter { seatedTenant(of: $0) == tenant }
         sites[site].queue.removeAll(where: Set(leaving).contains)
         for domain in leaving {

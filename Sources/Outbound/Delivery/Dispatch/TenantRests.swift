@@ -4,8 +4,11 @@ import MailValues
 ///
 /// Such a reply can be about the sender or about the site. What happens to the mail of other tenants decides.
 struct TenantRests: Sendable {
-    /// If so many tenants rest, with no delivery since their refusals, the site refuses everybody.
+    /// If so many tenants rest, with no delivery since their refusals, the site may refuse everybody.
     static let countForSite = 3
+    /// The site then rests for this fraction of `siteRestFirst`, and for as much more with each further tenant.
+    /// So a few careless tenants hardly delay the others, and a site that does refuse everybody is not flooded.
+    static let stepsInSiteRest = 120
     /// Messages in `interrupted`. Then it starts again.
     static let interruptedMost = 1_000
 
@@ -25,13 +28,12 @@ struct TenantRests: Sendable {
 
     func hasRests(now: Timestamp) -> Bool { rests.values.contains { $0.until > now } }
 
-    /// Returns whether the site refuses everybody.
-    mutating func begin(for tenant: UInt16, _ failure: HostFailure, until: Timestamp, now: Timestamp) -> Bool
-    {
+    /// Returns for how many steps the site rests.
+    mutating func begin(for tenant: UInt16, _ failure: HostFailure, until: Timestamp, now: Timestamp) -> Int {
         rests = rests.filter { $1.until > now }
         rests[tenant] = Rest(until: until, failure: failure, deliveriesBefore: deliveries)
         let undisputed = rests.values.count { [deliveries] in $0.deliveriesBefore == deliveries }
-        return undisputed >= Self.countForSite
+        return max(0, undisputed - Self.countForSite + 1)
     }
 
     mutating func end(for tenant: UInt16) { rests[tenant] = nil }

@@ -326,7 +326,7 @@ struct StreamTests {
     }
 
     /// Its 421 matches no rule.
-    private static func refusing(usesPool: Bool) -> Orders {
+    private static func refusing(usesPool: Bool, restFirst: Duration = .seconds(900)) -> Orders {
         let dialer = ScriptedDialer(answering: { transaction, _, _ in
             transaction.recipients[0].mailbox.localPart == "refused"
                 ? .allRefused(
@@ -334,7 +334,7 @@ struct StreamTests {
                 : .allTaken(transaction)
         })
         return Orders(dialer: dialer) {
-            $0.limits.siteRestFirst = .seconds(900)
+            $0.limits.siteRestFirst = restFirst
             if usesPool { $0.pools.pools["default"] = SourcePools.Pool([address("203.0.113.1"): 1]) }
         }
     }
@@ -376,9 +376,9 @@ struct StreamTests {
         }
     }
 
-    @Test("a site that refuses one tenant after the other rests for all", arguments: [false, true])
+    @Test("a site that refuses one tenant after the other rests briefly for all", arguments: [false, true])
     func refusedAll(usesPool: Bool) async {
-        let orders = Self.refusing(usesPool: usesPool)
+        let orders = Self.refusing(usesPool: usesPool, restFirst: .seconds(50 * TenantRests.stepsInSiteRest))
         await orders.fixture.run {
             for number in 1...TenantRests.countForSite {
                 await orders.attempt("refused", tenant: "t\(number)")
@@ -387,6 +387,7 @@ struct StreamTests {
             let later = orders.accept("later", tenant: "beta")
             await orders.settle { (try? orders.fixture.dispatcher.item(later))?.state == .deferred }
             #expect(orders.sent.count == TenantRests.countForSite)
+            await orders.settle { orders.sent.contains("later") }
         }
     }
 
