@@ -322,6 +322,7 @@ package struct NodePlan: Sendable {
         var options = StoreOptions()
         options.backgroundThreads = Cores.usable.storeThreads
         if let octets = configuration.ledgerOctets { options.ledgerOctets = octets }
+        options.ledgerDiskPercent = configuration.ledgerDiskPercent
         if let age = configuration.ledgerAge { options.ledgerAge = age }
         if let octets = configuration.logOctets { options.logOctetsLargest = octets }
         if let octets = configuration.contentBufferOctets { options.contentBufferOctets = octets }

@@ -35,8 +35,6 @@ extension RelayNode {
     private static func open(
         _ configuration: Configuration, _ sockets: NodeSockets, now: Timestamp
     ) throws(NodeError) -> RocksQueue {
-        var options = NodePlan.store(configuration.queue)
-        options.ledgerDiskPercent = configuration.queue.ledgerDiskPercent
         var wait = DiskSpaceWait()
         let swap = DataSwap(dataDirectory: configuration.dataDirectory)
         while true {
@@ -45,7 +43,7 @@ extension RelayNode {
             do throws(StoreOpenError) {
                 store = try RocksQueue.open(
                     directory: configuration.dataDirectory + "/queue",
-                    options: options, now: now)
+                    options: NodePlan.store(configuration.queue), now: now)
             } catch {
                 guard case .noSpace = error else { throw .part("store", error) }
                 if !wait.hasBegun { sockets.rest() }

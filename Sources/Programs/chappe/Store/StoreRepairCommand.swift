@@ -32,7 +32,9 @@ struct StoreRepairCommand: ScreenCommand {
         let progressLine = ProgressLine(on: screen)
         do {
             defer { progressLine.clear() }
-            report = try RocksQueue.repair(directory: directory, into: into, now: WallClock.now()) {
+            report = try RocksQueue.repair(
+                directory: directory, into: into, options: .forTools, now: WallClock.now()
+            ) {
                 progressLine.show("\(Wording.count($0, "message")) …")
             }
         }
