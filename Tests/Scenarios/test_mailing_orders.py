@@ -71,3 +71,8 @@ def test_a_patch_keeps_the_other_fields_and_obeys_the_tenant_in_the_query(world)
     with ThreadPoolExecutor(8) as pool:
         assert all(isinstance(each, dict) for each in pool.map(add_alias, range(8)))
     assert sorted(change(tenant, "PATCH", "domains/acme.example", aliases={"a0": None})["aliases"]) == [f"a{each}" for each in range(1, 8)]
+
+    second.must("mailing", "set", "spring", "--tenant", "acme", "paused=true")
+    assert change(tenant, "PATCH", "mailings/spring", paused=False) == 403
+    first.must("tenant", "set", "acme", "suspended=true")
+    wait_for(lambda: "customer is suspended" in tenant.request("GET", "/v1/mailings")[1], "the reason of the refusal")

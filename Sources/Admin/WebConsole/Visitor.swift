@@ -20,6 +20,7 @@ struct Visitor {
     private(set) var user: Caller?
     /// The request has an API token that this node does not know.
     private(set) var hasUnknownToken = false
+    private(set) var hasSuspendedToken = false
 
     init(_ fields: HTTPFields, on stream: any ClientStream, of console: WebConsole) async {
         (self.console, lane, facts) = (console, stream.lane, stream.facts)
@@ -41,6 +42,7 @@ struct Visitor {
         if token == nil, words.count == 2, words[0].lowercased() == "bearer" {
             user = console.logins.customers.caller(token: String(words[1]))
             hasUnknownToken = user == nil
+            hasSuspendedToken = user == nil && console.logins.customers.isSuspended(token: String(words[1]))
         }
         if let token {
             user = await console.logins.user(for: token, facts: facts, settings, now: console.clock())

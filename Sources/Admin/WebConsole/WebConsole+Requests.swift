@@ -83,6 +83,7 @@ extension WebConsole {
     /// Without a login, a visitor does not learn which paths exist.
     static func missing(for visitor: Visitor) -> Response {
         guard visitor.user == nil else { return .problem(404, "there is no such page") }
+        guard !visitor.hasSuspendedToken else { return .problem(401, LoginRefusal.suspended.description) }
         guard visitor.hasUnknownToken, visitor.console.isInDoubt() else {
             return .problem(401, "log in first")
         }

@@ -28,6 +28,10 @@ extension CustomerDirectory: AccountDirectory {
         record(.account, name)?.tenant.flatMap(terms(ofTenant:))?.isSuspended == true
     }
 
+    package func isSuspended(token secret: String) -> Bool {
+        token(Array(secret.utf8), now: clock())?.tenant.flatMap(terms(ofTenant:))?.isSuspended == true
+    }
+
     package func account(forToken token: [UInt8]) -> String? {
         guard let record = self.token(token, now: clock()), let name = record.fields.text("account"),
             // A line of the token file has no tenant, and may name any account.

@@ -17,6 +17,7 @@ extension CustomerDirectory {
                 .refused, "the \(kind.rawValue) has the version \(version)", advice: "read it again")
         }
         let owner = body.fields["tenant"]
+        for field in patch.edits.keys where !isByTenant { body.noteProvidersEdit(of: field) }
         for (field, edit) in patch.edits { try body.apply(edit, to: field, of: kind, isByTenant: isByTenant) }
         body.fields["name"] = .text(name)
         body.fields["version"] = version

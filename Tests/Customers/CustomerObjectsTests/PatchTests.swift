@@ -79,6 +79,16 @@ struct PatchTests {
         #expect(pause(false) == .forbidden)
     }
 
+    @Test(
+        "a tenant that has paused first cannot end the provider's pause", arguments: ["paused", "locked"],
+        [true, false])
+    func providersPause(field: String, isMoved: Bool) {
+        #expect(patch(.mailing, "spring", ["paused": .value(.flag(true))], isByTenant: true) == nil)
+        let pool: ObjectPatch.Edit = isMoved ? .value(.text("slow")) : .removal
+        #expect(patch(.mailing, "spring", [field: .value(.flag(true)), "pool": pool]) == nil)
+        #expect(patch(.mailing, "spring", ["paused": .value(.flag(false))], isByTenant: true) == .forbidden)
+    }
+
     @Test("a patch never undoes a change that came between")
     func concurrent() throws {
         let late = try change(.tenant, "acme", ["title": .value(.text("Acme"))])

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 import MailValues
 
 extension ChangeDraft {
@@ -8,8 +8,7 @@ extension ChangeDraft {
     ) throws(AdminProblem) {
         let before = MailingTerms(old?.fields ?? [:])
         fields["pausedByTenant"] =
-            isPausedByTenant(change, from: before, to: MailingTerms(fields)) ? ["true"] : nil
-        defer { if !fields.flag("locked") { fields["pausedByTenant"] = nil } }
+            isPausedByTenant(from: before, to: MailingTerms(fields)) ? ["true"] : nil
         let after = MailingTerms(fields)
         guard let tenant = change.tenant else {
             guard change.name != MailingTerms.all else {
@@ -39,13 +38,15 @@ extension ChangeDraft {
             advice: "the tenant's field `pools` must name both this pool and its present one")
     }
 
-    /// A move by the provider leaves the pause to the tenant. With any other change, the provider adopts the pause.
-    private func isPausedByTenant(
-        _ change: PreparedChange, from before: MailingTerms, to after: MailingTerms
-    ) -> Bool {
+    private func isPausedByTenant(from before: MailingTerms, to after: MailingTerms) -> Bool {
         guard after.isPaused else { return false }
-        let wasOwn = before.isPaused && (before.isPausedByTenant || !before.isLocked)
-        guard author.tenant == nil else { return wasOwn || !before.isPaused }
-        return change.change.isImported == true ? after.isPausedByTenant : wasOwn && after.pool != before.pool
+        return author.tenant == nil ? after.isPausedByTenant : before.isPausedByTenant || !before.isPaused
+    }
+}
+
+extension ObjectBody {
+    /// Call it when the provider edits a field. If it pauses or locks a mailing, the tenant's pause becomes its own.
+    package mutating func noteProvidersEdit(of field: String) {
+        if field == "paused" || field == "locked" { fields["pausedByTenant"] = nil }
     }
 }

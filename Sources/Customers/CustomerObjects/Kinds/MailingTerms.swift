@@ -18,9 +18,11 @@ struct MailingTerms: Sendable {
         isPausedByTenant = fields.flag("pausedByTenant")
     }
 
+    private var isPausedByProvider: Bool { isPaused && !isPausedByTenant }
+
     /// Whether it stops or moves mail that `other` does not. A pause by the tenant does not count.
     func adds(to other: MailingTerms) -> Bool {
-        isPaused && !isPausedByTenant && !other.isPaused || isCancelled && !other.isCancelled
+        isPausedByProvider && !other.isPausedByProvider || isCancelled && !other.isCancelled
             || pool != nil && pool != other.pool
     }
 }

@@ -14,6 +14,7 @@ extension ObjectKind {
             .init(
                 "locked", .flag, "The provider has given the order, so the tenant cannot undo it.", .provider),
             .init(
-                "pausedByTenant", .flag, "The order is locked, but the tenant can end the pause.", .provider),
+                "pausedByTenant", .flag, "The tenant has paused it, and can end that despite a lock.",
+                .provider),
         ])
 }

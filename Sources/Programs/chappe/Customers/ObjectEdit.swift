@@ -44,6 +44,7 @@ struct ObjectEdit {
             let (text, suffix) = (text.lowercased(), "@" + name.lowercased())
             return text.hasSuffix(suffix) ? String(text.dropLast(suffix.count)) : text
         }
+        body.noteProvidersEdit(of: field.name)
         let old = operation == .set ? nil : body.fields[field.name]
         switch field.form {
         case .text: body.fields[field.name] = .text(isFromFile ? Self.trimmed(value[...]) : value)
