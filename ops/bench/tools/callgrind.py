@@ -8,8 +8,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc|memalign)(@.*|'\d+)?")
-# Without Valgrind, these do not enter the kernel (vdso(7)).
-CLOCK = re.compile(r"_*(clock_gettime|clock_getres|gettimeofday|time|sched_getcpu)(_syscall)?(@.*|'\d+)?")
 
 
 class Profile:
@@ -17,7 +15,7 @@ class Profile:
 
     def __init__(self, path: Path) -> None:
         self.path, self.pid, self.parts, self.sum = path, 0, 0, collections.Counter[str]()
-        self.wrapper = ["valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no", "--collect-systime=yes", "--fair-sched=yes",
+        self.wrapper = ["valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no", "--fair-sched=yes",
                         "--compress-strings=no", f"--callgrind-out-file={path}", f"--vgdb-prefix={path}-pipe"]
 
     @contextlib.contextmanager
@@ -51,9 +49,7 @@ def read(dump: Path) -> collections.Counter[str]:
                     result["allocations"] += int(value.split()[0])
                 next(lines)  # The cost of the call is also listed at the called function.
             elif line[0] in "0123456789+-*":
-                instructions, calls, *_ = *map(int, line.split()[1:]), 0, 0
+                instructions = sum(map(int, line.split()[1:]))
                 result["instructions"] += instructions
                 result["without OpenSSL"] += instructions * ("/libcrypto" not in place["ob"] and "/libssl" not in place["ob"])
-                if calls and not CLOCK.fullmatch(place["fn"]):
-                    result["system calls"] += calls
     return result

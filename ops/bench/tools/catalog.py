@@ -53,7 +53,7 @@ TRIALS = [
     Trial("copy-figures.cost", "cost", small="--rounds 1 --messages 300", root=True),
     Trial("copy-figures.take-over", "take-over", small="--rounds 1 --messages 500", root=True, commands="etcd"),
     Trial("copy-figures.spread", "spread", small="--members 4 --messages 1200", root=True),
-    Trial("counts", small="--jobs relay", root=True, release=True, commands="cc valgrind qrencode", modules="dkim reportlab", busy=True),
+    Trial("counts", small="--jobs relay", root=True, release=True, commands="cc valgrind strace qrencode", modules="dkim reportlab", busy=True),
     Trial("crash", small="--messages 2000 --kills 4", busy=True),
     Trial("customer-faults", small="--changes 1500", root=True),
     Trial("customer-rights"),
