@@ -1,6 +1,7 @@
 package import HandoverProtocol
 package import MailValues
 package import QueueEngine
+import Synchronization
 
 extension CopyService: HandoverCopies {
     package var localStore: any QueueStore { context.store }
@@ -32,8 +33,15 @@ extension CopyService: HandoverCopies {
     package func commit(
         _ changes: [QueueChange], replacingCopies ids: [QueueID], of owner: NodeID
     ) async throws {
-        try await holder.commit(changes, replacingCopies: ids, of: owner)
+        store.state.withLock { $0.unscheduled.formUnion(ids) }
+        do { try await holder.commit(changes, replacingCopies: ids, of: owner) } catch {
+            store.state.withLock { $0.unscheduled.subtract(ids) }
+            throw error
+        }
     }
+
+    /// Call it when an adopted message is in the schedule.
+    package func scheduled(_ id: QueueID) { store.state.withLock { _ = $0.unscheduled.remove(id) } }
 
     package func awaitCopies(of ids: [QueueID], completion: @escaping @Sendable () -> Void) {
         store.awaitCopies(of: ids, completion: completion)

@@ -75,7 +75,14 @@ extension CopyService {
                 .map { ($0.holder, $0.tally.all) }
         }
         return links.map { holder, count in
-            NodeStatus.Problem(
+            guard context.member(holder) != nil else {
+                return NodeStatus.Problem(
+                    .degraded, "\(count) messages wait, because a former member may have taken them over",
+                    advice:
+                        "start the members that are down; if several are lost for good, see runbooks/copies.md"
+                ).alerting(.waitingMail, about: [context.name(of: holder)])
+            }
+            return NodeStatus.Problem(
                 .degraded,
                 "\(count) messages wait, because \(context.name(of: holder)) may have taken them over",
                 advice:

@@ -300,6 +300,7 @@ package final class CopyService: Service {
     /// The node has founded or joined a cluster.
     package func resume() {
         acceptCopies()
+        store.state.withLock { $0.unscheduled = [] }
         isWithdrawn.store(false, ordering: .relaxed)
         changes.request()
         holder.wakeup.request()

@@ -66,6 +66,19 @@ extension CopyTests {
         #expect(owner.service.store.hasRight(to: Self.id) == !isCutOff)
     }
 
+    @Test("a message that was taken back stays stopped until it is in the schedule, and is dropped then")
+    func dropsAfterScheduling() async throws {
+        try await queue { $0.adopted = .init(giver.id, epoch: 7) }
+        try await owner.service.commit([], replacingCopies: [Self.id], of: giver.id)
+        giver.service.answerClaims { ids, _ in Set(ids) }
+        await owner.service.claim([Receipt(Self.id, epoch: 7)], from: giver.id)
+        await owner.service.stepClaims()
+        #expect(!owner.service.store.hasRight(to: Self.id))
+        owner.service.scheduled(Self.id)
+        await owner.service.stepClaims()
+        #expect(try owner.disk.envelope(Self.id) == nil)
+    }
+
     @Test("an owner that dies after it has moved a message counts no duplicate")
     func movedIsNoDuplicate() async throws {
         try await queue { $0.offered = .init(nodes[1].id, epoch: 7) }

@@ -53,7 +53,10 @@ extension RelayNode {
         seams.writeEvent = { [events] in events.write($0) }
         let restrictions = services.restrictions
         seams.holds = { envelope in restrictions.compactMap { $0.hold(forAdopted: envelope) } }
-        seams.scheduled = { for restriction in restrictions { restriction.handedOver($0) } }
+        seams.scheduled = { [copies] envelope in
+            copies.scheduled(envelope.id)
+            for restriction in restrictions { restriction.handedOver(envelope) }
+        }
         let opened = await withTaskExecutorPreference(DiskExecutor.shared) { [seams] () async in
             Result { () throws(StoreError) in
                 try LeavingShell(me: me, store: copies.store, dispatcher: dispatcher, seams: seams)

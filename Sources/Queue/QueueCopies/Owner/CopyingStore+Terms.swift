@@ -176,7 +176,9 @@ extension CopyingStore {
     ) async throws {
         let (name, store) = (context.name(of: member), context.store)
         for ids in ids.batches(of: 64) {
-            let (busy, now) = (Set(host.relinquish(ids)), context.clock())
+            let unscheduled = state.withLock { $0.unscheduled.intersection(ids) }
+            let busy = unscheduled.union(host.relinquish(ids.filter { !unscheduled.contains($0) }))
+            let now = context.clock()
             let free = ids.filter { !busy.contains($0) }
             var (changes, kept, finished) = ([QueueChange](), [Envelope](), Set(free))
             try await withTaskExecutorPreference(DiskExecutor.shared) {

@@ -27,6 +27,8 @@ struct OwnerState {
     var blocked: [QueueID: [QueueID]] = [:]
     /// Adopted messages that their giver may have taken back, by giver and epoch.
     var unclaimed: [Envelope.Handover: Set<QueueID>] = [:]
+    /// † Adopted messages that will be scheduled from memory. One that was dropped before that would still be delivered.
+    var unscheduled: Set<QueueID> = []
     var giverDownSince: [Envelope.Handover: Timestamp] = [:]
     var possibleDuplicates = 0
     /// When mail with `copies: require` last found no holder.
