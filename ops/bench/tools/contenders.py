@@ -99,6 +99,9 @@ class Site:
                 filter={"mode": "on", "hosts": {"mode": "on"}, "campaigns": {"mode": "watch"}, "open-relays": {"mode": "watch"},
                         "thresholds": {"incoming": {"quarantine": "off", "reject": "off"}},
                         "hard-reasons": dict.fromkeys(("program", "forged-own-domain", "open-relay", "test"), "tag")})
+            if "valgrind" in wrapper:
+                # It translates the code during the first message, which takes seconds.
+                node.configure(filter=node.settings["filter"] | {"lists": {"timeout": "30s"}})
         node.start(patience=300)
         node.wrapper = []  # Its process has become the node.
         if job == "gateway":
