@@ -36,10 +36,26 @@ def test_a_removal_cancels_stopped_mail_and_a_successor_has_no_say_in_the_rest(w
     assert world.remote.missing(stopped) == stopped
 
 
-def test_deleting_a_stopped_tenant_from_the_file_cancels_its_mail(world):
-    def settings(name, tenant):
-        return {"tenants": {name: tenant}, "relay": {"domains": {f"{name}.example": tenant and {"tenant": name, "recipients": ["anna"]}}}}
+def settings(name, tenant):
+    return {"tenants": {name: tenant}, "relay": {"domains": {f"{name}.example": tenant and {"tenant": name, "recipients": ["anna"]}}}}
 
+
+def test_a_member_that_misses_a_suspension_and_a_deletion_in_the_file_cancels_the_mail_too(world):
+    first, second = world.cluster(2, settings("acme", {"title": "Acme"}))
+    world.remote.defer()
+    queued = send(second, "acme")
+    second.stop()
+    for tenant in {"suspended": True}, None:
+        first.configure(settings("acme", tenant))
+        first.must("reload")
+    world.remote.resume()
+    second.configure(settings("acme", None))
+    second.start().retry()
+    wait_for(lambda: second.events(by="cancellation", id=queued.id), "the cancellation")
+    assert world.remote.missing([queued])
+
+
+def test_deleting_a_stopped_tenant_from_the_file_cancels_its_mail(world):
     node = world.node(start=False)
     for name in "acme", "beta":
         node.configure(settings(name, {"paused": True}))

@@ -1,5 +1,6 @@
 import ClusterSharing
 import CustomerObjects
+import Delivery
 import MailValues
 import QueueEngine
 import Services
@@ -8,8 +9,9 @@ import Timers
 
 /// Stores when a tenant was removed, on all members. A later tenant of that name in the file sees nothing older.
 ///
-/// A record has the name, and then a line for each word of its `FileRemovals`. Release 0.3.0 reads only its time.
-final class FormerTenants: Service {
+/// Its `FileRemovals` are in a second record, which a member that has missed the suspension does not overwrite. That record
+/// has the name, and then a line for each word.
+final class FormerTenants: Service, MailRestriction {
     /// The tenants that were last in this node's configuration. They are stored, so a removal is also found at a start.
     private struct FileTenants: Equatable {
         var names: Set<String> = []
@@ -25,6 +27,8 @@ final class FormerTenants: Service {
     private let context: ServiceContext
     private let directory: CustomerDirectory
     private let table: ReplicatedTable
+    private let missed: TableFetch
+    private let dispatcher: Dispatcher
     private let isWriter: @Sendable () -> Bool
     private let inFile = Mutex(FileTenants())
     private let unstored = Wakeup()
@@ -32,12 +36,15 @@ final class FormerTenants: Service {
     private let removals = Mutex<[String: FileRemovals]>([:])
 
     /// - Parameter isWriter: Another member may apply the removal of a stored tenant much later.
-    init(_ context: ServiceContext, _ directory: CustomerDirectory, isWriter: @escaping @Sendable () -> Bool)
-    {
+    init(
+        _ context: ServiceContext, _ directory: CustomerDirectory, _ dispatcher: Dispatcher,
+        isWriter: @escaping @Sendable () -> Bool
+    ) {
         (self.context, self.directory, self.isWriter) = (context, directory, isWriter)
         table = ReplicatedTable(
             "former-tenants", capacity: Self.namesMost, cluster: context.cluster, store: context.store,
             clock: context.clock)
+        (missed, self.dispatcher) = (TableFetch(table), dispatcher)
     }
 
     func prepare() {
@@ -62,6 +69,12 @@ final class FormerTenants: Service {
             group.addTask { await self.table.run(comparingEvery: Self.compareInterval, isUrgent: true) }
             await unstored.run(pause: .zero) { await storeFileTenants() }
         }
+    }
+
+    func catchUp() async {
+        await missed.fetchMissed()
+        let names: [String?] = removals.withLock { Array($0.keys) }
+        if !names.isEmpty { dispatcher.reviewOrders(of: Set(names)) }
     }
 
     /// The removals are stored first. After a crash in between, the node finds them again.
@@ -97,12 +110,14 @@ final class FormerTenants: Service {
         guard directory.record(.tenant, name).map({ $0.origin?.yields == true }) ?? true else { return }
         let last = directory.lastRemoval(name)
         let now = context.clock().after(last)
-        var all = directory.fileRemovals(name)
-        if wasStoppedInFile { all.add(from: last ?? Timestamp(seconds: 0), to: now) }
-        table.set(Self.octets([name] + all.words), for: TableRecord.key(for: name), writtenAt: now)
+        if wasStoppedInFile {
+            var all = directory.fileRemovals(name)
+            all.add(from: last ?? Timestamp(seconds: 0), to: now)
+            table.set(Self.octets([name] + all.words), for: TableRecord.key(for: "stopped \(name)"))
+        }
+        table.set(Array(name.utf8), for: TableRecord.key(for: name), writtenAt: now)
     }
 
-    /// A member that has not seen the suspension writes only the name. That does not release this node's mail.
     private func readRemovals(in records: [TableRecord]) {
         for lines in records.map({ Self.lines($0.value) }) where lines.count > 1 {
             removals.withLock { $0[lines[0]] = FileRemovals(words: Array(lines.dropFirst())) }

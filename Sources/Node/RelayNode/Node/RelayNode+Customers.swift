@@ -43,10 +43,11 @@ extension RelayNode {
             }
         }
         services.add(customers.usage, stops: .afterDelivery)
-        let former = FormerTenants(context, customers.directory) {
+        let former = FormerTenants(context, customers.directory, dispatcher) {
             log.isLeading || context.cluster.livingOthers.isEmpty
         }
         services.add(former, stops: .afterDelivery)
+        services.add(restriction: former)
         addCatchUpService()
         addKnowledgeGapService()
     }
