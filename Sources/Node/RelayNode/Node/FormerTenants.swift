@@ -1,6 +1,5 @@
 import ClusterSharing
 import CustomerObjects
-import Delivery
 import MailValues
 import QueueEngine
 import Services
@@ -24,11 +23,12 @@ final class FormerTenants: Service, MailRestriction {
         Array("file-tenants".utf8), Array("stopped-file-tenants".utf8)
     )
 
+    /// Gets the tenants with cancelled mail, after the node has fetched what it missed.
+    let caughtUp = Hook<Set<String?>, Void> { _ in }
     private let context: ServiceContext
     private let directory: CustomerDirectory
     private let table: ReplicatedTable
     private let missed: TableFetch
-    private let dispatcher: Dispatcher
     private let isWriter: @Sendable () -> Bool
     private let inFile = Mutex(FileTenants())
     private let unstored = Wakeup()
@@ -37,14 +37,14 @@ final class FormerTenants: Service, MailRestriction {
 
     /// - Parameter isWriter: Another member may apply the removal of a stored tenant much later.
     init(
-        _ context: ServiceContext, _ directory: CustomerDirectory, _ dispatcher: Dispatcher,
+        _ context: ServiceContext, _ directory: CustomerDirectory,
         isWriter: @escaping @Sendable () -> Bool
     ) {
         (self.context, self.directory, self.isWriter) = (context, directory, isWriter)
         table = ReplicatedTable(
             "former-tenants", capacity: Self.namesMost, cluster: context.cluster, store: context.store,
             clock: context.clock)
-        (missed, self.dispatcher) = (TableFetch(table), dispatcher)
+        missed = TableFetch(table)
     }
 
     func prepare() {
@@ -74,7 +74,7 @@ final class FormerTenants: Service, MailRestriction {
     func catchUp() async {
         await missed.fetchMissed()
         let names: [String?] = removals.withLock { Array($0.keys) }
-        if !names.isEmpty { dispatcher.reviewOrders(of: Set(names)) }
+        if !names.isEmpty { caughtUp(Set(names)) }
     }
 
     /// The removals are stored first. After a crash in between, the node finds them again.

@@ -43,9 +43,10 @@ extension RelayNode {
             }
         }
         services.add(customers.usage, stops: .afterDelivery)
-        let former = FormerTenants(context, customers.directory, dispatcher) {
+        let former = FormerTenants(context, customers.directory) {
             log.isLeading || context.cluster.livingOthers.isEmpty
         }
+        former.caughtUp.set { [dispatcher] in dispatcher.reviewOrders(of: $0) }
         services.add(former, stops: .afterDelivery)
         services.add(restriction: former)
         addCatchUpService()
