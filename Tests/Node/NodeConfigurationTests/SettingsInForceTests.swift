@@ -32,7 +32,7 @@ struct SettingsInForceTests {
         #expect(Self.value("delivery.retry.lifetime", in: page) == ["5d"])
         #expect(Self.value("listeners[0].tls", in: page) == ["starttls"])
         #expect(Self.value("admin.metrics", in: page) == ["none"])
-        #expect(Self.value("authentication.mechanisms", in: page)?.count == 4)
+        #expect(Self.value("authentication.mechanisms", in: page)?.count == 5)
         #expect(Self.value("relay.domains.a.example.route.tls", in: page) == ["may"])
         #expect(Self.value("data-directory", in: page) == ["/var/lib/chappe"])
         #expect(!page.text.contains("hunter2"))
