@@ -29,6 +29,8 @@ extension RelayNode {
         let isInStatus = dispatcher.status.refusedLogins.contains {
             $0.host == login.host.description && $0.credentials == login.credentials
         }
-        return isInStatus ? nil : Checkup.Finding(.degraded, failure.what, advice: failure.advice)
+        // A host that cannot be reached is a fault only while mail waits for it, and that has its own finding.
+        return isInStatus
+            ? nil : Checkup.Finding(failure.isRefusal ? .degraded : .ok, failure.what, advice: failure.advice)
     }
 }

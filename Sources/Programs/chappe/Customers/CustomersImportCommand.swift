@@ -30,7 +30,8 @@ struct CustomersImportCommand: NodeCommand {
         String?
     @Flag(name: .long, help: "For tables: give each new domain a tenant of the same name.")
     var tenantPerDomain = false
-    @Argument(help: "The files, or - for standard input.") var files: [String]
+    @Argument(help: ArgumentHelp("The files, or - for standard input.", valueName: "file")) var files:
+        [String]
 
     private struct Input {
         var objects: [ImportedObject] = []
