@@ -13,7 +13,9 @@ extension RelayNode {
         async let probed: Void = Timeout.run(within: SmarthostLogin.timeout) {
             await self.directories.probe()
         }
-        let logins = SmarthostLogin.tried(in: configuration.relay.routes)
+        // Other routes may be unused, and out of this node's reach. Their faults show when mail waits for them.
+        let smarthost = RouteTable(defaultRoute: configuration.relay.routes.defaultRoute)
+        let logins = SmarthostLogin.tried(in: smarthost)
         let findings = await Timeout.map(logins, within: SmarthostLogin.timeout) {
             await self.finding(of: $0)
         }
@@ -29,8 +31,6 @@ extension RelayNode {
         let isInStatus = dispatcher.status.refusedLogins.contains {
             $0.host == login.host.description && $0.credentials == login.credentials
         }
-        // A host that cannot be reached is a fault only while mail waits for it, and that has its own finding.
-        return isInStatus
-            ? nil : Checkup.Finding(failure.isRefusal ? .degraded : .ok, failure.what, advice: failure.advice)
+        return isInStatus ? nil : Checkup.Finding(.degraded, failure.what, advice: failure.advice)
     }
 }
