@@ -56,12 +56,12 @@ package struct Pacer: Sendable {
     // MARK: Asking
 
     /// Nil if one more message may go now. Of several limits, the one that ends last.
-    package func wait(for key: PaceKey, now: Timestamp) -> PaceWait? {
+    package func wait(for key: PaceKey, isUrgent: Bool = false, now: Timestamp) -> PaceWait? {
         let own = ownLimits(key, now: now)
         if own.connections == 0, sharing != .grants {
             return PaceWait(until: now + Self.shareWait, cause: .share(holders: holderNames(of: key)))
         }
-        let token = waitForToken(.messages, key, now: now)
+        let token = waitForToken(.messages, key, usesSpare: isUrgent, now: now)
         guard let lane = lanes[key] else { return token.map { namingWarmUp($0, key) } }
         var waits = Self.waits(own.rates, lane.messages, now: now, PaceWait.Cause.rate)
         if let token { waits.append(token) }

@@ -129,6 +129,42 @@ struct GrantTests {
         #expect(sent.allSatisfy { (180...210).contains($0) } && sent[0] + sent[1] <= 400, "\(sent)")
     }
 
+    @Test(
+        "urgent mail takes one of the next ten turns of a rate that three busy nodes share",
+        arguments: [(30, 1000), (100, 1000), (400, 1000), (30, 60_000), (600, 60_000)] as [(Int, Int64)])
+    func urgent(count: Int, period: Int64) {
+        for _ in 0..<3 { bench.add(PaceLimits(rates: [Rate(count, milliseconds: period)])) }
+        let (pause, periods): (Int64, Int64) = period > 1000 ? (300, 2) : (25, 10)
+        var (sent, passed, passedMost) = (0, 0, 0)
+        // In the first period, the first node has no rivals and sends all.
+        for round in Int(-2 * period / pause)..<Int(periods * period / pause) {
+            let node = Int(round.magnitude % 3)
+            bench.round((0..<3).map { $0 == node ? 999 : nil }, after: .milliseconds(pause))
+            let mayGo = bench.pacers[0].wait(for: Bench.standard, isUrgent: true, now: bench.now) == nil
+            let burst = bench.burst(node)
+            guard round >= 0 else { continue }
+            (sent, passed) = (sent + burst, mayGo ? 0 : passed + burst)
+            passedMost = max(passedMost, passed)
+        }
+        #expect(passedMost < 10)
+        #expect(Double(sent) > 0.85 * Double(count * Int(periods)))
+    }
+
+    @Test("the tokens that are kept for urgent mail leave no part of a daily rate unused")
+    func spareAndQuota() {
+        let rates = [Rate(400, milliseconds: 1000), Rate(2000, milliseconds: Rate.day)]
+        for _ in 0..<2 { bench.add(PaceLimits(rates: rates)) }
+        var sent = 0
+        for _ in 0..<150 {
+            bench.round([999, 999])
+            sent += bench.burst(0) + bench.burst(1)
+        }
+        #expect(sent == 2000)
+        #expect(
+            bench.pacers.allSatisfy { $0.wait(for: Bench.standard, now: bench.now)?.cause == .rate(rates[1]) }
+        )
+    }
+
     @Test("the tokens of a node that vanishes count for a whole period, and the others know until when")
     func daily() {
         for _ in 0..<2 { bench.add(PaceLimits(rates: [Rate(10, milliseconds: Rate.day)])) }

@@ -70,7 +70,7 @@ extension DispatchState {
         guard stop(of: domain) == nil else { return "the end of a pause" }
         guard pacer.isActive else { return nil }
         for key in [sites[site].paceKey] + senderKeys(domain, sites[site].destination) {
-            if let wait = pacer.wait(for: key, now: now) { return wait.text(for: key) }
+            if let wait = pacer.wait(for: key, isUrgent: true, now: now) { return wait.text(for: key) }
         }
         count(work, at: site, now: now)
         return nil
@@ -95,7 +95,9 @@ extension DispatchState {
     /// If true, the first domain in the site's queue has an entry that may go now.
     private mutating func hasSendableMail(_ site: Int, now: Timestamp) -> Bool {
         guard !sites[site].queue.isEmpty else { return false }
-        if let wait = pacer.wait(for: sites[site].paceKey, now: now) {
+        if let wait = pacer.wait(
+            for: sites[site].paceKey, isUrgent: sites[site].queue.hasUrgentMail, now: now)
+        {
             if Self.isLong(wait, now: now) { rest(site, now: now) } else { park(site, until: wait.until) }
             return false
         }
@@ -135,7 +137,10 @@ extension DispatchState {
     }
 
     private func senderWait(_ domain: DomainIndex, _ destination: Destination, now: Timestamp) -> PaceWait? {
-        senderKeys(domain, destination).compactMap { pacer.wait(for: $0, now: now) }.max {
+        let isUrgent = domains[Int(domain.rawValue)].seat.rank == .urgent
+        return senderKeys(domain, destination).compactMap {
+            pacer.wait(for: $0, isUrgent: isUrgent, now: now)
+        }.max {
             $0.until < $1.until
         }
     }

@@ -210,7 +210,8 @@ package struct GrantMachine: Sendable {
     private mutating func report(_ key: PaceKey) {
         guard let tokens = lanes[key]?.account.takeTokens(), let lane = lanes[key] else { return }
         var grant = Grant(
-            connections: lane.turns.allowed, exhausted: lane.account.exhausted, holders: lane.turns.holders)
+            connections: lane.turns.allowed, spareCount: lane.account.spareCount,
+            exhausted: lane.account.exhausted, holders: lane.turns.holders)
         let hasTokens = tokens != Metered(Grant.Tokens())
         // Delivery looks at all its sites for each update.
         guard hasTokens || grant != lane.reported else { return }

@@ -19,6 +19,8 @@ struct Grant: Sendable, Equatable {
 
     var connections = 0
     var tokens = Metered(Tokens())
+    /// Only urgent mail may use the last so many tokens for messages.
+    var spareCount = 0
     /// Set if the nodes together have used up a rate.
     var exhausted = Metered<PaceWait?>(nil)
     /// The other nodes that have connections.
@@ -133,8 +135,10 @@ extension Pacer {
         return grants[key]?.tokens[meter].count(at: now) ?? 0
     }
 
-    func waitForToken(_ meter: Meter, _ key: PaceKey, now: Timestamp) -> PaceWait? {
-        guard tokenCount(meter, key, now: now) == 0 else { return nil }
+    func waitForToken(_ meter: Meter, _ key: PaceKey, usesSpare: Bool = true, now: Timestamp) -> PaceWait? {
+        guard let count = tokenCount(meter, key, now: now),
+            count <= (usesSpare ? 0 : grants[key]?.spareCount ?? 0)
+        else { return nil }
         // The next day of a warm-up replaces the rate that was used up.
         if let wait = grants[key]?.exhausted[meter], wait.until > now,
             wholeLimits(for: key)[meter].contains(where: { meter.cause($0) == wait.cause })

@@ -14,6 +14,10 @@ struct RateAccount: Sendable {
     static let recordKept = Duration.seconds(3600)
 
     private(set) var exhausted = Metered<PaceWait?>(nil)
+    /// Of the tokens for messages, delivery leaves this many to urgent mail.
+    private(set) var spareCount = 0
+    /// For each period in which this process has rivals.
+    private var paces: [Int64: EvenPace] = [:]
     private var counts = Metered(SlidingCounts())
     /// The end of the reserved tokens, by the wall clock.
     private var reservedUntil = Metered<Int64>(0)
@@ -27,6 +31,17 @@ struct RateAccount: Sendable {
     private struct Reservation: Sendable, Equatable {
         var tokens: Grant.Tokens
         var wallEnd: Int64
+    }
+
+    /// What one rate allows this process.
+    private struct Room {
+        let rate: Rate
+        let part: Rate
+        let hasRivals: Bool
+        /// The tokens that it may have now.
+        var free: Int
+
+        var isQuota: Bool { rate.milliseconds > EvenPace.periodLongest }
     }
 
     /// Starts from these counts, which are on the steady clock.
@@ -118,25 +133,29 @@ struct RateAccount: Sendable {
     ) -> Int {
         let left = demand.tokens[meter]
         (asked[meter], exhausted[meter]) = (nil, exhausted[meter].flatMap { $0.until > time.now ? $0 : nil })
+        if meter == .messages { spareCount = 0 }
         guard wanted > 0, !demand.limits[meter].isEmpty else { return left.count }
         exhausted[meter] = nil
-        var possible = wanted
+        var rooms: [Room] = []
         for rate in demand.limits[meter] {
             let name = Self.name(of: rate, meter)
             let rivalCount = rivals.count { $0 == name }
-            var free = freeCount(rate, meter, beside: others, rivalCount: rivalCount, at: time)
+            var room = room(in: rate, meter, beside: others, rivalCount: rivalCount, at: time)
             // With fewer tokens than processes, the one that had the last token would often get the next one too.
             if rate.count <= rivalCount, time.now - left.usedAt < .milliseconds(rate.milliseconds) + Self.rest
             {
-                free = 0
+                room.free = 0
             }
-            if free < wanted { shortRates.append(name) }
-            possible = min(possible, free)
+            rooms.append(room)
         }
+        if meter == .messages { spread(&rooms, wanted: wanted, usedCount: left.usedCount, now: time.now) }
+        let spare = meter == .messages ? spareCount : 0
+        shortRates += rooms.filter { $0.free < wanted + spare }.map { Self.name(of: $0.rate, meter) }
+        let possible = rooms.map(\.free).reduce(wanted + spare, min)
         let isAgeing = left.count > 0 && left.until - time.now < Self.tokenLife / 2
         if left.usedCount > 0 {
             restUntil[meter] = time.now
-        } else if isAgeing, !rivals.isEmpty {
+        } else if isAgeing, left.count > spare, !rivals.isEmpty {
             restUntil[meter] = left.until + Self.rest
         }
         guard restUntil[meter] <= time.now, possible > left.count || (possible == left.count && isAgeing)
@@ -147,10 +166,29 @@ struct RateAccount: Sendable {
         return possible
     }
 
-    /// The tokens that one rate allows this process. Also notes if the rate is used up.
-    private mutating func freeCount(
-        _ rate: Rate, _ meter: Meter, beside others: [RateUse.Line], rivalCount: Int, at time: GrantTime
-    ) -> Int {
+    /// Applies `EvenPace` to the short rates that rivals wait for, and chooses the spare tokens.
+    private mutating func spread(_ rooms: inout [Room], wanted: Int, usedCount: Int, now: Timestamp) {
+        let before = exchange(&paces, with: [:])
+        let spare = rooms.map { EvenPace.spare(of: $0.part.count) }.min() ?? 0
+        // A quota must be used up, because only then does its mail move to another address.
+        let endsQuota = rooms.contains { $0.isQuota && $0.free <= spare }
+        for (index, room) in rooms.enumerated() where room.hasRivals && !room.isQuota {
+            spareCount = endsQuota ? 0 : spare
+            var pace = before[room.rate.milliseconds] ?? EvenPace()
+            rooms[index].free = min(
+                room.free, pace.allowance(of: room.part, usedCount: usedCount, now: now) + spareCount)
+            paces[room.rate.milliseconds] = pace
+            guard rooms[index].free < wanted + spareCount, exhausted[.messages] == nil else { continue }
+            // So that `explain` names the rate, not etcd. New tokens end the wait sooner.
+            let step = Duration.milliseconds(room.part.milliseconds) / room.part.count
+            exhausted[.messages] = PaceWait(until: now + max(step, Self.rest), cause: .rate(room.rate))
+        }
+    }
+
+    /// Also notes if the rate is used up.
+    private mutating func room(
+        in rate: Rate, _ meter: Meter, beside others: [RateUse.Line], rivalCount: Int, at time: GrantTime
+    ) -> Room {
         let (own, wall) = (
             counts[meter][rate] ?? SlidingCount(period: rate.milliseconds), time.wall(time.now)
         )
@@ -161,7 +199,9 @@ struct RateAccount: Sendable {
             if wait.until > exhausted[meter]?.until ?? time.now { exhausted[meter] = wait }
         }
         let fair = (all.limit + rivalCount) / (rivalCount + 1)
-        return min(all.limit - all.used.count(at: wall) - all.reserved, fair - own.count(at: wall))
+        return Room(
+            rate: rate, part: Rate(max(1, fair), milliseconds: rate.milliseconds), hasRivals: rivalCount > 0,
+            free: min(all.limit - all.used.count(at: wall) - all.reserved, fair - own.count(at: wall)))
     }
 
     /// Deletes one record that a dead process has left.
