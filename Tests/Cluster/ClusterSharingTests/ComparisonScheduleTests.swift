@@ -46,13 +46,15 @@ struct ComparisonScheduleTests {
         }
     }
 
-    @Test("a new neighbour and a returning member are asked at once, and a failed call is repeated")
+    @Test(
+        "new neighbours, returning members and, after a loss, the nearest are asked at once; a failed call is repeated"
+    )
     func changes() {
         let all = members(10)
         var schedule = afterFirstRound(own: all[0], others: Array(all[1...]))
         schedule.adopt(living: all[2...].filter { $0 != all[5] }, own: all[0])
         schedule.adopt(living: Array(all[2...]), own: all[0])
-        #expect(all[2...].filter { schedule.isDue($0, now: start) } == [all[2], all[3], all[5]])
+        #expect(all[2...].filter { schedule.isDue($0, now: start) } == [all[2], all[3], all[5], all[9]])
         schedule.failed(with: all[5], retryAt: round)
         #expect(!schedule.isDue(all[5], now: start) && schedule.isDue(all[5], now: round))
     }

@@ -110,12 +110,32 @@ struct FigureServiceTests {
         cluster.setAlive(false, member: 2)
         let (first, second, third) = (node(0), node(1), node(2))
         try await record(count: 5, on: first)
-        await first.count()
+        await first.countAndSend()
         cluster.setAlive(false, member: 0)
         while try await sent(second).isEmpty, !Task.isCancelled { await Task.yield() }
         cluster.setAlive(true, member: 2)
         try await third.fetch(from: cluster[1].ownMember.id)
         #expect(try await sent(third) == ["acme": 5])
+    }
+
+    @Test("each holder of copies gets the newest counts until one has confirmed them, within the limits")
+    func holders() async throws {
+        let (first, second) = (node(0), node(1))
+        try await record(count: 5, on: first)
+        #expect(await first.count())
+        let counts = await first.unconfirmed(octetsMost: 4096)
+        #expect(await first.unconfirmed(octetsMost: 4096) == counts)
+        #expect(await first.unconfirmed(octetsMost: 1).octets.isEmpty)
+        second.adopt(counts: counts.octets[...])
+        #expect(try await sent(second) == ["acme": 5])
+        first.confirm(through: counts.round)
+        #expect(await first.unconfirmed(octetsMost: 4096).octets.isEmpty)
+        for _ in 0...OutgoingRows.unconfirmedRoundsMost {
+            try await record(on: first)
+            #expect(await first.count())
+        }
+        let sheets = SheetBatch.sheets(in: await first.unconfirmed(octetsMost: .max).octets[...])
+        #expect(sheets.count { $0.key.kind == .tenant } == OutgoingRows.unconfirmedRoundsMost)
     }
 
     @Test("hours become days, a new member gets those, and old days go")

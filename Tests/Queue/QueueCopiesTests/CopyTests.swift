@@ -67,6 +67,14 @@ struct CopyTests {
         var isAccepted: Bool? { result.withLock { $0 }.map { (try? $0.get()) != nil } }
     }
 
+    final class Counts: DeliveryCounts {
+        let seen = Mutex((adopted: [UInt8](), confirmed: 0))
+
+        func unconfirmed(octetsMost: Int) -> (octets: [UInt8], round: Int) { ([4, 2], 7) }
+        func confirm(through round: Int) { seen.withLock { $0.confirmed = round } }
+        func adopt(counts: ArraySlice<UInt8>) { seen.withLock { $0.adopted += counts } }
+    }
+
     static let id = QueueID(high: 1, low: 1)
     let cluster = FakeCluster(members: 3)
     let nodes: [Node]
@@ -129,6 +137,19 @@ struct CopyTests {
         await killOwner()
         #expect(
             holder.disk.contents.pieces == [Self.id: pieces] && !owner.service.store.hasRight(to: Self.id))
+    }
+
+    @Test("a holder gets the count of a delivery in the call that drops the copy")
+    func counts() async throws {
+        let (own, held) = (Counts(), Counts())
+        (owner.service.store.deliveryCounts, holder.service.store.deliveryCounts) = (own, held)
+        _ = try await accept()
+        await work(owner)
+        #expect(held.seen.withLock { $0.adopted.isEmpty })
+        owner.service.store.commitWithoutWaiting([try #require(try owner.disk.envelope(Self.id)).removal])
+        await work(owner)
+        #expect(holder.service.counts.held == 0 && held.seen.withLock { $0.adopted } == [4, 2])
+        #expect(own.seen.withLock { $0.confirmed } == 7)
     }
 
     @Test(

@@ -19,14 +19,16 @@ struct ComparisonSchedule {
 
     var next: Instant? { due.values.min() }
 
-    /// A member that has returned, or has become a neighbour or a nearer one, is due at once.
+    /// A member that has returned, or has become a neighbour or a nearer one, is due at once. So are the nearest ones
+    /// after a member has gone, because its last changes may have reached only some members.
     mutating func adopt(living others: [NodeID], own: NodeID) {
         let ring = others.filter { $0 > own }.sorted() + others.filter { $0 < own }.sorted()
         let near = Set(ring.prefix(Self.neighboursPerSide)).union(ring.suffix(Self.neighboursPerSide))
         let inner = Set(ring.prefix(1)).union(ring.suffix(1))
         let kept = Set(others).subtracting(near.subtracting(neighbours)).subtracting(
             inner.subtracting(nearest))
-        due = due.filter { kept.contains($0.key) }
+        let hasLostMember = !Set(due.keys).isSubset(of: others)
+        due = due.filter { kept.contains($0.key) && !(hasLostMember && inner.contains($0.key)) }
         (neighbours, nearest) = (near, inner)
     }
 

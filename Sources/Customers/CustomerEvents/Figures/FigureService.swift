@@ -48,7 +48,7 @@ package final class FigureService: Service, LedgerWatcher {
     static let openRowsMost = 50_000
     /// Reports whose repetition is recognized.
     static let reportsMost = 100_000
-    /// Between two rounds of counting. A lost disk loses the counts of this time.
+    /// Between two broadcasts. For mail without a copy, a lost disk loses the counts of this time.
     private static let countingPause = Duration.milliseconds(20)
     private static let storingPause = Duration.seconds(10)
     private static let ageingInterval = Duration.seconds(900)
@@ -69,6 +69,7 @@ package final class FigureService: Service, LedgerWatcher {
     private let uncounted = Mutex<[Entry]>([])
     private let open = Mutex(OpenSheets())
     private let unstored = Mutex(Unstored())
+    let outgoing = Mutex(OutgoingRows())
     private let storedRound = Atomic(0)
     private let (countingDue, storingDue) = (Wakeup(), Wakeup())
     private let (counting, storing) = (SerialTasks<Bool>(), SerialTasks<StoreError?>())
@@ -129,7 +130,7 @@ package final class FigureService: Service, LedgerWatcher {
                 }
             }
             await countingDue.run(pause: .zero) {
-                let needsHurry = await count() && !context.cluster.otherMembers.isEmpty
+                let needsHurry = await countAndSend() && !context.cluster.otherMembers.isEmpty
                 try? await Task.sleep(for: needsHurry ? Self.countingPause : .seconds(1))
             }
         }
@@ -142,8 +143,14 @@ package final class FigureService: Service, LedgerWatcher {
 
     // MARK: Counting
 
-    /// Adds the new events to the open sheets, and sends the changed rows. Returns false if the store cannot be read.
+    /// Also sends the changed rows to all members.
     @discardableResult
+    func countAndSend() async -> Bool {
+        defer { broadcast.send(outgoing.withLock { $0.takeUnsent() }) }
+        return await count()
+    }
+
+    /// Adds the new events to the open sheets. Returns false if the store cannot be read.
     func count() async -> Bool {
         await counting.run(on: DiskExecutor.shared) { [self] in
             var entries = uncounted.withLock { exchange(&$0, with: []) }[...]
@@ -163,18 +170,12 @@ package final class FigureService: Service, LedgerWatcher {
                 unstored.round = round
             }
             storingDue.request()
-            if !context.cluster.otherMembers.isEmpty { broadcast.send(parts.map(Self.record)) }
+            if !context.cluster.otherMembers.isEmpty { outgoing.withLock { $0.add(parts, round: round) } }
             guard !entries.isEmpty else { return true }
             uncounted.withLock { [entries] in $0.insert(contentsOf: entries, at: 0) }
             countingDue.request()
             return false
         }
-    }
-
-    private static func record(_ key: SheetKey, _ sheet: Sheet) -> [UInt8] {
-        var record: [UInt8] = []
-        SheetBatch.append(key, sheet.octets, to: &record)
-        return record
     }
 
     private func count(
@@ -258,7 +259,7 @@ package final class FigureService: Service, LedgerWatcher {
     func store() async -> StoreError? {
         await storing.run(on: DiskExecutor.shared) { [self] in
             // A journal of an earlier run must be added before that run's rows from other members are stored.
-            guard await count() else { return .sick(detail: "the figures cannot be read") }
+            guard await countAndSend() else { return .sick(detail: "the figures cannot be read") }
             let taken = unstored.withLock { unstored in
                 let next = Unstored(round: unstored.round)
                 return exchange(&unstored, with: next)

@@ -3,14 +3,18 @@ import CustomerEvents
 import CustomerService
 import Delivery
 import NodeConfiguration
+import QueueCopies
 import QueueEngine
 import QueueStorage
 import Services
+
+extension FigureService: DeliveryCounts {}
 
 extension RelayNode {
     func addFigureServices(_ context: ServiceContext) {
         let figures = FigureService(context, customers.directory)
         store.add(figures)
+        copies.store.deliveryCounts = figures
         services.add(figures, stops: .afterDelivery) { plan in
             let shipped = ProviderRules(
                 plan.outbound.replies.catalogue.providers.map { (suffix: $0.key, name: $0.value) })

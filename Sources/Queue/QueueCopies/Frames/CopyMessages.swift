@@ -94,6 +94,8 @@ package struct CopyRequest: CopyFrame {
     var hasObserver = false
     /// The owner calls at least this often while the holder has copies. Nil from version 0.3.0.
     var callInterval: Duration?
+    /// See `DeliveryCounts`.
+    var counts: ArraySlice<UInt8> = []
 
     package static let blank = Self(term: 0)
 
@@ -117,6 +119,7 @@ package struct CopyRequest: CopyFrame {
         coder.field(17, &stops)
         coder.field(18, &hasObserver)
         coder.field(19, &callInterval)
+        coder.field(20, &counts)
     }
 
     package var isValid: Bool { (1...CopyCall.termHighest).contains(term) }

@@ -21,6 +21,7 @@ extension CopyHolder {
             guard let self, let request = CopyRequest(octets: octets), own.host?.isConfirmed == true,
                 state.withLock({ $0.isLoaded })
             else { throw CallFailure("it is starting, or cannot read the request") }
+            if !request.counts.isEmpty { own.deliveryCounts?.adopt(counts: request.counts) }
             do {
                 return try await inTurn(of: caller.id) { try await handle(self, request, caller.id) }.octets
             } catch { throw CallFailure("\(error)") }

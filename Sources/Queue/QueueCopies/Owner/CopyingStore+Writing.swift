@@ -134,17 +134,31 @@ extension CopyingStore {
             guard answer.state == .holding else { throw CallFailure("the term has ended") }
             refused.formUnion(answer.ids)
         }
-        for octets in operations.map(\.octets) {
+        let hasOutcomes = operations.contains { $0.kind == .drop || $0.kind == .update }
+        let unconfirmed =
+            hasOutcomes ? await deliveryCounts?.unconfirmed(octetsMost: CopyCall.batchOctets) : nil
+        var counts = (unconfirmed?.octets ?? [])[...]
+        let encoded = operations.map(\.octets)
+        if !counts.isEmpty, encoded.reduce(counts.count, { $0 + $1.count }) > 2 * CopyCall.batchOctets {
+            try await call { $0.counts = exchange(&counts, with: []) }
+        }
+        for octets in encoded {
             guard octets.count > CopyCall.batchOctets else {
                 batch.append(octets[...])
                 continue
             }
             for offset in stride(from: 0, to: octets.count, by: 2 * CopyCall.batchOctets) {
                 let part = octets[offset...].prefix(2 * CopyCall.batchOctets)
-                try await call { ($0.part, $0.partOffset, $0.partsOctets) = (part, offset, octets.count) }
+                try await call {
+                    ($0.part, $0.partOffset, $0.partsOctets) = (part, offset, octets.count)
+                    $0.counts = exchange(&counts, with: [])
+                }
             }
         }
-        if !batch.isEmpty || operations.isEmpty { try await call { $0.operations = batch } }
+        if !batch.isEmpty || operations.isEmpty {
+            try await call { ($0.operations, $0.counts) = (batch, counts) }
+        }
+        if let unconfirmed { deliveryCounts?.confirm(through: unconfirmed.round) }
         return refused
     }
 

@@ -21,15 +21,23 @@ package final class CopyingStore: QueueStore {
     /// Set while the disk hangs. The node then acts as if its store could not write.
     package let isStalled = Atomic(false)
     private let cached = Mutex((terms: TakeOverTerms(), hasObserver: false, until: Timestamp.longAgo))
-    private let attached = Mutex(WeakHost())
+    private let attached = Mutex(Attached())
 
-    private struct WeakHost { weak var host: (any CopyHost)? }
+    private struct Attached {
+        weak var host: (any CopyHost)?
+        weak var counts: (any DeliveryCounts)?
+    }
 
     init(_ context: CopyContext) { self.context = context }
 
     var host: (any CopyHost)? {
         get { attached.withLock { $0.host } }
         set { attached.withLock { $0.host = newValue } }
+    }
+
+    package var deliveryCounts: (any DeliveryCounts)? {
+        get { attached.withLock { $0.counts } }
+        set { attached.withLock { $0.counts = newValue } }
     }
 
     var terms: TakeOverTerms { conditions.terms }
