@@ -47,6 +47,15 @@ struct RecipientPageTests {
             view.texts.allSatisfy { String(decoding: $0.visible, as: UTF8.self).contains("<b>{{link}}<") })
     }
 
+    @Test("the page has the language of the digest, also when its last message is released")
+    func language() async throws {
+        let id = site.add("offer", tenant: "acme")
+        let token = try await digest().token
+        #expect(try await site.nodes[0].digestPage(DigestRequest(token: token)).language == "de")
+        let after = try await site.nodes[0].digestPage(DigestRequest(token: token, release: id.description))
+        #expect(after.messages.isEmpty && after.language == "de")
+    }
+
     @Test("the link shows all of the recipient's mail and entries, nothing of others, and expires")
     func page() async throws {
         site.add("one", tenant: "acme")

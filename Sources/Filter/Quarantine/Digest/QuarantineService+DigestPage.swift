@@ -2,6 +2,8 @@ import AdminProtocol
 import CustomerObjects
 import MailValues
 import MessageAnalysis
+import NodeConfiguration
+import RoutingPolicy
 import SenderPolicy
 import Synchronization
 
@@ -25,6 +27,8 @@ struct DigestPage: Codable, Sendable {
         var author: String
         var subject: String
         var reason: String
+        /// The reason as the digest has it, if that differs.
+        var translatedReason: String?
     }
 
     var schema = AdminAPI.schema
@@ -36,6 +40,8 @@ struct DigestPage: Codable, Sendable {
     /// Nil for a link of version 0.2.0, which covers only the messages of its digest.
     var recipient: String?
     var entries: [String]?
+    /// That of the digest.
+    var language: String?
     var preview: MessagePreview?
 }
 
@@ -80,13 +86,29 @@ extension QuarantineService {
         repeat {
             found.append(await page(scope, cursor: found.next))
         } while found.next != nil && found.entries.count < Self.rowsOnPageMost && !Task.isCancelled
+        let language = language(of: scope, found.entries.first)
+        let template = try? DigestTemplate(language, folder: local.settings.digest.templates)
+        answer.language = language.rawValue
         answer.messages = found.entries.map {
             DigestPage.Row(
                 id: $0.id, receivedAt: $0.receivedAt, expires: $0.expires,
-                author: $0.author.isEmpty ? $0.sender : $0.author, subject: $0.subject, reason: $0.reason)
+                author: $0.author.isEmpty ? $0.sender : $0.author, subject: $0.subject, reason: $0.reason,
+                translatedReason: template?.translation(of: $0.reason))
         }
         answer.isComplete = found.unanswered.isEmpty
         return answer
+    }
+
+    private func language(of scope: QuarantineFilter, _ entry: QuarantineEntry?) -> DigestLanguage {
+        let settings = local.settings.digest
+        guard let address = scope.owner ?? entry?.forwards?.first ?? entry?.recipients.first else {
+            return settings.language
+        }
+        if let entry {
+            return DigestAudience(settings, customers).language(of: address, entry) ?? settings.language
+        }
+        return customers.domain(Self.domain(of: address))?.language.flatMap(DigestLanguage.init)
+            ?? settings.language
     }
 
     /// The token is that of the digest, and then a dot and the signed address.
