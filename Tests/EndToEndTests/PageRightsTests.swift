@@ -26,7 +26,7 @@ struct PageRightsTests {
                 "messages", "explain/*", "quarantine", "quarantine/*", "sources", "hosts", "hosts/report",
                 "blocks", "verdicts", "entries/senders", "filter/*", "learning",
                 "av", "copies", "config/state", "customers/*", "usage", "suppressions", "suppressions/entry",
-                "figures",
+                "figures", "domains/*/records", "tenants/*/quotas",
             ] + objects + objects.map { "\($0)/*" }
         ),
         ("put", "help-desk", ["sender-entries/*"]), ("delete", "help-desk", ["sender-entries/*"]),

@@ -12,14 +12,22 @@ struct PageFiles: Sendable {
     /// What the login page and the recipients' page need.
     private static let open: Set = [
         "login.html", "login.js", "digest.html", "digest.js", "phrases.js", "dom.js", "style.css", "icon.svg",
+        "brand.js", "names.js", "punycode.js",
+    ]
+    /// From Debian's node-qrcode-generator and libjs-punycode. The page works without them.
+    private static let libraries = [
+        "qrcode.js": "/usr/share/javascript/qrcode-generator/qrcode.js",
+        "punycode.js": "/usr/share/javascript/punycode/punycode.js",
     ]
 
     private var files: [String: Response] = [:]
 
     init(folder: String) {
-        for name in (try? Folder(folder).names()) ?? [] {
+        var paths = Self.libraries
+        for name in (try? Folder(folder).names()) ?? [] { paths[name] = "\(folder)/\(name)" }
+        for (name, path) in paths {
             guard let type = name.split(separator: ".").last.flatMap({ Self.types[String($0)] }),
-                let octets = try? SmallFile("\(folder)/\(name)").read(limitOctets: Self.octetsLongest)
+                let octets = try? SmallFile(path).read(limitOctets: Self.octetsLongest)
             else { continue }
             files[name] = .octets(octets, type: type)
         }

@@ -21,6 +21,7 @@ extension WebConsole {
         router.get("login-methods") { Response.json(["oidc": $1.client.console.openID.login != nil]) }
         router.post("login-begin") { await $1.client.console.beginAtProvider($1.client) }
         router.post("login-finish") { await $1.client.console.finishAtProvider($0, $1.client) }
+        router.post("login-change") { await $1.client.console.changeOwnLogin($0, $1.client) }
         router.post("logout") { _, context in
             let visitor = context.client
             if let token = visitor.token { visitor.console.logins.logOut(token) }
@@ -79,7 +80,7 @@ extension WebConsole {
     }
 
     /// Records the attempt, and answers it.
-    private func conclude(
+    func conclude(
         _ outcome: Result<String, LoginRefusal>, _ visitor: Visitor,
         _ fields: KeyValuePairs<StaticString, String> = [:], cause: String? = nil
     ) -> Response {

@@ -1,5 +1,6 @@
 import AdminProtocol
 import AdminServer
+import CustomerObjects
 import Foundation
 import HTTPServing
 import HTTPTypes
@@ -28,8 +29,17 @@ extension WebConsole {
         addLoginRoutes(to: router)
         router.get("session") { _, context -> Response in
             guard let user = context.client.user else { return missing(for: context.client) }
-            let fields = ["name": user.login, "role": user.role.rawValue, "tenant": user.tenant?.name]
+            var fields = ["name": user.login, "role": user.role.rawValue, "tenant": user.tenant?.name]
+            if let account = context.client.console.storedAccount(of: user) {
+                fields["secondFactor"] = account.fields.text("totp") ?? "none" == "none" ? "none" : "totp"
+            }
             return .json(fields.compactMapValues { $0 })
+        }
+        router.get("brand") { Response.json(["name": $1.client.console.settings.name]) }
+        router.get("logo") { _, context -> Response in
+            let console = context.client.console
+            if let logo = console.settings.logo { return .octets(logo.octets, type: logo.type) }
+            return console.files.file(at: "/icon.svg", isLoggedIn: false) ?? missing(for: context.client)
         }
         for operation in operations + [document(of: operations)] {
             if let guest = operation.guest {

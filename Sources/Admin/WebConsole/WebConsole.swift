@@ -28,13 +28,15 @@ package final class WebConsole: Sendable {
     let monotonicClock: @Sendable () -> Timestamp
     /// Whether the node may lack tokens and accounts that its cluster has.
     let isInDoubt: @Sendable () -> Bool
+    let changeAccount: @Sendable (ObjectChange, ChangeAuthor) async -> AdminProblem?
     private let current = Mutex(WebConfiguration())
     private let connections = Mutex<[IPAddress: Int]>([:])
 
     package init(
         folder: String, authenticator: Authenticator, openID: OpenIDService, events: any EventSink,
         clock: @escaping @Sendable () -> Timestamp, monotonicClock: @escaping @Sendable () -> Timestamp,
-        operations: [AdminOperation], customers: CustomerDirectory, isInDoubt: @escaping @Sendable () -> Bool
+        operations: [AdminOperation], customers: CustomerDirectory, isInDoubt: @escaping @Sendable () -> Bool,
+        changeAccount: @escaping @Sendable (ObjectChange, ChangeAuthor) async -> AdminProblem?
     ) {
         files = PageFiles(folder: folder)
         logins = Logins(authenticator, customers)
@@ -43,6 +45,7 @@ package final class WebConsole: Sendable {
         self.clock = clock
         self.monotonicClock = monotonicClock
         self.isInDoubt = isInDoubt
+        self.changeAccount = changeAccount
         routes = Self.router(operations).buildResponder()
     }
 

@@ -63,7 +63,8 @@ struct ConsoleFixture {
             openID: OpenIDService(
                 send: { _ in throw CancellationError() }, clock: { [clock] in clock.wallTime }),
             events: events, clock: { [clock] in clock.wallTime }, monotonicClock: { [clock] in clock.now },
-            operations: Self.operations, customers: customers.directory, isInDoubt: { isInDoubt })
+            operations: Self.operations, customers: customers.directory, isInDoubt: { isInDoubt },
+            changeAccount: { _, _ in AdminProblem(.unavailable, "there is no writer") })
         change { $0.roles = ["anna": .administrator, "ben": .helpDesk, "vera": .view] }
     }
 

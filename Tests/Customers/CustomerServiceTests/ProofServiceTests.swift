@@ -106,6 +106,49 @@ struct ProofServiceTests {
         }
     }
 
+    @Test(
+        "a key signs once it is published and retires the older one, unless it is locked or waits for a person"
+    )
+    func startingKeys() async throws {
+        try await running { nodes, proofs in
+            let keys: [CustomerFixture.Fields] = [
+                [:], ["use": "next"], ["use": "next", "whenPublished": true, "locked": true],
+                ["use": "next", "whenPublished": true],
+            ]
+            let names = keys.indices.map { "s\($0)._domainkey." + Self.name }
+            for (name, fields) in zip(names, keys) {
+                await set(.key, fields.merging(["name": .text(name), "algorithm": "ed25519"]) { $1 }, nodes)
+            }
+            func records() -> [ObjectRecord] { names.compactMap { nodes[0].directory.record(.key, $0) } }
+            await round(proofs[0])
+            #expect(records().map(\.keyUse) == ["signs", "next", "next", "next"])
+            for key in records() {
+                resolver.change { $0.txt[key.name] = key.fields.list("record").map { Array($0.utf8) } }
+            }
+            await round(proofs[0])
+            #expect(records().map(\.keyUse) == ["retired", "next", "next", "signs"])
+            #expect(records().map { $0.fields.flag("locked") } == [false, false, true, false])
+        }
+    }
+
+    @Test("a tenant checks only its own domains, and only a few at a time")
+    func liveCheck() async throws {
+        try await running { _, proofs in
+            let setup = SetupService(proofs[0], resolver: resolver)
+            func refusal(_ tenant: String?) async -> AdminProblem.Code? {
+                do throws(AdminProblem) { _ = try await setup.records(of: Self.name, for: tenant) } catch {
+                    return error.code
+                }
+                return nil
+            }
+            #expect(await refusal("acme") == nil)
+            #expect(await refusal("beta") == .notFound)
+            setup.running.withLock { $0["acme"] = SetupService.checksMost }
+            #expect(await refusal("acme") == .unavailable)
+            #expect(await refusal(nil) == nil)
+        }
+    }
+
     @Test("a published DKIM key proves only a domain that receives no mail")
     func publishedKey() async throws {
         try await running { nodes, proofs in

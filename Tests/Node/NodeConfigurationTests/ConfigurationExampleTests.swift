@@ -22,6 +22,7 @@ struct ConfigurationExampleTests {
                 "/etc/aliases": (1...10).map { "user\($0): anna@example.org\n" }.joined(),
                 "/etc/chappe/company-ca.pem": "-----BEGIN CERTIFICATE-----\n",
                 "/etc/chappe/secrets/ldap": "sesame\n",
+                "/etc/chappe/logo.svg": "<svg/>",
                 "/etc/chappe/secrets/learn": "sesame\n",
                 "/etc/chappe/secrets/dqs": "k3yk3yk3yk3yk3yk3yk3yk3yk3\n",
             ])

@@ -26,6 +26,7 @@ extension ChangeDraft {
         guard signing <= DKIMSigner.keysPerDomainMost, others.count < 4 * DKIMSigner.keysPerDomainMost else {
             throw AdminProblem(.refused, "\(name) has too many keys", advice: "retire or remove one first")
         }
+        if fields.text("use") != "next" { fields["whenPublished"] = nil }
         fields["algorithm"] = [key.algorithm.rawValue]
         fields["record"] = [DKIMSigningKey(domain: name, selector: selector, key: key).record]
         if directory[change.key]?.fields["record"] != fields["record"] {

@@ -7,6 +7,8 @@ import MailValues
 struct MailHosts: Codable, Sendable {
     var names: Set<String> = []
     var addresses: Set<String> = []
+    /// One for each member that handles mail.
+    var endpoints: [MemberEndpoints]?
 }
 
 /// Searches the DNS for the proof of one domain.
@@ -26,7 +28,7 @@ struct ProofLookup: Sendable {
 
     private let resolver: any DNSResolver
     private let hosts: MailHosts
-    private var hasFailed = false
+    private(set) var hasFailed = false
 
     init(_ resolver: any DNSResolver, _ hosts: MailHosts) { (self.resolver, self.hosts) = (resolver, hosts) }
 
@@ -56,14 +58,17 @@ struct ProofLookup: Sendable {
         let names =
             records.isEmpty ? [name] : records.sorted { $0.preference < $1.preference }.map(\.exchange)
         guard hosts.names.isDisjoint(with: names) else { return true }
-        for host in names.prefix(Self.hostsMost) where !host.isEmpty {
-            let found = await addresses(of: host)
-            if !hosts.addresses.isDisjoint(with: found) { return true }
-        }
+        for host in names.prefix(Self.hostsMost) where await isMember(host) { return true }
         return false
     }
 
-    private mutating func values<Value>(
+    mutating func isMember(_ host: String) async -> Bool {
+        guard !hosts.names.contains(host) else { return true }
+        let found = host.isEmpty ? [] : await addresses(of: host)
+        return !hosts.addresses.isDisjoint(with: found)
+    }
+
+    mutating func values<Value>(
         _ ask: (any DNSResolver) async throws -> DNSAnswer<Value>
     ) async -> [Value]? {
         do { return try await ask(resolver).values } catch {

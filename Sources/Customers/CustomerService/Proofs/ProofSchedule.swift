@@ -1,6 +1,6 @@
 import MailValues
 
-/// When each unproved domain is looked up next. The wait doubles after each lookup.
+/// When each unproved domain, and each key that waits for its record, is looked up next. The wait doubles after each lookup.
 struct ProofSchedule {
     /// A script can publish the record in this time. Resolvers would remember that it was missing.
     static let waitFirst = Duration.seconds(2)

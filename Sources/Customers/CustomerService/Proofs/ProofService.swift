@@ -34,8 +34,8 @@ package final class ProofService: Service {
     static let pause = Duration.seconds(1)
     static let pauseAfterFailure = Duration.seconds(60)
     /// A client waits at most this long at RCPT.
-    private static let clientPatience = Duration.seconds(20)
-    private static let lookupTimeout = Duration.seconds(10)
+    static let clientPatience = Duration.seconds(20)
+    static let lookupTimeout = Duration.seconds(10)
     private static let hostsLife = Duration.seconds(60)
     private static let hostsCall = "customers/mail-hosts"
     private static let proveCall = "customers/prove"
@@ -44,8 +44,8 @@ package final class ProofService: Service {
     let state = Mutex(State())
     let directory: CustomerDirectory
     let uptime: @Sendable () -> Timestamp
-    private let customers: CustomerService
-    private let cluster: any ClusterAccess
+    let customers: CustomerService
+    let cluster: any ClusterAccess
     private let resolver: any DNSResolver
     private let wakeup = Wakeup()
 
@@ -56,23 +56,32 @@ package final class ProofService: Service {
         (self.customers, self.resolver, self.uptime) = (customers, resolver, uptime)
         (directory, cluster) = (customers.directory, customers.context.cluster)
         directory.watch { [weak self] in self?.note($0) }
-        cluster.answer(Self.hostsCall, to: Bool.self) { [weak self] _ in self?.state.withLock { $0.own } }
+        cluster.answer(Self.hostsCall, to: Bool.self) { [weak self] _ in self?.ownHosts }
         cluster.answer(Self.proveCall, to: String.self) { [weak self] name in
             guard let self, self.customers.log.isLeading else { return nil as LogPosition? }
             _ = await self.check(name).value
             return self.customers.log.head
         }
+        cluster.answer(Self.startKeyCall, to: String.self) { [weak self] name in
+            guard let self, self.customers.log.isLeading else { return nil as LogPosition? }
+            _ = await self.startKeys([name], asking: self.resolver)
+            return self.customers.log.head
+        }
     }
 
     /// Sets the names and addresses of this node.
-    package func adopt(names: Set<String>, addresses: Set<IPAddress>) {
-        let own = MailHosts(names: names, addresses: Set(addresses.map(\.description)))
+    package func adopt(names: Set<String>, addresses: Set<IPAddress>, endpoints: MemberEndpoints = .init()) {
+        let own = MailHosts(
+            names: names, addresses: Set(addresses.map(\.description)), endpoints: [endpoints])
         state.withLock { ($0.own, $0.hosts) = (own, nil) }
     }
 
     package func run() async {
         await withTaskExecutorPreference(DiskExecutor.shared) {
             for record in directory.records(of: .domain) where !Task.isCancelled && record.proof == .pending {
+                note([(nil, record)])
+            }
+            for record in directory.records(of: .key) where !Task.isCancelled && record.awaitsRecord {
                 note([(nil, record)])
             }
         }
@@ -107,13 +116,15 @@ package final class ProofService: Service {
     func round() async {
         let isWriter = await customers.isStandalone() || customers.log.isLeading
         let names = state.withLock { $0.schedule.take(atMost: Self.domainsPerSecond, now: uptime()) }
-        if isWriter { _ = await prove(names) }
+        guard isWriter else { return }
+        _ = await prove(names)
+        _ = await startKeys(names, asking: resolver)
     }
 
     private func note(_ changes: [CustomerDirectory.Change]) {
         for (old, new) in changes {
-            guard let record = new ?? old, record.kind == .domain else { continue }
-            let (name, isPending) = (record.name, new?.proof == .pending)
+            guard let record = new ?? old, record.kind == .domain || record.kind == .key else { continue }
+            let (name, isPending) = (record.name, new?.proof == .pending || new?.awaitsRecord == true)
             state.withLock { state in
                 (state.checks[name], state.obstacles[name], state.reviews[name]) = (nil, nil, nil)
                 if isPending { state.schedule.add(name, now: uptime()) } else { state.schedule.remove(name) }
@@ -144,9 +155,9 @@ package final class ProofService: Service {
     }
 
     /// Returns an outcome for each of the domains that is unproved.
-    private func prove(_ names: [String]) async -> [ProofLookup.Outcome] {
+    func prove(_ names: [String], asking other: (any DNSResolver)? = nil) async -> [ProofLookup.Outcome] {
         let records = names.compactMap { directory.record(.domain, $0) }.filter { $0.proof == .pending }
-        let outcomes = await lookUp(records)
+        let outcomes = await lookUp(records, asking: other)
         var found: [(record: ObjectRecord, proof: DomainProof)] = []
         for case (let record, .found(let proof)) in zip(records, outcomes) { found.append((record, proof)) }
         let causes = Dictionary(zip(found.map(\.record.name), await store(found))) { $1 }
@@ -159,14 +170,16 @@ package final class ProofService: Service {
         return outcomes
     }
 
-    func lookUp(_ records: [ObjectRecord]) async -> [ProofLookup.Outcome] {
+    func lookUp(
+        _ records: [ObjectRecord], asking other: (any DNSResolver)? = nil
+    ) async -> [ProofLookup.Outcome] {
         guard !records.isEmpty else { return [] }
         let hosts = await mailHosts()
         return await Timeout.map(records, within: Self.lookupTimeout) { [directory, resolver] record in
             // A customer publishes its key before it moves its mailboxes. So a key proves only a domain without them.
             let onlySends = directory.domain(Domain(record.name))?.recipients == nil
             let keys = onlySends ? directory.keys(at: record.name, for: record.name) : []
-            var lookup = ProofLookup(resolver, hosts)
+            var lookup = ProofLookup(other ?? resolver, hosts)
             return await lookup.outcome(
                 for: record.name, record: record.fields.text(DomainProof.recordField),
                 keys: keys.filter { $0.tenant == record.tenant })
@@ -195,7 +208,13 @@ package final class ProofService: Service {
         .map { $0.problem?.message }
     }
 
-    private func mailHosts() async -> MailHosts {
+    private var ownHosts: MailHosts {
+        var own = state.withLock { $0.own }
+        if cluster.ownMember.isWitness { own.endpoints = nil }
+        return own
+    }
+
+    func mailHosts() async -> MailHosts {
         await state.withLock { state in
             if let known = state.hosts, uptime() < known.until { return known.task }
             let task = Task.detached { [self] in await collectMailHosts() }
@@ -218,6 +237,8 @@ package final class ProofService: Service {
             var lookup = ProofLookup(resolver, MailHosts())
             return await lookup.addresses(of: name)
         }
-        return MailHosts(names: names, addresses: Set(parts.flatMap(\.addresses) + published.joined()))
+        return MailHosts(
+            names: names, addresses: Set(parts.flatMap(\.addresses) + published.joined()),
+            endpoints: parts.flatMap { $0.endpoints ?? [] })
     }
 }

@@ -1,7 +1,7 @@
 import BlockLists
 import FilterValues
 import MailValues
-import RoutingPolicy
+package import RoutingPolicy
 import SMTPProtocol
 import SourceAddresses
 package import SourceWatch
@@ -9,7 +9,7 @@ package import SourceWatch
 /// Source addresses, their pools, and the watch over them.
 package struct OutboundConfiguration: Sendable {
     package var sources = SourceSettings()
-    var choice = PoolChoice()
+    package internal(set) var choice = PoolChoice()
     private var listNames: [String] = []
     /// The lists to watch, also those that cover none of the configured addresses.
     private(set) var watchLists: [DNSList] = []

@@ -20,6 +20,11 @@ package struct WebConfiguration: Sendable, Equatable {
     package var certificates: [String: String] = [:]
     package var sessionTime = Duration.seconds(12 * 3600)
     private var subjects: Bool?
+    package var name = "Chappe"
+    private var logoPath: String?
+    package private(set) var logo: PageLogo?
+    package var mailHosts: [Domain] = []
+    package var spfInclude: Domain?
 
     package init() {}
 
@@ -84,8 +89,30 @@ package struct WebConfiguration: Sendable, Equatable {
                 "subjects", optional: \.subjects, .flag,
                 "Record subjects in the history and the event log, for the search. Default: true if `address` is set.",
                 .example("true"))
+            Setting("name", \.name, .text, "the name at the top of the page")
+            Setting(
+                "logo", optional: \.logoPath, .file(), "an SVG, PNG, JPEG or WebP file beside the name",
+                .example("logo.svg"))
+            Setting(
+                "mail-hosts", list: \.mailHosts, .domain,
+                "names that customers get for MX and SMTP; default: each `hostname`")
+            Setting(
+                "spf-include", optional: \.spfInclude, .domain,
+                "Your SPF record, which customers include in theirs. Default: they get the addresses.",
+                .example("spf.example.org"))
+            Setting<Self>(step: { $1.readLogo($0) })
             Setting<Self>(step: { $1.check($0) })
         }
+    }
+
+    private mutating func readLogo(_ section: Section) {
+        guard let logoPath else { return }
+        logo = PageLogo(path: logoPath, files: section.paths.files)
+        guard logo == nil else { return }
+        section.error(
+            "logo",
+            "must be a readable .svg, .png, .jpg or .webp file of at most \(PageLogo.octetsLongest >> 10) KiB"
+        )
     }
 
     private func check(_ section: Section) {

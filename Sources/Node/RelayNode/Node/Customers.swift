@@ -58,5 +58,9 @@ struct Customers: Sendable {
         await service.change([change], by: author, reason: "the recipient's own list").first?.problem
     }
 
+    @Sendable func changeLogin(_ change: ObjectChange, by author: ChangeAuthor) async -> AdminProblem? {
+        await service.change([change], by: author, reason: "the user's own login").first?.problem
+    }
+
     func close() { for client in clients { client.close() } }
 }

@@ -2,6 +2,7 @@ import ClusterInterface
 import CustomerEvents
 import CustomerObjects
 import CustomerService
+import DNSResolution
 import Delivery
 import HostSystem
 import Intake
@@ -28,8 +29,12 @@ extension RelayNode {
         services.add(customers.proofs, stops: .first) { [customers] plan in
             let settings = plan.delivery
             customers.proofs.adopt(
-                names: settings.ownNames.union([settings.hostName.name]), addresses: settings.ownAddresses)
+                names: settings.ownNames.union(
+                    ([settings.hostName] + plan.configuration.admin.web.mailHosts).map(\.name)),
+                addresses: settings.ownAddresses, endpoints: plan.configuration.memberEndpoints)
         }
+        let setup = SetupService(customers.proofs, resolver: uncachedResolver)
+        services.add(setup, stops: .first) { setup.adopt($0.configuration.domainSetup) }
         dispatcher.attach(self)
         intake.proofCheck.set { [customers] in customers.proofs.pendingCheck(of: $0) }
         removedDomains.proofCheck.set { [customers] domain in Task { await customers.proofs.mayProve(domain) }

@@ -218,7 +218,7 @@ extension RelayNode {
             events: events,
             clock: { WallClock.now() }, monotonicClock: Self.monotonicClock,
             operations: adminServer().operations, customers: customers.directory,
-            isInDoubt: { [bar = intake.bar] in bar.isInDoubt })
+            isInDoubt: { [bar = intake.bar] in bar.isInDoubt }, changeAccount: customers.changeLogin)
         console.adopt(plan.configuration.admin.web)
         let page = Page(console: console, tls: plan.webTLS.map(TLSServerContextStore.init))
         self.page.withLock { $0 = page }
