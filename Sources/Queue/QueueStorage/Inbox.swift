@@ -7,6 +7,7 @@ import Threads
 final class Inbox: Sendable {
     struct Commit: Sendable {
         var changes: [QueueChange]
+        var rewrites: [Rewrite] = []
         var lane: any Lane
         var completion: StoreCompletion
         /// Until then it may wait for other commits. Nil if it may not.

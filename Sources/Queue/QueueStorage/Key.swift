@@ -26,6 +26,9 @@ enum Key {
     /// The note that `store upgrade` leaves for the next start.
     static let upgradeNote: [UInt8] = Array("upgrade/\(StoredState.newestFormat)".utf8)
 
+    /// The note that shows that older tables of the ledger may have lines which were replaced since.
+    static let rewrittenNote: [UInt8] = Array("ledger-rewritten".utf8)
+
     static func numbered(_ id: QueueID, _ number: UInt32) -> [UInt8] { id.octets + number.bigEndianOctets }
 
     /// The key right after all of the id's.

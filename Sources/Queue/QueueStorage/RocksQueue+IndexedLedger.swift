@@ -43,8 +43,17 @@ private struct IndexWalk {
         try database.walkMemory(.ledger) { add($0, $1) }
         pending += indexes.tables(in: database).filter { $0.first < end }.map { ($0.last, .max, .table($0)) }
         sort()
-        while let (id, _, item) = pending.popLast() {
-            let line: [UInt8] = if case .line(let line) = item { line } else { [] }
+        let isRewritten = try database.get(.state, Key.notePrefix + Key.rewrittenNote) { _ in true } ?? false
+        while let (id, order, item) = pending.popLast() {
+            var line: [UInt8] = if case .line(let line) = item { line } else { [] }
+            if isRewritten, !line.isEmpty {
+                let key =
+                    id.octets
+                    + withUnsafeBytes(of: order.bigEndian) {
+                        Array($0.suffix(Key.ledgerOctets - Key.idOctets))
+                    }
+                line = try database.get(.ledger, key) { Array($0.dropFirst()) } ?? []
+            }
             guard id >= end || line.withUnsafeBytes({ body(id, $0) }) else { return }
             let count = pending.count
             try expand(item)

@@ -156,9 +156,12 @@ package final class RocksQueue: CopyStore {
         let watchers = watchers.withLock { $0 }
         let (changes, completion) =
             watchers.isEmpty ? (changes, completion) : watchers.extending(changes, completion)
-        let commit = Inbox.Commit(changes: changes, lane: lane, completion: completion)
+        enqueue(Inbox.Commit(changes: changes, lane: lane, completion: completion))
+    }
+
+    func enqueue(_ commit: Inbox.Commit) {
         guard !inbox.put({ $0.commits.append(commit) }) else { return }
-        lane.run { completion(.failure(.sick(detail: "the store is closed"))) }
+        commit.lane.run { commit.completion(.failure(.sick(detail: "the store is closed"))) }
     }
 
     package func withdraw(_ id: QueueID) {

@@ -110,6 +110,10 @@ final class Writer: @unchecked Sendable {
             removed.removeAll(keepingCapacity: true)
             removals = 0
             next = arrange(from: next)
+            // First, so that a change of the same note in this batch wins.
+            for index in order {
+                for rewrite in waiting.commits[index].rewrites { rewrite.add(to: batch, database) }
+            }
             var accepted = 0
             for index in order { accepted += fill(from: index, database) }
             finish(order, accepted: accepted, database)

@@ -64,7 +64,7 @@ package struct LedgerIndex {
         return builder.file
     }
 
-    /// The ledger never deletes or replaces a line, so every entry of its tables counts.
+    /// Every entry of the table, also a line that an erasure has replaced in a later one.
     package static func lines(
         of table: TableFile, blocks: Range<Int>,
         _ body: (_ block: Int, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Void
