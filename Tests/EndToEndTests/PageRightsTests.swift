@@ -33,6 +33,7 @@ struct PageRightsTests {
         ("patch", "help-desk", ["sender-entries/*"]), ("patch", "administrator", objects.map { "\($0)/*" }),
         ("put", "administrator", objects.map { "\($0)/*" }),
         ("delete", "administrator", objects.map { "\($0)/*" } + ["customers/replaced"]),
+        ("get", "view", ["erasures"]), ("post", "administrator", ["erasures/*"]),
         ("get", "help-desk", ["quarantine/*/preview", "copies/lost"]),
         ("post", "help-desk", ["quarantine/release", "learning", "messages/*/retry", "suppressions/remove"]),
         (

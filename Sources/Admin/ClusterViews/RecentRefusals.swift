@@ -37,10 +37,20 @@ package final class RecentRefusals: EventSink {
         }
     }
 
+    /// Replaces the kept refusals. Nil deletes one.
+    package func rewrite(_ edit: ([UInt8]) -> [UInt8]?) {
+        for (index, old) in kept.withLock({ $0.lines }).enumerated() where !old.isEmpty {
+            let new = edit(old) ?? []
+            if new != old { kept.withLock { if $0.lines[index] == old { $0.lines[index] = new } } }
+        }
+    }
+
     /// Newest first, each with a number that stays the same.
     var lines: [(number: Int, line: [UInt8])] {
         let (lines, next) = kept.withLock { $0 }
-        return (next - lines.count..<next).reversed().map { ($0, lines[$0 % Self.countMost]) }
+        return (next - lines.count..<next).reversed().map { ($0, lines[$0 % Self.countMost]) }.filter {
+            !$1.isEmpty
+        }
     }
 
     /// The number of refusals for each reply, without what differs from one message to the next.

@@ -45,10 +45,13 @@ package final class SharedCluster: ClusterAccess {
         }
     }
 
+    private struct TableReference { weak var table: ReplicatedTable? }
+
     package let tables: SharedTables
     package let ordered: OrderedEntries
     private let watchers = Mutex<[Wakeup]>([])
     private let calls = MemberCalls()
+    private let replicated = Mutex<[String: TableReference]>([:])
     private let witnessCalls = Mutex<Set<String>>([])
     private let alone: Roster
     private let roster: Mutex<Roster>
@@ -114,6 +117,14 @@ package final class SharedCluster: ClusterAccess {
     }
 
     // MARK: Tables
+
+    func register(_ table: ReplicatedTable, as name: String) {
+        replicated.withLock { $0[name] = TableReference(table: table) }
+    }
+
+    package func replicatedTable(_ name: String) -> ReplicatedTable? {
+        replicated.withLock { $0[name]?.table }
+    }
 
     /// Requests a round when the members change, or when another member or an order changes one of the tables.
     package func wake(_ watcher: Wakeup, for shared: [SharedTable], _ entries: OrderedTable) {

@@ -131,7 +131,7 @@ struct MonthUsage: Sendable, Equatable {
 
     var key: UInt64 { TableRecord.key(for: name) }
 
-    private var start: Timestamp { Moment(month + "-01T00:00:00Z")?.timestamp ?? Timestamp(seconds: 0) }
+    var start: Timestamp { Moment(month + "-01T00:00:00Z")?.timestamp ?? Timestamp(seconds: 0) }
 
     /// Grows with each event that is counted.
     var progress: Int { days.values.reduce(0) { $0 &+ $1.counts.reduce(0, +) &- $1[.octets] } }

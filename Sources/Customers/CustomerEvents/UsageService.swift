@@ -5,7 +5,7 @@ import Cryptography
 package import CustomerObjects
 import Figures
 import HostSystem
-import MailValues
+package import MailValues
 package import QueueEngine
 package import Services
 import Synchronization
@@ -281,6 +281,25 @@ package final class UsageService: Service, LedgerWatcher {
     }
 
     // MARK: In the store
+
+    /// Deletes totals on all members. `isErased` gets the tenant and the earliest time that a total can be about.
+    package func erase(where isErased: (String, Timestamp) -> Bool) async throws {
+        func isChosen(_ octets: [UInt8]) -> Bool {
+            guard let total = MonthUsage(octets: octets.prefix { $0 != 0x0A }) else { return false }
+            return isErased(
+                total.tenant, max(total.start, MonthUsage.tenantStart(in: total.source) ?? total.start))
+        }
+        await fold()
+        var changes: [QueueChange] = []
+        for prefix in [Self.oldTotalPrefix, Self.totalPrefix] {
+            try context.store.notes(under: prefix) { key, octets in
+                if isChosen(octets) { changes.append(.note(key: key, value: nil)) }
+                return true
+            }
+        }
+        if !changes.isEmpty { try await context.store.commit(changes) }
+        try await table.empty { isChosen($0.value) }
+    }
 
     static func oldSource(in store: any QueueStore) -> String? {
         (try? store.note(oldSourceKey)).map { String(decoding: $0, as: UTF8.self) }

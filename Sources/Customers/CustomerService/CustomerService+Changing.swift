@@ -21,6 +21,8 @@ extension CustomerService {
         var reason: String
         /// The answer has no objects, so that it fits into a call.
         var isBulk = false
+        /// If it is set, it takes the place of the only change.
+        var erasure: ErasureSubject?
     }
 
     package struct ChangeOutcome: Codable, Sendable {
@@ -91,7 +93,7 @@ extension CustomerService {
     }
 
     /// Repeats changes while the members appoint a writer or its standbys.
-    private func forwardPatiently(_ request: ChangeRequest) async -> ChangeAnswer {
+    func forwardPatiently(_ request: ChangeRequest) async -> ChangeAnswer {
         let (end, firstWriter) = (ContinuousClock.now + Self.failOverPatience, livingWriter?.id)
         var answer = await forward(request)
         var open = request.changes.indices.filter { index in
@@ -189,6 +191,7 @@ extension CustomerService {
         await log.progress.wait(atMost: Self.confirmationTimeout / 2) { [log] in
             log.isLeading || log.writer != log.cluster.ownMember.id
         }
+        if let subject = request.erasure { return await write(subject, of: request, by: author) }
         var answer = ChangeAnswer(request)
         var waiting = await withTaskExecutorPreference(DiskExecutor.shared) {
             prepare(request, by: author, &answer)
@@ -198,15 +201,10 @@ extension CustomerService {
                 let (position, outcomes) = try await append(
                     waiting.map(\.change), by: author, reason: request.reason)
                 answer.position = position
-                let isSafe = await log.progress.wait(atMost: Self.confirmationTimeout) { [log] in
-                    log.isConfirmed(position)
-                }
+                let doubt = await confirm(position)
                 for var outcome in outcomes {
                     if request.isBulk { outcome.object = nil }
-                    if !isSafe, outcome.problem == nil {
-                        outcome = ChangeOutcome(
-                            problem: Self.unconfirmed("no second member has stored it in time"))
-                    }
+                    if let doubt, outcome.problem == nil { outcome = ChangeOutcome(problem: doubt) }
                     answer.outcomes[waiting.removeFirst().index] = outcome
                 }
             } catch {
@@ -214,6 +212,31 @@ extension CustomerService {
             }
         }
         return answer
+    }
+
+    private func write(
+        _ subject: ErasureSubject, of request: ChangeRequest, by author: ChangeAuthor
+    ) async -> ChangeAnswer {
+        do {
+            let position = try await append(subject, by: author, reason: request.reason)
+            var answer = ChangeAnswer(request, await confirm(position))
+            answer.position = position
+            return answer
+        } catch { return ChangeAnswer(request, error) }
+    }
+
+    /// Waits for a second member. Nil if that has stored the change.
+    private func confirm(_ position: LogPosition) async -> AdminProblem? {
+        let isSafe = await log.progress.wait(atMost: Self.confirmationTimeout) { [log] in
+            log.isConfirmed(position)
+        }
+        return isSafe ? nil : Self.unconfirmed("no second member has stored it in time")
+    }
+
+    /// The names of the members that run release 0.3.0.
+    var olderMembers: [String] {
+        let ids = log.roster?.withoutAgreement ?? []
+        return context.cluster.otherMembers.filter { ids.contains($0.id) }.map(\.name)
     }
 
     private func author(of request: ChangeRequest, from member: NodeID) throws(AdminProblem) -> ChangeAuthor {
@@ -250,8 +273,7 @@ extension CustomerService {
         _ changes: [PreparedChange], by author: ChangeAuthor, reason: String
     ) async throws(AdminProblem) -> (LogPosition, [ChangeOutcome]) {
         let configured = configured.withLock { $0 }
-        let olderIDs = log.roster?.withoutAgreement ?? []
-        let older = context.cluster.otherMembers.filter { olderIDs.contains($0.id) }.map(\.name)
+        let older = olderMembers
         let (position, (outcomes, records)) = try await log.append(by: author.name, reason: reason) {
             [directory] number, now in
             var draft = ChangeDraft(directory, configured, by: author, number: number, at: now)

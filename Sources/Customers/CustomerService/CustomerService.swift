@@ -22,6 +22,7 @@ package final class CustomerService: Service {
     private static let comparisonInterval = Duration.seconds(30)
 
     package let log: ObjectLog
+    package let erasures: ErasureBook
     let context: ServiceContext
     let directory: CustomerDirectory
     let configured = Mutex(ConfiguredNames())
@@ -41,6 +42,7 @@ package final class CustomerService: Service {
     ) {
         (self.context, self.directory, self.isStandalone) = (context, directory, isStandalone)
         conversions = PasswordConversions(directory.stored)
+        erasures = ErasureBook(directory)
         log = ObjectLog(
             directory, store: context.store, cluster: context.cluster, agreement: agreement,
             clock: context.clock)

@@ -24,6 +24,8 @@ struct LogStore: Sendable {
         /// From this term on, the member has followed only appointed writers. Version 0.3.0 drops it when it writes.
         var appointedSince: LogPosition.Term?
         var lastAppointed: LogPosition.Term?
+        /// The last entry that an erasure has changed. A member that lacks it copies all objects instead.
+        var lastRedacted: UInt64?
 
         /// No named writer has added to this log since the last appointed one.
         var followsAppointment: Bool { lastAppointed.map { $0 >= head.term } ?? false }
@@ -98,6 +100,7 @@ struct LogStore: Sendable {
     /// The next entries in their stored form. Nil if this log does not contain the position.
     func entries(after position: LogPosition) -> [[UInt8]]? {
         guard position != state.head else { return [] }
+        guard position.number >= state.lastRedacted ?? 0 else { return nil }
         guard position.number == 0 ? state.first == 1 : entry(position.number)?.position == position else {
             return nil
         }
@@ -121,7 +124,9 @@ struct LogStore: Sendable {
     mutating func keepReplaced(of other: LogStore) async throws(StoreError) -> Int {
         let isContained =
             other.state.cluster != nil && other.state.cluster == state.cluster
-            && other.state.head.term.order > 0 && entries(after: other.state.head) != nil
+            && other.state.head.term.order > 0
+            && (entries(after: other.state.head) != nil
+                || entry(other.state.head.number)?.position == other.state.head)
         var lost = other.replaced
         for record in isContained ? [] : other.directory.allRecords
         where record.kind != nil && directory[record.key]?.hasContent(of: record) != true {
@@ -134,9 +139,24 @@ struct LogStore: Sendable {
         return lost.count
     }
 
-    mutating func discardReplaced() async throws(StoreError) {
-        try await commit(state, [], replaced.keys.map { Self.note($0, nil, under: Self.replacedPrefix) })
-        replaced = [:]
+    mutating func discardReplaced(
+        where isChosen: (ObjectRecord) -> Bool = { _ in true }
+    ) async throws(StoreError) {
+        let keys = replaced.values.filter(isChosen).map(\.key)
+        try await commit(state, [], keys.map { Self.note($0, nil, under: Self.replacedPrefix) })
+        for key in keys { replaced[key] = nil }
+    }
+
+    /// Rewrites entries, and leaves the objects as they are.
+    mutating func redact(_ numbers: Range<UInt64>, _ edit: (LogEntry) -> LogEntry) async throws(StoreError) {
+        let changed = numbers.compactMap { number -> LogEntry? in
+            guard let old = entry(number), case let new = edit(old), new != old else { return nil }
+            return new
+        }
+        guard let last = changed.last else { return }
+        var new = state
+        new.lastRedacted = max(state.lastRedacted ?? 0, last.position.number)
+        try await commit(new, [], changed.map(Self.note))
     }
 
     mutating func append(_ entries: [LogEntry]) async throws(StoreError) {
@@ -151,7 +171,7 @@ struct LogStore: Sendable {
     /// Replaces all objects. The log then begins at `head`.
     mutating func replace(with records: [ObjectRecord], at head: LogPosition) async throws(StoreError) {
         var new = state
-        (new.head, new.first) = (head, max(1, head.number))
+        (new.head, new.first, new.lastRedacted) = (head, max(1, head.number), nil)
         let kept = Set(records.map(\.key))
         let changed =
             records.filter { directory[$0.key] != $0 }

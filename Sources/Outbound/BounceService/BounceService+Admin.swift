@@ -89,9 +89,11 @@ extension BounceService {
     }
 
     private func row(for text: String, tenant: String?) throws -> SuppressionRow {
-        guard let entry = try list.entry(for: Self.address(text).of(tenant)),
-            entry.applies(at: context.expiry().now), !isOfEarlierTenant(tenant, at: entry.changedAt)
-        else {
+        let entry = try names(of: Self.address(text).of(tenant)).compactMap { try list.entry(for: $0) }.first
+        {
+            $0.applies(at: context.expiry().now) && !isOfEarlierTenant(tenant, at: $0.changedAt)
+        }
+        guard let entry else {
             throw AdminProblem(.notFound, "\(text) is not on the suppression list")
         }
         return SuppressionRow(entry)
@@ -132,16 +134,19 @@ extension BounceService {
         if order.seconds != nil, await WallClock.isDisputed() { throw AdminProblem.disputedClock }
         let now = context.clock()
         let expires = order.seconds.map { now + .seconds($0) }
-        let entries = try order.addresses.map {
+        let addresses = try order.addresses.map { try Self.address($0).of(order.tenant) }
+        let entries = (reason == .removed ? addresses.flatMap(names) : addresses).map {
             Suppression(
-                try Self.address($0).of(order.tenant), reason, at: now, expires: expires, note: order.reason,
+                $0, reason, at: now, expires: expires, note: order.reason,
                 origin: who)
         }
         let outcome = try await change(entries) { entry, old in
             reason != .removed || old?.applies(at: context.expiry().now) == true ? entry.after(old) : nil
         }
         var answer = SuppressionChangeAnswer()
-        (answer.changed, answer.unchanged) = (outcome.records.count, entries.count - outcome.records.count)
+        (answer.changed, answer.unchanged) = (
+            outcome.records.count, max(0, addresses.count - outcome.records.count)
+        )
         answer.unconfirmed = await broadcast.sendAndWait(outcome.records)
         if answer.changed > 0 { record(outcome.records, reason, order, by: who) }
         guard outcome.droppedCount == 0 else {

@@ -18,8 +18,10 @@ extension BounceService: BounceHandler, BounceObserver {
 
     package func refusal(of recipient: Mailbox, sender: ReversePath, tenant: String? = nil) -> Reply? {
         guard let settings, settings.suppresses, settings.covers(sender) else { return nil }
-        let stamp: Suppression.Stamp?
-        do { stamp = try self.stamp(of: ListAddress(recipient), tenant: tenant) } catch { return error.reply }
+        var stamp: Suppression.Stamp?
+        for name in names(of: ListAddress(recipient)) where stamp?.scope != .all {
+            do { stamp = try self.stamp(of: name, tenant: tenant) ?? stamp } catch { return error.reply }
+        }
         guard let stamp else { return nil }
         return switch stamp.reason {
         case .bounce: SuppressionReplies.bounced

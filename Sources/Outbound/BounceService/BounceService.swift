@@ -41,6 +41,10 @@ package final class BounceService: Service {
     }
 
     package let objected = Hook<Objection, Void> { _ in }
+    /// The name under which the list keeps an erased address. Nil for other addresses.
+    package let pseudonym = Hook<ListAddress, ListAddress?> { _ in nil }
+    /// What the erasures leave of an entry.
+    package let afterErasing = Hook<Suppression, Suppression?> { $0 }
     let list: SuppressionList
     let context: ServiceContext
     let state = Mutex(State())
@@ -210,7 +214,8 @@ package final class BounceService: Service {
         decide: (Suppression, Suppression.Stamp?) -> Suppression?
     ) async throws(StoreError) -> SuppressionList.Outcome {
         let countMost = state.withLock { $0.settings.entriesMost }
-        let outcome = try await list.change(entries, countMost: countMost, isMerge: isMerge, decide: decide)
+        let outcome = try await list.change(
+            entries.compactMap { afterErasing($0) }, countMost: countMost, isMerge: isMerge, decide: decide)
         if outcome.droppedCount > 0 { state.withLock { $0.lastFull = context.clock() } }
         return outcome
     }

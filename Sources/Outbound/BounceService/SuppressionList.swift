@@ -173,6 +173,19 @@ final class SuppressionList: Sendable {
         throw failure
     }
 
+    /// Deletes the entries on this node, unless they have changed.
+    func delete(_ entries: [Suppression]) async throws(StoreError) {
+        var old = entries.map { (key: $0.address.key, stamp: Suppression.Stamp(record: $0.record)) }
+        let failure = await write { index in
+            old.removeAll { index[$0.key]?.changedAt != $0.stamp?.changedAt }
+            for (key, _) in old { index[key] = nil }
+            return old.map { .note(key: Self.name(of: $0.key), value: nil) }
+        }
+        guard let failure else { return }
+        state.withLock { for (key, stamp) in old where $0.index[key] == nil { $0.index[key] = stamp } }
+        throw failure
+    }
+
     /// If the store cannot write, the entries are dropped again after the next start.
     func dropObsolete(now: Timestamp) async {
         let batch = 64

@@ -58,7 +58,7 @@ struct Chappe: ParsableCommand {
                     ObjectCommand<Kinds.Tenant>.self, ObjectCommand<Kinds.Domain>.self,
                     ObjectCommand<Kinds.Key>.self, ObjectCommand<Kinds.Token>.self,
                     ObjectCommand<Kinds.Entry>.self, ObjectCommand<Kinds.Webhook>.self, CustomersCommand.self,
-                    DelegateCommand.self,
+                    DelegateCommand.self, EraseCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",

@@ -53,6 +53,7 @@ package final class ReplicatedTable: Sendable {
         broadcast = Broadcast(self.name + "push", cluster: cluster)
         broadcast.receive { [weak self] in self?.merge($0) }
         answerComparisons()
+        (cluster as? SharedCluster)?.register(self, as: name)
     }
 
     static func prefix(of name: String) -> String { "table/\(name)/" }
@@ -81,6 +82,15 @@ package final class ReplicatedTable: Sendable {
         let record = TableRecord(key: key, value: value, milliseconds: UInt64(clamping: time.milliseconds))
         guard value.count <= Self.valueOctetsLongest, content.withLock({ $0.merge(record) }) else { return }
         changed([record], isOwn: true)
+    }
+
+    /// Replaces the chosen values with empty ones, also if the table does not run. A later write of the key wins.
+    package func empty(where isChosen: (TableRecord) -> Bool) async throws(StoreError) {
+        if !isLoaded.load(ordering: .relaxed) { await load() }
+        for record in records where !record.value.isEmpty && isChosen(record) {
+            set([], for: record.key, writtenAt: record.writtenAt + .milliseconds(1))
+        }
+        if let failure = await flush() { throw failure }
     }
 
     /// Reads the stored records, then stores, sends and compares until the task is cancelled.

@@ -25,6 +25,8 @@ final class FormerTenants: Service, MailRestriction {
 
     /// Gets the tenants with cancelled mail, after the node has fetched what it missed.
     let caughtUp = Hook<Set<String?>, Void> { _ in }
+    /// When the tenant was erased. That counts as a removal, so a later tenant in the file begins after it.
+    let lastErasure = Hook<String, Timestamp?> { _ in nil }
     private let context: ServiceContext
     private let directory: CustomerDirectory
     private let table: ReplicatedTable
@@ -59,7 +61,10 @@ final class FormerTenants: Service, MailRestriction {
         directory.fileRemovals.set { [weak self] name in
             self?.removals.withLock { $0[name] } ?? FileRemovals()
         }
-        directory.lastRemoval.set { [table] in table[TableRecord.key(for: $0)]?.writtenAt }
+        directory.lastRemoval.set { [table, lastErasure] name in
+            let removal = table[TableRecord.key(for: name)]?.writtenAt
+            return lastErasure(name).map { max($0, removal ?? $0) } ?? removal
+        }
         directory.watch { [weak self] in self?.note($0) }
         note([])
     }

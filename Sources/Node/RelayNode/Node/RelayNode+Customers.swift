@@ -1,3 +1,4 @@
+import BounceService
 import ClusterInterface
 import CustomerEvents
 import CustomerObjects
@@ -54,8 +55,19 @@ extension RelayNode {
         former.caughtUp.set { [dispatcher] in dispatcher.reviewOrders(of: $0) }
         services.add(former, stops: .afterDelivery)
         services.add(restriction: former)
+        addErasureService(context, former)
         addCatchUpService()
         addKnowledgeGapService()
+    }
+
+    private func addErasureService(_ context: ServiceContext, _ former: FormerTenants) {
+        let (service, book) = (ErasureService(self, context), customers.service.erasures)
+        former.lastErasure.set { book.current.time(ofTenant: $0) }
+        bounces.pseudonym.set { book.current.pseudonym(of: $0) }
+        bounces.afterErasing.set { book.current.rest(of: $0) }
+        store.add(service)
+        services.add(service, stops: .first)
+        services.add(restriction: service)
     }
 
     func customersChanged(_ changes: [CustomerDirectory.Change]) {

@@ -1,0 +1,94 @@
+import AdminProtocol
+package import Bounces
+import FoundationEssentials
+package import MailValues
+package import QueueEngine
+import Telemetry
+
+/// What erasures leave of a message, of its history, and of an entry of the suppression list.
+extension Erasures {
+    /// The message with the recipients who still get it, which may be none. Nil if no erasure concerns it.
+    ///
+    /// The copies for the provider's archive always stay.
+    package func rest(of envelope: Envelope) -> Envelope? {
+        let time = envelope.id.time
+        guard let latest, time <= latest else { return nil }
+        let owner = Self.soleTenant(on: [envelope.owners])
+        func isErased(_ mailbox: Mailbox) -> Bool { covers(ListAddress(mailbox), of: owner, at: time) }
+        let isWhole = covers(tenant: owner, at: time) || envelope.reversePath.mailbox.map(isErased) == true
+        var rest = envelope
+        rest.recipients.removeAll { recipient in
+            !envelope.isArchiveCopy(recipient)
+                && (isWhole || envelope.path(of: recipient).steps.contains { isErased($0.address) })
+        }
+        guard rest.recipients.count < envelope.recipients.count else { return nil }
+        rest.recipients.removeAll { $0.progress.state != .waiting }
+        return rest.withoutCopies.isEmpty ? envelope.waitingCopies(id: envelope.id) ?? rest : rest
+    }
+
+    /// A quick test of one event.
+    package func mayConcern(_ line: [UInt8]) -> Bool {
+        hasAddress(in: line) || hasTenants && Self.owner(of: [line]).flatMap(time(ofTenant:)) != nil
+    }
+
+    /// The events of one message without the erased addresses. Nil if they are erased altogether.
+    package func rest(ofHistory lines: [[UInt8]], at time: Timestamp) -> [[UInt8]]? {
+        guard lines.contains(where: mayConcern) else { return lines }
+        let owner = Self.owner(of: lines)
+        func isErased(_ text: String) -> Bool {
+            ListAddress(text).map { covers($0, of: owner, at: time) } ?? false
+        }
+        func isOnlyAboutErased(_ line: [UInt8]) -> Bool {
+            if EventLine.text("from", in: line).map(isErased) == true { return true }
+            return [.reception, .rejection].contains(EventLine.kind(of: line))
+                && EventLine.count(of: "rcpt_to", in: line) == 1
+                && EventLine.text("rcpt_to", in: line).map(isErased) == true
+        }
+        if covers(tenant: owner, at: time) || lines.contains(where: isOnlyAboutErased) { return nil }
+        return lines.map { line in
+            let masked = masking(line, of: owner, at: time)
+            let isAuthor =
+                EventLine.text("header_from", in: masked) != EventLine.text("header_from", in: line)
+            return isAuthor ? ["header_from", "subject"].reduce(masked, Self.emptying) : masked
+        }
+    }
+
+    /// An erased address stays suppressed, under its pseudonym. Nil for the entry of an erased tenant.
+    package func rest(of entry: Suppression) -> Suppression? {
+        let time = min(entry.changedAt, QueueID(entry.origin)?.time ?? entry.changedAt)
+        guard !covers(tenant: entry.address.tenant, at: time) else { return nil }
+        guard covers(entry.address, of: entry.address.tenant, at: time),
+            let pseudonym = pseudonym(of: entry.address)
+        else { return entry }
+        return Suppression(
+            pseudonym, entry.reason, at: entry.changedAt, expires: entry.expires, note: "", origin: "erasure",
+            scope: entry.scope)
+    }
+
+    private static func owner(of lines: [[UInt8]]) -> String? {
+        let paths = lines.flatMap { line -> [[MailOwner]] in
+            guard EventLine.value("paths", in: line) != nil else {
+                return EventLine.value("tenant", in: line).map { [[.tenant($0)]] } ?? []
+            }
+            let event = try? JSONDecoder().decode(EventRecord.self, from: Data(line))
+            guard case .list(let texts) = event?.fields["paths"] else { return [[.provider]] }
+            return texts.map { EventPath($0)?.legs.map(\.owner) ?? [.provider] }
+        }
+        return soleTenant(on: paths)
+    }
+
+    /// What the provider sends to a tenant is that tenant's. Any other mail between owners is not one's alone.
+    private static func soleTenant(on paths: [[MailOwner]]) -> String? {
+        let owners = Set(paths.flatMap { $0.dropFirst($0.count > 1 && $0[0] == .provider ? 1 : 0) })
+        return owners.count == 1 ? owners.first?.tenant : nil
+    }
+
+    private static func emptying(_ line: [UInt8], field name: String) -> [UInt8] {
+        guard let start = line.firstRange(of: Array(",\"\(name)\":\"".utf8))?.upperBound else { return line }
+        var end = start
+        while end < line.count, line[end] != UInt8(ascii: "\"") {
+            end += line[end] == UInt8(ascii: "\\") ? 2 : 1
+        }
+        return Array(line[..<start] + line.dropFirst(end))
+    }
+}

@@ -1,0 +1,90 @@
+package import Bounces
+import CustomerObjects
+package import MailValues
+import Synchronization
+
+/// Decides whether data is erased. Its `owner` is a tenant, or nil for the provider and for data that owners share.
+package struct Erasures: Sendable {
+    package private(set) var latest: Timestamp?
+    /// Changes with each erasure.
+    package private(set) var checksum: UInt64 = 0
+    private(set) var keys: Set<String> = []
+    private var addresses: [String: [Erasure]] = [:]
+    private var tenants: [String: Timestamp] = [:]
+
+    package init(_ all: [Erasure]) {
+        for erasure in all {
+            let end = erasure.period.upperBound
+            latest = max(latest ?? end, end)
+            checksum &+= UInt64(truncatingIfNeeded: end.milliseconds)
+            if let digest = erasure.digest {
+                keys.insert(erasure.key)
+                addresses[digest, default: []].append(erasure)
+            } else if let tenant = erasure.tenant {
+                tenants[tenant] = end
+            }
+        }
+    }
+
+    package var hasTenants: Bool { !tenants.isEmpty }
+
+    package func time(ofTenant name: String) -> Timestamp? { tenants[name] }
+
+    package func covers(tenant: String?, at time: Timestamp) -> Bool {
+        tenant.flatMap { tenants[$0] }.map { time < $0 } ?? false
+    }
+
+    package func covers(_ address: ListAddress, of owner: String?, at time: Timestamp) -> Bool {
+        erasures(of: address).contains { $0.tenant ?? owner == owner && $0.period.contains(time) }
+    }
+
+    package func masking(_ text: [UInt8], of owner: String?, at time: Timestamp) -> [UInt8] {
+        keys.isEmpty ? text : AddressText.masking(text) { covers($0, of: owner, at: time) }
+    }
+
+    package func masking(_ text: String, of owner: String?, at time: Timestamp) -> String {
+        String(decoding: masking(Array(text.utf8), of: owner, at: time), as: UTF8.self)
+    }
+
+    /// Whether the text has an address that was erased for any owner.
+    func hasAddress(in text: [UInt8]) -> Bool {
+        !keys.isEmpty && AddressText.masking(text) { !erasures(of: $0).isEmpty } != text
+    }
+
+    /// What stands for an erased address in the suppression list. Nil for other addresses.
+    package func pseudonym(of address: ListAddress) -> ListAddress? {
+        erasures(of: address).first?.digest.flatMap {
+            ListAddress("\($0)@\(AddressText.erasedDomain)")?.of(address.tenant)
+        }
+    }
+
+    private func erasures(of address: ListAddress) -> [Erasure] {
+        keys.flatMap { addresses[Erasure.digest(of: address, key: $0)] ?? [] }
+    }
+}
+
+/// Follows the erasures in a node's directory.
+package final class ErasureBook: Sendable {
+    package let changed = Hook<Void, Void> {}
+    let byName = Mutex<[String: Erasure]>([:])
+    private let index = Mutex(Erasures([]))
+
+    /// Call it before the log is read.
+    init(_ directory: CustomerDirectory) {
+        directory.watch { [weak self] changes in
+            self?.apply(changes.filter { ($0.new ?? $0.old)?.key.kind == Erasure.kind })
+        }
+    }
+
+    package var current: Erasures { index.withLock { $0 } }
+
+    private func apply(_ changes: [CustomerDirectory.Change]) {
+        guard !changes.isEmpty else { return }
+        let new = byName.withLock { all in
+            for (old, new) in changes { all[(new ?? old)?.key.name ?? ""] = new.flatMap { Erasure($0) } }
+            return Erasures(Array(all.values))
+        }
+        index.withLock { $0 = new }
+        changed(())
+    }
+}

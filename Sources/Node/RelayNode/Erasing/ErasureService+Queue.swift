@@ -1,0 +1,109 @@
+import CustomerService
+import Delivery
+import MailValues
+import QueueCopies
+import QueueEngine
+import Services
+import Telemetry
+
+/// Erases queued, quarantined and dropped mail. The copies on other members follow their messages.
+extension ErasureService {
+    static let (author, reason) = ("erasure", "an address or a tenant was erased")
+    private static let messagesPerCommit = 64
+
+    /// Reads on the caller's thread.
+    func messages(under erasures: Erasures) throws -> Set<QueueID> {
+        var ids: Set<QueueID> = []
+        try context.store.scan { envelope in
+            if erasures.rest(of: envelope) != nil { ids.insert(envelope.id) }
+            return !Task.isCancelled
+        }
+        try Task.checkCancellation()
+        return ids
+    }
+
+    func holdBack(_ ids: Set<QueueID>) async throws {
+        let order = OperationOrder(.hold, by: Self.author, reason: Self.reason, hasOwnHold: true)
+        if !ids.isEmpty { _ = try await node.dispatcher.carryOut(order, on: .ids(Array(ids))) }
+    }
+
+    /// Returns the messages that are in an attempt, or that may belong to another member by now. They are held.
+    func eraseMessages(_ ids: Set<QueueID>, _ erasures: Erasures) async throws -> Set<QueueID> {
+        var busy: Set<QueueID> = []
+        for batch in ids.sorted().batches(of: Self.messagesPerCommit) {
+            try Task.checkCancellation()
+            let meant = try batch.filter { try context.store.envelope($0).flatMap(erasures.rest) != nil }
+            let own = meant.filter {
+                !node.dispatcher.isOnHold && node.copies.possibleNewOwner(of: $0) == nil
+            }
+            let taken = node.dispatcher.relinquish(own).fit
+            busy.formUnion(Set(meant).subtracting(taken))
+            if !taken.isEmpty { try await replace(taken, erasures) }
+        }
+        try await holdBack(busy)
+        return busy
+    }
+
+    /// The recipients of a stored message cannot change, so the others get a new message in the same commit.
+    private func replace(_ ids: [QueueID], _ erasures: Erasures) async throws {
+        let store = context.store
+        var (old, new, changes) = ([QueueID: Envelope](), [Envelope](), [QueueChange]())
+        do {
+            for id in ids { old[id] = try store.envelope(id) }
+            for (id, envelope) in old {
+                let rest = Self.successor(erasures.rest(of: envelope) ?? envelope)
+                if let rest {
+                    new.append(rest)
+                    try await store.copyChunks(of: id, count: rest.chunkCount, to: rest.id)
+                    let content = [try store.requiredPiece(id, number: 0)]
+                    changes.append(.accept(NewMessage(envelope: rest, content: content)))
+                }
+                changes.append(
+                    .remove(id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count))
+                changes += history(of: id, becoming: rest)
+            }
+            try await store.commit(changes)
+        } catch {
+            for rest in new where rest.chunkCount > 0 { store.dropChunks(rest.id, count: rest.chunkCount) }
+            for envelope in ids.compactMap({ old[$0] ?? (try? store.envelope($0)) }) {
+                node.dispatcher.arrived(envelope, content: [])
+            }
+            throw error
+        }
+        for case .ledger(let line) in changes { context.events.write(line.line) }
+        for rest in new { node.schedule(rest, content: []) }
+    }
+
+    /// The new id has the old time, which decides about the owner and the end of a quarantine.
+    private static func successor(_ rest: Envelope) -> Envelope? {
+        guard !rest.recipients.isEmpty else { return nil }
+        var new = rest
+        let id = QueueID(
+            at: rest.id.time, entropyHigh: .random(in: 0 ... .max), entropyLow: .random(in: 0 ... .max))
+        new.renew(as: id, at: rest.acceptedAt)
+        new.holds.removeAll { $0.by == author }
+        (new.offered, new.adopted) = (nil, nil)
+        return new
+    }
+
+    private func history(of id: QueueID, becoming rest: Envelope?) -> [QueueChange] {
+        let now = context.clock()
+        var end = Event(.deletion, at: now, message: id)
+        end.add("by", Self.author)
+        end.add("reason", Self.reason)
+        end.add("operation", "delete")
+        guard let rest, !rest.withoutCopies.isEmpty else {
+            return [.ledger(LedgerLine(id: id, at: now, line: end.encoded()))]
+        }
+        end.add("copies", .list([rest.id.description]))
+        // Without a client, it counts for no usage and no webhook.
+        var start = Event(.reception, at: now, message: rest.id)
+        start.add("listener", Self.author)
+        start.add("from", rest.reversePath.description)
+        rest.describeRecipients(in: &start)
+        start.add("size", .number(Int64(rest.sizeOctets)))
+        start.add("copy_of", id.description)
+        rest.describeLabels { start.add($0, $1) }
+        return [(id, end), (rest.id, start)].map { .ledger(LedgerLine(id: $0, at: now, line: $1.encoded())) }
+    }
+}
