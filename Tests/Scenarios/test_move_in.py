@@ -39,8 +39,8 @@ def test_the_tables_of_a_panel_bring_addresses_and_passwords(world):
             return code not in (451, 454) and code
         return wait_for(attempt, f"a final reply for {user}")
 
-    def offers_scram():
-        with smtplib.SMTP(node.host, 587, "mail.client.example", PATIENCE) as client:
+    def offers_scram(source):
+        with smtplib.SMTP(node.host, 587, "mail.client.example", PATIENCE, (source, 0)) as client:
             client.starttls()
             return b"SCRAM" in client.ehlo()[1]
 
@@ -51,11 +51,13 @@ def test_the_tables_of_a_panel_bring_addresses_and_passwords(world):
     settings.write_text(f"set smtp_url=smtp://{users[0]}@{node.host}:587 smtp_pass=pencil from={users[0]} copy=no\n"
                         f"set ssl_ca_certificates_file={node.etc}/tls.crt ssl_verify_host=no\n")
     mutt = ("mutt", "-n", "-F", settings, "-s", "Hello", "sam@remote.example")
-    assert not offers_scram()
+    assert not offers_scram("203.0.113.7")
+    wait_for(lambda: offers_scram("203.0.113.7"), "SCRAM for a client that has left without a login")
     assert {submit("gone@acme.example"), submit(users[0], "eraser"), submit(users[1], HASHES[1])} == {535}
     succeeds(*mutt)
     assert {submit(user) for user in users} == {250}
-    wait_for(lambda: sum("passwordHash" in each for each in export(first)) == 1 and offers_scram(), "the conversions")
+    wait_for(lambda: all(sum("passwordHash" in each for each in export(member)) == 1 for member in (first, node)), "the conversions")
+    assert offers_scram("203.0.113.8")
     succeeds(*mutt)
     before = export(node)
     node.must(*command)

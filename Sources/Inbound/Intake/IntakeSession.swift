@@ -131,6 +131,9 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         tellGood()
         guard isAdmitted else { return }
         isAdmitted = false
+        if kind == .submission, mechanism == nil, account == nil, facts.tls != nil, helloName != nil {
+            flow.authenticator.noteNoLogin(from: facts.client)
+        }
         flow.census.leave(facts.client, isTrusted: isTrusted)
         flow.metrics.sessionsOpen.add(-1)
     }

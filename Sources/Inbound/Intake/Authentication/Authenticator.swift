@@ -10,6 +10,8 @@ package final class Authenticator: Sendable {
     struct Memory: Sendable {
         var failures: FailureLimiter
         var passwords: PasswordMemory
+        /// The latest sign of whether an address needs SCRAM. Strangers can write here, so it is not stored.
+        var scramOffers: RecentTable<String, Bool>
     }
 
     let settings: AuthenticationSettings
@@ -35,7 +37,10 @@ package final class Authenticator: Sendable {
         table = Mutex(accounts)
         var random = SecureRandom()
         let passwords = PasswordMemory(secret: random.octets(count: 32), settings: settings)
-        memory = Mutex(Memory(failures: FailureLimiter(settings), passwords: passwords))
+        memory = Mutex(
+            Memory(
+                failures: FailureLimiter(settings), passwords: passwords,
+                scramOffers: RecentTable(capacity: settings.memoryEntries)))
     }
 
     /// From here on these accounts count; who has logged in is asked about by `isGood`.
@@ -192,7 +197,10 @@ package final class Authenticator: Sendable {
             let attempt = FailureLimiter.Attempt(
                 from: facts.client, helloName: session.helloName, account: name)
             return withUniformRefusal(of: attempt, now, later) { _ in
-                finishScram(octets, exchange, name, &session, attempt, now)
+                let answer = finishScram(octets, exchange, name, &session, attempt, now)
+                let isRight = if case .challenge = answer { true } else { false }
+                noteScram(from: facts.client, isRight: isRight, now: now)
+                return answer
             }
         case .awaitingScramEnd(let name):
             return octets.isEmpty ? .authenticated(account: name.text) : AuthenticationReplies.malformed

@@ -25,6 +25,9 @@ struct KnownAddresses: Sendable {
     /// A full table drops its oldest records, so one that is in use is written again after this time.
     static let refreshInterval = Duration.seconds(86_400)
 
+    /// The addresses that use SCRAM share so many records, so they cannot push out those of the accounts.
+    private static let scramRecords: UInt64 = 4096
+
     let records: any LoginRecords
 
     func addresses(of account: PreparedName) -> [IPAddress] {
@@ -46,6 +49,15 @@ struct KnownAddresses: Sendable {
         add(client.word, to: Self.key(ofClients: account), now: now)
     }
 
+    func usesScram(_ site: String) -> Bool {
+        Self.words(in: records.record(for: Self.key(ofScramUser: site))?.value).contains(
+            ArraySlice(site.utf8))
+    }
+
+    func addScramUser(_ site: String, now: Timestamp) {
+        add(ArraySlice(site.utf8), to: Self.key(ofScramUser: site), now: now)
+    }
+
     private func add(_ new: ArraySlice<UInt8>, to key: UInt64, now: Timestamp) {
         let record = records.record(for: key)
         let old = Self.words(in: record?.value)
@@ -59,6 +71,8 @@ struct KnownAddresses: Sendable {
     }
 
     private static func key(ofClients account: PreparedName) -> UInt64 { key(account.text + "\0clients") }
+
+    private static func key(ofScramUser site: String) -> UInt64 { key("\0scram \(key(site) % scramRecords)") }
 
     private static func key(_ text: String) -> UInt64 {
         SHA256.digest(of: Array(text.utf8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }

@@ -1,6 +1,7 @@
 import CustomerObjects
 import HostSystem
 import InjectService
+import Intake
 import MailValues
 import NodeConfiguration
 import SMTPProtocol
@@ -12,8 +13,8 @@ extension RelayNode {
     func openListeners(_ sockets: [(ListenerConfiguration, BoundSocket)]) {
         for (configuration, socket) in sockets {
             let name = configuration.name
-            var settings = SMTPListenerSettings(name: name, receivers: intake) { [self] _ in
-                newSession(at: name)
+            var settings = SMTPListenerSettings(name: name, receivers: intake) { [self] facts in
+                newSession(at: name, for: facts.client)
             }
             if configuration.isHTTP {
                 settings.stream = { [self] in
@@ -59,10 +60,11 @@ extension RelayNode {
     }
 
     /// An imported hash needs the password itself, and a client that fails with SCRAM seldom tries PLAIN.
-    private func newSession(at listener: ListenerName) -> SessionSettings {
+    private func newSession(at listener: ListenerName, for client: IPAddress) -> SessionSettings {
         let usual = session(for: listener)
         guard let hiding = usual.hidingScram, customers.directory.stored.hasImportedPasswords,
-            inForce.withLock({ $0.plan.configuration.authentication.hasDefaultMechanisms })
+            inForce.withLock({ $0.plan.configuration.authentication.hasDefaultMechanisms }),
+            !authenticator.expectsScram(from: client)
         else { return usual }
         return hiding
     }

@@ -404,6 +404,22 @@ private extension Answer {
         #expect(answers.last == .authenticated(account: "alice"))
     }
 
+    @Test("an address that has used SCRAM is expected to use it at each member, until it fails there")
+    func scramOffer() throws {
+        let records = MemoryRecords()
+        let (here, there) = (client(records: records), client(records: records))
+        func offers() -> [Bool] {
+            [here, there].map { $0.authenticator.expectsScram(from: here.facts.client) }
+        }
+        #expect(offers() == [false, false])
+        here.authenticator.noteNoLogin(from: here.facts.client)
+        #expect(offers() == [true, false])
+        _ = try scram(here, "alice", "pencil")
+        #expect(offers() == [true, true] && !here.authenticator.expectsScram(from: IPAddress("192.0.2.2")!))
+        _ = try scram(there, "ghost", "pencil")
+        #expect(offers() == [true, false])
+    }
+
     @Test("SCRAM with a wrong password, or for a made-up name, fails at the proof")
     func scramFails() throws {
         let client = client()
