@@ -21,14 +21,19 @@ final class PasswordConversions: Sendable {
         }
     }
 
-    /// A change waits for a writer. If it is refused, the account keeps its hash until a later login.
     func run(_ service: CustomerService) async {
-        await wakeup.run(pause: Self.pause) {
+        await run(pause: Self.pause) {
+            await service.change($0, by: Self.author, reason: "convert the imported hash", isBulk: true).map(
+                \.problem?.code)
+        }
+    }
+
+    /// A change waits for a writer. If it is refused, the account keeps its hash until a later login.
+    func run(pause: Duration, store: ([ObjectChange]) async -> [AdminProblem.Code?]) async {
+        await wakeup.run(pause: pause) {
             let changes = Array(waiting.withLock { exchange(&$0, with: [:]) }.values)
-            let outcomes = await service.change(
-                changes, by: Self.author, reason: "convert the imported hash", isBulk: true)
-            for (change, outcome) in zip(changes, outcomes)
-            where [.unavailable, .unconfirmed].contains(outcome.problem?.code) {
+            for (change, problem) in zip(changes, await store(changes))
+            where [.unavailable, .unconfirmed].contains(problem) {
                 waiting.withLock { $0.merge([change.body.text("name"): change]) { newer, _ in newer } }
                 wakeup.request()
             }
