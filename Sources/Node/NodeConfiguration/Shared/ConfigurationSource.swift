@@ -55,6 +55,19 @@ package struct ConfigurationSource: Sendable {
         return try loadOwn()
     }
 
+    /// The shared configuration, with the credentials that the next reload would give it. Nil if the node has none.
+    package func loadSharedAsReloaded() throws(ConfigurationError) -> Configuration? {
+        let ground = try ground()
+        let shelf = ConfigurationShelf(dataDirectory: ground.dataDirectory)
+        return try Self.asUser(of: ground, name) { () throws(ConfigurationError) -> Configuration? in
+            guard let choice = try? shelf.choice(), let bundle = shelf.bundle(choice.version),
+                var changes = try? shelf.localChanges()
+            else { return nil }
+            _ = changes.read(over: bundle, ownFile: path, onlyCredentials: true)
+            return try load(choice, from: shelf, with: changes)
+        }
+    }
+
     /// - Parameter changes: Default: those that the shelf has.
     package func load(
         _ choice: ConfigurationShelf.Choice, from shelf: ConfigurationShelf, with changes: LocalChanges? = nil

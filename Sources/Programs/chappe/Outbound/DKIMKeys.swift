@@ -61,6 +61,7 @@ struct DKIMKeys {
     private let domain: String?
     private let folder: DKIMKeyFolder
     private let configuration: Configuration
+    private let shared: Configuration?
     private let lock: FolderLock?
 
     /// Warns about each file that cannot be used. A nil domain means all.
@@ -80,7 +81,17 @@ struct DKIMKeys {
         (self.configuration, self.domain) = (configuration, domain)
         folder = DKIMKeyFolder(configuration.dkimDirectory)
         lock = willChange ? try Self.lock(configuration, mayCreate: mayBeEmpty) : nil
-        let (files, problems) = folder.read()
+        var (files, problems) = folder.read()
+        // If it has an error, the commands must still show and repair this machine's files.
+        shared = asksNode ? try? ConfigurationSource(path: options.config).loadSharedAsReloaded() : nil
+        let missing = try shared.map { try Self.keys(of: $0, missingIn: files) } ?? []
+        if willChange, missing.contains(where: { $0.key.domain == domain && $0.use != .retired }) {
+            throw Complaint(
+                "the cluster has keys for this domain that \(folder.path) lacks; run `chappe config pull` first"
+            )
+        }
+        let outdated = Set(missing.map(\.key.recordName))
+        files = files.filter { !outdated.contains($0.key.recordName) } + missing
         var all = files.map { Entry($0) }
         let node =
             asksNode ? RunningNode(socket: options.socket, configured: configuration.admin.socket) : nil
@@ -143,6 +154,16 @@ struct DKIMKeys {
         }
     }
 
+    /// A member has no copy of the shared keys beside its own file, or an old one.
+    private static func keys(
+        of shared: Configuration, missingIn files: [DKIMKeyFolder.Entry]
+    ) throws -> [DKIMKeyFolder.Entry] {
+        let present = Set(files.map { [$0.key.recordName, $0.key.record, $0.use.word] })
+        let folder = DKIMKeyFolder(shared.dkimDirectory)
+        let all = try ConfigurationSource.asUser(of: shared, folder.path) { folder.read().entries }
+        return all.filter { !present.contains([$0.key.recordName, $0.key.record, $0.use.word]) }
+    }
+
     /// Nil if there is no directory, and so no key.
     private static func lock(_ configuration: Configuration, mayCreate: Bool) throws -> FolderLock? {
         let folder = Folder(configuration.dkimDirectory)
@@ -164,7 +185,7 @@ struct DKIMKeys {
 
     /// One element per entry; nil if its record is right.
     func problemsInDNS(of entries: [Entry]) throws -> [String?] {
-        let resolver = try UnboundResolver(NodePlan.resolver(configuration.dns))
+        let resolver = try UnboundResolver(NodePlan.resolver((shared ?? configuration).dns))
         let keys = entries.map(\.key)
         return Blocking.run {
             await withTaskGroup(of: (Int, String?).self) { lookups in
