@@ -585,7 +585,7 @@ let programs: [Target] = [
             "MessageAnalysis", "HostWatch", "BounceService", "TLSPolicies", "Sockets", "CustomerService",
             "CustomerEvents", "SharedConfiguration", "QueueCopies", "ClusterViews", "EtcdService",
             "LDAPClient", "PeerSockets", "SMTPProtocol", "SMTPTransport", "Services",
-            "SharedLimits", "PublicSuffixes", arguments,
+            "SharedLimits", "PublicSuffixes", "ChildProcesses", arguments,
         ]),
     program(
         "sendmail",

@@ -11,7 +11,7 @@ extension Configuration {
         var records = PublishedRecords(hostname: hostname.name)
         records.otherNames = delivery.ownNames.map(\.name)
         let (relayed, hasMX) = (relay.domains, listeners.contains { $0.kind == .mx })
-        let reported = reportDomains
+        let reported = reportDomains.union(srs.domain.map { [$0] } ?? [])
         records.domains = checkedDomains.map {
             (
                 ($0.aLabel ?? $0).name, hasMX && (relayed.accepts($0) || reported.contains($0)),

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ConfigurationImport
 import Foundation
+import HostSystem
 import MailValues
 import NodeConfiguration
 import Testing
@@ -47,6 +48,36 @@ final class SetupCommandTests {
         #expect(try setup("smarthost --replace --network 10.0.0.0/24").output == first.output)
         #expect(text.contains("10.0.0.0/24"))
         #expect(try String(contentsOfFile: folder + "/chappe.yaml.old", encoding: .utf8) == before)
+    }
+
+    @Test(
+        "a mistake in the options is named before anything is written",
+        arguments: [
+            ("provider", "--certificate is missing"), ("smarthost --cluster mx1", "an IP address"),
+            ("smarthost --cluster 127.0.0.1", "in /etc/chappe"),
+        ])
+    func mistakes(line: String, error: String) throws {
+        #expect(try setup(line).errors.contains(error))
+        #expect(text.isEmpty)
+    }
+
+    @Test("after a failed step, the operator gets the steps that remain")
+    func remainingSteps() {
+        let error = #expect(throws: Complaint.self) {
+            try CommandSequence(commands: [["true"], ["false"], ["mkdir", self.folder]]).run()
+        }
+        #expect(error?.message.hasSuffix("run: false && mkdir \(folder)") == true)
+        #expect(!FileManager.default.fileExists(atPath: folder))
+    }
+
+    @Test("the package's file and a written one offer the same mechanisms")
+    func mechanisms() throws {
+        _ = try setup("smarthost")
+        for path in [folder + "/chappe.yaml", ShippedFiles.folder + "/start.yaml"] {
+            #expect(
+                Configuration.ignoringErrors(path: path)?.authentication.mechanisms
+                    == AuthenticationConfiguration.mechanismsWithoutBinding)
+        }
     }
 
     @Test("two installations on one day get different selectors")

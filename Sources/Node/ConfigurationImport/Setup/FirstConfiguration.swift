@@ -1,7 +1,7 @@
 /// The short configuration that `chappe setup` writes from the operator's answers.
 package struct FirstConfiguration {
     package enum Role: String, CaseIterable, Sendable {
-        case gateway, smarthost, bulk
+        case gateway, smarthost, bulk, provider
     }
 
     package typealias Login = (user: String, passwordFile: String)
@@ -15,6 +15,8 @@ package struct FirstConfiguration {
         "mail.icloud.com": "apple",
     ]
 
+    private static let webPort = 8025
+
     package let role: Role
     package var hostname = ""
     package var postmaster = ""
@@ -27,14 +29,16 @@ package struct FirstConfiguration {
     package var scanner: String?
     package var smarthost: (host: String, login: Login?)?
     package var bounceSecretFile: String?
+    package var srsSecretFile: String?
+    private let mechanisms: [String]
 
-    package init(_ role: Role) { self.role = role }
+    package init(_ role: Role, mechanisms: [String]) { (self.role, self.mechanisms) = (role, mechanisms) }
 
     package var yaml: String {
         let files = certificate.map { [YAMLEntry("certificate", $0.certificate), YAMLEntry("key", $0.key)] }
         let names = [
             YAMLEntry("hostname", hostname), YAMLEntry("postmaster", postmaster),
-            YAMLEntry("check-records", list: domains),
+            YAMLEntry("check-records", list: domains + (srsDomain.map { [$0] } ?? [])),
         ]
         let owner = user == "chappe" ? [] : [YAMLEntry("user", user), YAMLEntry("group", user)]
         let providers = Self.providers.sorted { $0.value < $1.value }.map { YAMLEntry($0, $1) }
@@ -44,12 +48,13 @@ package struct FirstConfiguration {
                 YAMLEntry("tls", files.map { [YAMLEntry("certificates", value: .sections([$0]))] } ?? []),
             ]
             + logins + [
-                filter, bounces, provider,
+                admin, filter, srs, bounces, provider,
                 YAMLEntry("delivery", [YAMLEntry("providers", smarthost == nil ? providers : [])]),
             ]
             + routes + [relay]
         let head = YAMLEntry.comment(
-            "`man chappe.yaml` explains all settings. After a change, run `chappe reload`.")
+            "`man chappe.yaml` explains all settings. After a change, run `chappe reload`, or `chappe config apply` in a cluster."
+        )
         return
             (head + (names + owner).flatMap(\.lines) + sections.flatMap { $0.isEmpty ? [] : [""] + $0.lines })
             .map { $0 + "\n" }.joined()
@@ -70,9 +75,8 @@ package struct FirstConfiguration {
     private var logins: [YAMLEntry] {
         let usual = [YAMLEntry("accounts", "accounts"), YAMLEntry("send-as-aliases", "true")]
         guard let directory else {
-            // Debian's mutt fails with -PLUS. With a directory, the node offers no SCRAM.
-            let mechanisms = YAMLEntry("mechanisms", list: ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"])
-            return [YAMLEntry("authentication", usual + [mechanisms])]
+            // With a directory, the node offers no SCRAM, so the default list will do.
+            return [YAMLEntry("authentication", usual + [YAMLEntry("mechanisms", list: mechanisms)])]
         }
         var settings = [
             YAMLEntry("kind", directory.kind), YAMLEntry("servers", list: directory.servers),
@@ -95,7 +99,27 @@ package struct FirstConfiguration {
             [
                 on, YAMLEntry("hosts", [hosts]), YAMLEntry("campaigns", [on]),
                 YAMLEntry("viruses", [YAMLEntry("engines", engines)]),
+                YAMLEntry("quarantine", [YAMLEntry("digest", role == .provider ? digest : [])]),
             ])
+    }
+
+    private var digest: [YAMLEntry] {
+        [
+            YAMLEntry("from", "quarantine@" + hostname),
+            YAMLEntry("link", "https://\(hostname):\(Self.webPort)"),
+        ]
+    }
+
+    private var admin: YAMLEntry {
+        let web = YAMLEntry("web", [YAMLEntry("address", "0.0.0.0:\(Self.webPort)")])
+        return YAMLEntry("admin", role == .provider ? [web] : [])
+    }
+
+    private var srsDomain: String? { srsSecretFile == nil ? nil : domains.first.map { "srs." + $0 } }
+
+    private var srs: YAMLEntry {
+        guard let srsDomain, let srsSecretFile else { return YAMLEntry("srs", []) }
+        return YAMLEntry("srs", [YAMLEntry("domain", srsDomain), YAMLEntry("secret-file", srsSecretFile)])
     }
 
     private var bounces: YAMLEntry {

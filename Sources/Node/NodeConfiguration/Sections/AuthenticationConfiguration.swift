@@ -3,7 +3,7 @@ package import Intake
 /// How clients log in.
 package struct AuthenticationConfiguration: Sendable, Equatable {
     /// For new installations. Debian's mutt chooses -PLUS, has no channel binding, and tries nothing else.
-    private static let mechanismsWithoutBinding = ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
+    package static let mechanismsWithoutBinding = ["SCRAM-SHA-256", "EXTERNAL", "PLAIN", "LOGIN"]
 
     package var accountsFile: String?
     var tokensFile: String?

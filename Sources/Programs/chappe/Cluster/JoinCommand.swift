@@ -37,7 +37,10 @@ struct JoinCommand: ReportingCommand {
     )
     var token: String?
 
+    @Flag(name: .long, help: "First enable and start the systemd service.") var start = false
+
     func perform(with client: AdminClient, on screen: Screen) throws -> Outcome {
+        if start { try CommandSequence.startingService.run() }
         let joining = try Joining(token: token, key: key, identity: identity, client: client, screen: screen)
         try etcd.check(client)
         let mark = MemberMark(client)

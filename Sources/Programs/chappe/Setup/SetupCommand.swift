@@ -19,6 +19,7 @@ struct SetupCommand: ScreenCommand {
               gateway       filters mail in front of your mail server, and sends its mail
               smarthost     sends the mail of an office's printers, programs and users
               bulk          sends newsletters and receipts, and reads their bounces
+              provider      filters and sends the mail of many customers, who get a web page
               another-node  changes only `hostname`, in a copy of another node's directory
 
             On a terminal, the command asks for what the options leave out. Otherwise it reads passwords from standard \
@@ -28,14 +29,47 @@ struct SetupCommand: ScreenCommand {
 
     @Argument(help: "What the node is for.") var role: String?
     @OptionGroup var answers: SetupOptions
-    @Option(help: "The directory of chappe.yaml.") var into = "/etc/chappe"
+    @Option(help: "The directory of chappe.yaml.") var into = Self.serviceFolder
     @Flag(help: "Replace an edited chappe.yaml. It is kept as chappe.yaml.old.") var replace = false
+    @Option(
+        help: ArgumentHelp(
+            "Also start the service, create a cluster and share the configuration. Other members connect to this IP address.",
+            valueName: "address"))
+    var cluster: String?
+
+    private static let serviceFolder = "/etc/chappe"
 
     private var path: String { into + "/chappe.yaml" }
 
     func perform(on screen: Screen) throws -> Outcome {
         let ask = Questions(screen: screen)
         let role = try ask.retrying(unless: self.role != nil) { try chosenRole(ask) }
+        let start = try cluster.map { try clusterStart(at: $0, isFirst: role != nil) }
+        try write(for: role, ask, on: screen)
+        let outcome = role == nil ? .ok : try tryLogins(on: screen)
+        guard let start else {
+            screen.say(
+                "\nNext: `\(CommandSequence.startingService.text)`; restart a node that runs. `chappe doctor` checks the records."
+            )
+            return outcome
+        }
+        guard outcome == .ok else { throw Complaint("correct the login, then run: \(start.text)", outcome) }
+        try start.run()
+        screen.say("\nThe node runs. `chappe doctor` checks the records.")
+        return .ok
+    }
+
+    private func clusterStart(at address: String, isFirst: Bool) throws -> CommandSequence {
+        guard IPAddress(address) != nil else {
+            throw Complaint("--cluster must be an IP address of this machine, without a port", .usage)
+        }
+        guard isFirst, into == Self.serviceFolder else {
+            throw Complaint("--cluster is for the first node, with its file in \(Self.serviceFolder)", .usage)
+        }
+        return .creatingCluster(at: address)
+    }
+
+    private func write(for role: FirstConfiguration.Role?, _ ask: Questions, on screen: Screen) throws {
         guard access(into, W_OK) == 0 || mkdir(into, 0o755) == 0 else {
             throw Complaint("cannot write to \(into); use sudo, or check --into")
         }
@@ -65,7 +99,6 @@ struct SetupCommand: ScreenCommand {
             throw error
         }
         try finish(createsKeys: role != nil, on: screen)
-        return role == nil ? .ok : try tryLogins(on: screen)
     }
 
     private func tryLogins(on screen: Screen) throws -> Outcome {
@@ -79,11 +112,13 @@ struct SetupCommand: ScreenCommand {
 
     /// Nil stands for `another-node`.
     private func chosenRole(_ ask: Questions) throws -> FirstConfiguration.Role? {
-        let word = try ask.required(role, "the role", "Role: gateway, smarthost, bulk or another-node")
-            .lowercased()
+        let word = try ask.required(
+            role, "the role", "Role: gateway, smarthost, bulk, provider or another-node"
+        )
+        .lowercased()
         let role = FirstConfiguration.Role(rawValue: word)
         guard role != nil || word == "another-node" else {
-            throw Complaint("the role must be gateway, smarthost, bulk or another-node", .usage)
+            throw Complaint("the role must be gateway, smarthost, bulk, provider or another-node", .usage)
         }
         return role
     }
@@ -146,8 +181,5 @@ struct SetupCommand: ScreenCommand {
         screen.say(
             "Wrote \(path). Publish these records in DNS; change MX records last, when the node runs:\n")
         for line in records { screen.say(line) }
-        screen.say(
-            "\nNext: `systemctl enable --now chappe`; restart a node that runs. `chappe doctor` checks the records."
-        )
     }
 }

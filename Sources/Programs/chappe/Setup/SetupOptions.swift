@@ -35,13 +35,13 @@ struct SetupOptions: ParsableArguments {
     func configuration(
         for role: FirstConfiguration.Role, in folder: ImportFolder, on screen: Screen
     ) throws -> FirstConfiguration {
-        var first = FirstConfiguration(role)
+        var first = FirstConfiguration(role, mechanisms: AuthenticationConfiguration.mechanismsWithoutBinding)
         let ask = Questions(screen: screen)
         first.hostname = try nodeName(ask)
         first.domains = try ask.retrying(unless: !domain.isEmpty) {
             try ask.list(
                 domain, "--domain",
-                role == .bulk ? "Sending domains, such as news.example.org" : "Your mail domains"
+                role == .bulk ? "Sending domains, such as news.example.org" : "Your own mail domains"
             )
             .map { try Self.name($0, "--domain") }
         }
@@ -65,6 +65,10 @@ struct SetupOptions: ParsableArguments {
             return networks
         }
         first.certificate = try certificate(ask, folder)
+        guard role != .provider || first.certificate != nil else {
+            throw Complaint(
+                "--certificate is missing; the customers' logins and the web page need it", .usage)
+        }
         first.directory = try directory(ask, folder)
         if role == .smarthost || smarthost != nil,
             let host = try ask.optional(smarthost, "Your provider's mail server, as HOST:PORT")
@@ -73,12 +77,15 @@ struct SetupOptions: ParsableArguments {
         }
         let clamd = Self.usualScanner(for: role) { access($0, F_OK) == 0 }
         first.scanner = try ask.optional(scanner, "Virus scanner", default: clamd)
-        if role == .bulk {
-            var random = SecureRandom()
-            let secret = (0..<4).map { _ in String(random.next(), radix: 16) }.joined()
-            first.bounceSecretFile = try folder.add("secrets", "bounces", with: Array(secret.utf8))
-        }
+        if role == .bulk { first.bounceSecretFile = try Self.newSecret("bounces", in: folder) }
+        if role == .provider { first.srsSecretFile = try Self.newSecret("srs", in: folder) }
         return first
+    }
+
+    private static func newSecret(_ name: String, in folder: ImportFolder) throws -> String {
+        var random = SecureRandom()
+        let secret = (0..<4).map { _ in String(random.next(), radix: 16) }.joined()
+        return try folder.add("secrets", name, with: Array(secret.utf8))
     }
 
     func nodeName(_ ask: Questions) throws -> String {
