@@ -11,10 +11,8 @@ PAGES = {page.stem: page.read_text() for page in sorted(Path(TREE, "ops/runbooks
 # What the text beside a page's examples assumes.
 CONTEXTS = {
     "bounces": "bounces: {secret-file: bounces.secret, addresses: [bounces@news.example.org]}",
-    "changes": "filter: {authentication: {enabled: true}}",
     "containers": "relay: {domains: null}",
-    "pace": "outbound: {addresses: {192.0.2.7: {node: mx1.example.org}}}",
-    "source-addresses": "credentials: {egress: {user: relay, password-file: secrets/egress}}",
+    "logins": "directories: {company: {servers: ['ldaps://dc1.example.org'], base: dc=example}}",
 }
 
 
