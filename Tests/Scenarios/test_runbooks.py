@@ -1,4 +1,4 @@
-"""The YAML examples of the runbooks are valid."""
+"""The runbooks are short, and their YAML examples are valid."""
 
 import re
 import textwrap
@@ -8,6 +8,7 @@ from harness.node import merged, parse
 from nodeprocess import TREE, certificate
 
 PAGES = {page.stem: page.read_text() for page in sorted(Path(TREE, "ops/runbooks").glob("*.md"))}
+WORD_LIMIT = 30_000
 # What the text beside a page's examples assumes.
 CONTEXTS = {
     "bounces": "bounces: {secret-file: bounces.secret, addresses: [bounces@news.example.org]}",
@@ -60,3 +61,8 @@ def test_each_example_passes_config_check(world):
         if done.returncode != 0:
             failures.append(f"{page}.md:\n{text}{done.stdout}{done.stderr}")
     assert cases and not failures, "\n".join(failures)
+
+
+def test_the_manual_stays_short():
+    words = sum(len(text.split()) for text in PAGES.values())
+    assert words <= WORD_LIMIT, "shorten the runbooks; leave out what ops/reference already says"
