@@ -16,6 +16,9 @@ func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     if let entry = LogEntry(octets: octets[...]) {
         precondition(LogEntry(octets: entry.octets[...]) == entry)
     }
+    let erasure = Erasure(ErasureSubject(address: "a@b", tenant: nil), key: "", at: now)
+    let stored = ObjectRecord(octets: octets).flatMap { Erasure($0) }
+    _ = Erasures([stored ?? erasure]).rest(ofHistory: [octets], at: now)
     if let appointment = Appointment(octets: octets) {
         precondition(Appointment(octets: appointment.octets) == appointment)
     }
