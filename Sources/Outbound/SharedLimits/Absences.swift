@@ -7,6 +7,8 @@ import MailValues
 struct Absences {
     /// A refusal explains a death only within this time. A restart takes less.
     static let restartLongest = Duration.seconds(10)
+    /// A member counts as down when its link closes. The refusal comes with the next attempt to connect.
+    static let refusalDelayLongest = Duration.seconds(1)
 
     private var downSince: [NodeID: Timestamp] = [:]
     private var refusedAt: [NodeID: Timestamp] = [:]
@@ -17,7 +19,7 @@ struct Absences {
 
     /// A machine that refuses only after its silence has rebooted, and has closed nothing.
     mutating func connectionRefused(by node: NodeID, now: Timestamp) {
-        if downSince[node] == nil { refusedAt[node] = now }
+        if now - (downSince[node] ?? now) < Self.refusalDelayLongest { refusedAt[node] = now }
     }
 
     /// Returns the leases of the processes that have ended, each once.

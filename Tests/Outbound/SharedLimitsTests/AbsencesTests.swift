@@ -6,9 +6,10 @@ import Testing
 @Suite("Members that are down")
 struct AbsencesTests {
     @Test(
-        "only a refusal just before the death frees a lease, and shortens the wait for the member",
+        "only a refusal at the time of the death frees a lease, and shortens the wait for the member",
         arguments: [
-            ("lease refused down down", true), ("lease down", false), ("lease down refused down", false),
+            ("lease refused down down", true), ("lease down", false), ("lease down refused down", true),
+            ("lease down pause refused down", false),
             ("lease refused lease down", false), ("lease refused wait down", false),
         ])
     func evidence(events: String, hasEnded: Bool) throws {
@@ -18,6 +19,7 @@ struct AbsencesTests {
             switch event {
             case "lease": absences.note(lease: 7, of: node)
             case "refused": absences.connectionRefused(by: node, now: now)
+            case "pause": now = now + Absences.refusalDelayLongest
             case "wait": now = now + Absences.restartLongest
             default: freed += absences.update(down: [node], now: now)
             }
