@@ -120,7 +120,15 @@ final class NodeProcess {
         return threads
     }
 
-    func signal(_ number: Int32) { kill(process, number) }
+    func signal(_ number: Int32) {
+        // The last thread that ends closes the sockets. Beside other tests, one with nice 19 needs many seconds for that.
+        if number == SIGKILL {
+            for thread in threads().keys.compactMap({ id_t($0) }) {
+                setpriority(__priority_which_t(PRIO_PROCESS.rawValue), thread, -20)
+            }
+        }
+        kill(process, number)
+    }
 
     /// The exit code, or minus the signal that ended it.
     @discardableResult

@@ -56,7 +56,7 @@ def destroy(world, steps, victim, survivor):
     assert all(sent.accepted for sent in queued)
     wait_for(lambda: victim.name in (counts := copies_at(victim)) and not any(each["uncopied"] for each in counts.values()),
              "a copy of each message")
-    victim.process.kill()
+    victim.crash()
     victim.signal(signal.SIGKILL)
     world.mailboxes.resume()
     names = (f"after-{victim}-{number}.example" for number in itertools.count())

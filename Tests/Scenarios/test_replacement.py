@@ -30,7 +30,7 @@ def change(node, kind, verb, name, *words):
 
 def destroy(world, node):
     """The next hop must accept before the take-over, and a wipe can take longer than that."""
-    node.process.kill()
+    node.crash()
     world.mailboxes.resume()
     node.wipe()
 
@@ -121,7 +121,7 @@ def test_a_line_needs_a_majority_that_sees_its_member_dead(world):
     assert_refused(world, spare, line_of_first, third, "too few members")
     world.heal()
     world.cut(third)
-    wait_for(lambda: first.sees()["mx3"] == second.sees()["mx3"] == "dead", "the partition")
+    wait_for(lambda: first.sees().get("mx3") == second.sees().get("mx3") == "dead", "the partition")
     assert "was revoked" in spare.run(*revoked).stderr
     spare.must(*line)
     world.heal()
@@ -137,7 +137,7 @@ def test_one_of_two_members_is_replaced_only_with_evidence(world):
     earlier = world.join_line(first)
     line, spare = line_for(second, first), world.node()
     world.cut(second)
-    wait_for(lambda: first.sees()[second.name] == "dead", "the partition")
+    wait_for(lambda: first.sees().get(second.name) == "dead", "the partition")
     assert_refused(world, spare, line, first, "too few members")
     second.wipe()
     world.heal()
@@ -191,7 +191,7 @@ def test_a_replacement_needs_a_real_configuration_and_may_keep_its_key(world):
     lost.wipe()
     new = world.machine()
     new.configure({"relay": {"domains": {"example.org": {"route": {"smarthost": f"{HOST}:25"}}}}})
-    wait_for(lambda: first.sees()[lost.name] == "dead", "the death")
+    wait_for(lambda: first.sees().get(lost.name) == "dead", "the death")
     joined = new.start(ready=False).run(*line)
     assert "has the example configuration" in joined.stderr and new.send().code == 451
     new.configure({"relay": {"domains": first.settings["relay"]["domains"]}})
@@ -201,7 +201,7 @@ def test_a_replacement_needs_a_real_configuration_and_may_keep_its_key(world):
     wait_for(lambda: first.metric("chappe_copies_held") == 0, "the end of the copy")
     new.kill()
     shutil.rmtree(new.data / "queue")
-    wait_for(lambda: first.sees()[lost.name] == "dead", "the second death")
+    wait_for(lambda: first.sees().get(lost.name) == "dead", "the second death")
     new.start(ready=False).must(*line)
     world.mailboxes.wait(wait_for(lambda: (sent := new.send()).accepted and sent, "mail with a new store"))
 
@@ -244,4 +244,4 @@ def test_a_witness_votes_and_gets_no_mail_and_no_secret(world):
     witness.start(ready=False)
     wait_for(lambda: witness.is_healthy and witness.run("status").returncode == 0, "the return of the witness")
     wait_for(lambda: witness.run("leave").returncode == 0, "the leave")
-    wait_for(lambda: second.sees()[witness.name] == "left", "the news of the leave")
+    wait_for(lambda: second.sees().get(witness.name) == "left", "the news of the leave")

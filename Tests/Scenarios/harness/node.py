@@ -139,9 +139,22 @@ class Node:
 
     # Faults
 
+    def crash(self):
+        """Sends SIGKILL to chapped, and does not wait.
+
+        The last thread that ends closes the sockets. Beside other scenarios, a thread with nice 19 needs many seconds for
+        that, and the members would see a freeze.
+        """
+        if not self.is_running:
+            return
+        for thread in os.listdir(f"/proc/{self.process.pid}/task"):
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.setpriority(os.PRIO_PROCESS, int(thread), -20)
+        self.process.kill()
+
     def kill(self):
         if self.process:
-            self.process.kill()
+            self.crash()
             self.process.wait()
         self.signal(signal.SIGKILL)
         wait_for(lambda: not self.world.network.processes(self.number), f"the end of all processes on {self}")
