@@ -65,5 +65,5 @@ def test_an_external_etcd_breaks_the_tie_of_two_members(world):
     sent, _ = queue_one(world, owner, [holder])
     wait_for(lambda: holder.get("status")["cluster"]["queuedMessages"] == 1, "the owner's report")
     take_over(world, owner, holder, sent)
-    wait_for(lambda: holder.sees()[owner.name] == "dead", "the death")
+    wait_for(lambda: holder.sees().get(owner.name) == "dead", "the death")
     assert [row["load"]["queuedMessages"] for row in holder.get("status")["cluster"]["members"] if not row["isSelf"]] == [0]

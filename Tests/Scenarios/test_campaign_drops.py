@@ -26,7 +26,7 @@ def test_a_drop_reaches_the_queue_of_a_node_that_missed_the_whole_campaign(world
     await_deferral(away, *spam)
     await_copies(away, [first], len(spam) + 1)
     away.freeze() if fault == "freeze" else away.kill()
-    wait_for(lambda: first.sees()[away.name] == "dead", "the death")
+    wait_for(lambda: first.sees().get(away.name) == "dead", "the death")
 
     sample = first.etc / "sample.eml"
     sample.write_bytes(letter("sam@client.example", ["anna@demo.example"], body=TEXT))

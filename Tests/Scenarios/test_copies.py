@@ -109,7 +109,7 @@ def test_a_node_does_not_leave_with_the_copies_of_a_dead_member(world):
     dead, leaver, last = world.cluster(3, etcd=False)
     sent = queue_copied(world, dead, [leaver, last])
     dead.wipe()
-    wait_for(lambda: leaver.sees()[dead.name] == "dead", "the death")
+    wait_for(lambda: leaver.sees().get(dead.name) == "dead", "the death")
     for refused in leaver.run("can-stop"), leaver.run("leave"), last.run("leave", "--node", leaver.name):
         assert refused.returncode == 2 and f"force-leave {dead.name}" in refused.stdout + refused.stderr
     world.evict(dead, leaver)
@@ -142,11 +142,11 @@ def test_a_member_that_missed_a_join_accepts_the_new_node(world):
     world.join(new, sponsor)
     world.settle([sponsor, new])
     sponsor.must("leave")
-    wait_for(lambda: new.sees()[sponsor.name] == "left", "the leave")
+    wait_for(lambda: new.sees().get(sponsor.name) == "left", "the leave")
     sponsor.wipe()
     away.start()
     world.settle([away, new])
-    wait_for(lambda: away.sees()[sponsor.name] == "left", "the news of the leave")
+    wait_for(lambda: away.sees().get(sponsor.name) == "left", "the news of the leave")
     expect_once(world, queue_copied(world, new, [away], count=1), [new])
 
 

@@ -67,6 +67,7 @@ def test_the_figures_equal_the_receivers_counts_also_after_a_node_was_lost(world
     in_flight = send(lost, "acme", "carl@second.example")
     slow.wait(in_flight)
     wait_for(lambda: counted(first, "deferred") == {("beta", "remote.example"): 3}, "the deferrals")
+    wait_for(lambda: not lost.metric("chappe_messages_without_copy"), "the copies")
     lost.wipe()
     is_dead.set()
     world.remote.resume()
@@ -136,6 +137,7 @@ def test_a_late_complaint_names_its_account_and_moves_the_tenant_once(world):
     node.await_problem("the tenant acme has 33.333% complaints (1 of 3 recipients)")
     complain(node, arrived[1])
     wait_for(is_moved, "the move")
+    wait_for(lambda: node.events(kind="tenant", action="move"), "the event of the move")
     node.await_problem("was moved to the pool doubtful")
 
     node.must("mailing", "set", "*", "--tenant", "acme", "pool=")

@@ -85,7 +85,7 @@ def test_a_kill_during_a_leave_loses_and_doubles_nothing(world, victim):
 def test_a_member_that_cannot_leave_says_why(world):
     first, second = world.cluster(2)
     first.must("drain", "--reason", "scenario")
-    wait_for(lambda: second.sees()[first.name] == "draining", "the drain")
+    wait_for(lambda: second.sees().get(first.name) == "draining", "the drain")
     refused = first.run("leave", "--node", second.name)
     assert refused.returncode == 2 and f"undrain --node {first.name}" in refused.stderr
 
@@ -139,7 +139,7 @@ def test_a_holder_that_was_down_during_a_leave_takes_nothing_over(world):
     holder.kill()
     leaver.must("leave")
     wait_for(lambda: "DL " in heir.run("members").stdout, "the news of the leave")
-    assert holder.name in [each["node"] for each in leaver.events(action="copies-void")]
+    wait_for(lambda: leaver.events(action="copies-void", node=holder.name), "the end of the term")
     leaver.kill()
     heir.kill()
     heir.start(ready=False)

@@ -7,6 +7,7 @@ import json
 import operator
 import smtplib
 import ssl
+import time
 
 import dkim
 import pytest
@@ -46,12 +47,14 @@ def session(node):
 
 
 def submit_with(node, *parameters):
+    """Returns the message and the time of its MAIL command, from which the parameters count."""
     with session(node) as client:
         assert all(map(client.has_extn, ("FUTURERELEASE", "DELIVERBY", "MT-PRIORITY")))
+        begun = time.monotonic()
         assert client.mail(SHOP, parameters)[0] == client.rcpt(CARL)[0] == 250
         message_id = f"<{len(parameters)}.{parameters[0].partition('=')[0]}@acme.example>"
         code, text = client.data(letter(SHOP, [CARL], headers={"Message-ID": message_id}))
-    return Sent(message_id, code, text.decode())
+    return Sent(message_id, code, text.decode()), begun
 
 
 def test_a_message_has_its_mailing_and_keeps_its_start_time_and_its_expiry(world):
@@ -82,19 +85,22 @@ def test_a_message_has_its_mailing_and_keeps_its_start_time_and_its_expiry(world
         wait_for(lambda command=command: "scheduled" in node.run(*command).stdout, f"scheduled mail in {command}")
     assert waiting.id in node.must("queue", "ls", "--state", "deferred")
 
-    world.remote.wait(later := submit_with(node, "HOLDFOR=2", "MT-PRIORITY=4"))
-    assert wait_for(lambda: node.events(kind="delivery", id=later.id), "the event")[0]["age_ms"] > 1500
+    later, begun = submit_with(node, "HOLDFOR=2", "MT-PRIORITY=4")
+    assert world.remote.wait(later).at - begun > 1.9
+    wait_for(lambda: node.events(kind="delivery", id=later.id), "the event")
     assert node.events(kind="reception", id=later.id)[0]["priority"] == 4
     assert not world.remote.arrivals(waiting) and not node.events(kind="deferral", id=waiting.id)
 
     world.remote.defer()
-    short = submit_with(node, "BY=3;R")
+    short, _ = submit_with(node, "BY=3;R")
     wait_for(lambda: node.events(kind="deferral", id=short.id) or node.events(kind="expiration", id=short.id), "the attempt")
     world.remote.resume()
     wait_for(lambda: node.events(kind="expiration", id=short.id), "the expiry")
     report = wait_for(lambda: world.mailboxes.messages, "the bounce")[0]
     assert b"Status: 5.4.7" in report.content and not world.remote.arrivals(short)
-    assert sum("mailing" in event for event in node.events(id=node.events(kind="dsn")[0]["report"])) == 0
+    bounce = wait_for(lambda: node.events(kind="dsn"), "the event of the bounce")[0]["report"]
+    wait_for(lambda: node.events(kind="delivery", id=bounce), "the event of its delivery")
+    assert not any("mailing" in event for event in node.events(id=bounce))
 
     with session(node) as client:
         node.must("tenant", "set", "acme", "suspended=true")
@@ -181,6 +187,7 @@ def test_a_repeated_injection_is_sent_once_at_any_node_and_after_a_death(world):
     terms = operator.itemgetter("mailing", "mailingKind", "notBefore", "deadline", "priority")
     asked = terms(nodes[2].json("queue", "show", later)["entry"])
     wait_for(lambda: not nodes[2].metric("chappe_messages_without_copy"), "the copy")
+    wait_for(lambda: nodes[2].events(kind="reception", id=later), "the last event before the kill")
 
     nodes[2].kill()
     assert [until_final(nodes[number % 2], number) for number in range(10)] == answers

@@ -69,7 +69,7 @@ def test_a_survivor_restarts_after_the_death(world, count, etcd):
         world.await_etcd(nodes)
     sent = queue_copied(world, dead, others)
     dead.wipe()
-    wait_for(lambda: others[0].sees()[dead.name] == "dead", "the death")
+    wait_for(lambda: others[0].sees().get(dead.name) == "dead", "the death")
     others[0].stop()
     others[0].start()
     if not is_automatic:
@@ -116,7 +116,7 @@ def test_no_mail_waits_for_a_member_that_left_while_the_third_was_dead(world):
     last, leaver, dead = nodes = world.cluster(3)
     world.await_etcd(nodes)
     dead.kill()
-    wait_for(lambda: all(node.sees()[dead.name] == "dead" for node in (last, leaver)), "the death")
+    wait_for(lambda: all(node.sees().get(dead.name) == "dead" for node in (last, leaver)), "the death")
     sent = queue_copied(world, last, [leaver]) + queue_copied(world, leaver, [last])
     leaver.must("leave")
     leaver.stop()

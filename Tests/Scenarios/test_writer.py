@@ -30,7 +30,7 @@ def tenants(node):
 
 
 def replace(world, node, line, nodes):
-    wait_for(lambda: all(each.sees()[node.name] == "dead" for each in nodes if each is not node), f"the death of {node}")
+    wait_for(lambda: all(each.sees().get(node.name) == "dead" for each in nodes if each is not node), f"the death of {node}")
     node.start(ready=False).must(*line, "--address", node.link)
     world.settle(nodes)
 
@@ -105,7 +105,7 @@ def test_a_stopped_writer_stays_parked_and_another_member_writes(world):
     wait_for(lambda: any(node.events(action="writer", former=first.name) for node in others), "the event of the fail-over")
     # To notice a freeze takes longer than to notice a stop.
     others[1].freeze()
-    wait_for(lambda: others[0].sees()[others[1].name] == "dead", "the freeze")
+    wait_for(lambda: others[0].sees().get(others[1].name) == "dead", "the freeze")
     assert others[0].sees()[first.name] == "parked"
 
 
