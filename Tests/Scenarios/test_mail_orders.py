@@ -126,5 +126,6 @@ def test_a_customers_wrong_dns_record_does_not_stop_the_others(world):
     wait_for(lambda: node.events(kind="deferral", id=refused.id), "the deferral")
     waiting = send(node, "acme")
     await_reason(node, waiting, "deferred by local policy")
+    assert any("acme" in line and "after a 421" in line for line in node.must("dest", "ls").splitlines())
     world.remote.wait(send(node, "beta"))
     assert world.remote.missing([waiting])

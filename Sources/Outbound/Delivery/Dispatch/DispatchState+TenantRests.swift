@@ -7,6 +7,18 @@ import RoutingPolicy
 extension DispatchState {
     func seatedTenant(of domain: DomainIndex) -> UInt16 { domains[Int(domain.rawValue)].seat.tenant }
 
+    /// When the rest of each resting tenant ends, for each provider.
+    func tenantRestEnds(now: Timestamp) -> [PaceKey: Timestamp] {
+        var ends: [PaceKey: Timestamp] = [:]
+        for site in sites.places where sites.holds(site) {
+            for (tenant, rest) in sites[site].tenantRests.rests where rest.until > now && tenant != 0 {
+                let key = sites[site].destination.paceKey(of: .tenant(tenants.name(of: tenant)))
+                ends[key] = min(ends[key] ?? rest.until, rest.until)
+            }
+        }
+        return ends
+    }
+
     /// All hosts have failed, the last one within the entry's transaction. False if it is no tenant's fault.
     mutating func restTenant(of work: Work, at site: Int, _ failure: HostFailure, now: Timestamp) -> Bool {
         guard failure.reply.code == 421, let tenant = separableTenant(of: work, at: site),

@@ -19,7 +19,7 @@ struct TenantRests: Sendable {
     }
 
     /// By the number in `Tenants`.
-    private var rests: [UInt16: Rest] = [:]
+    private(set) var rests: [UInt16: Rest] = [:]
     private var deliveries = 0
     private var interrupted: Set<QueueID> = []
 

@@ -16,15 +16,19 @@ extension Dispatcher {
     /// Each source address and tenant at each provider with mail or a limit in use. The longest queue comes first.
     package func paceOverview(provider: String?) -> PaceOverview {
         let (now, ahead) = (seams.clock.now, seams.clock.ahead)
-        let (pacer, loads, unshared) = state.withLock {
-            ($0.pacer, $0.paceLoads, $0.unshared.keys.compactMap(\.share))
+        let (pacer, loads, unshared, rests) = state.withLock {
+            ($0.pacer, $0.paceLoads, $0.unshared.keys.compactMap(\.share), $0.tenantRestEnds(now: now))
         }
         let name = provider.map(SourceTable.Target.name)
         let rows = Set(pacer.keys + loads.keys).union(unshared + (name == nil ? [] : pacer.sharedWarmUpKeys))
+            .union(rests.keys)
             .filter { name ?? $0.provider == $0.provider }
             .map { key in
                 var row = pacer.row(key, now: now, ahead: ahead)
                 (row.connections, row.ready) = loads[key] ?? (0, 0)
+                row.waitsFor =
+                    row.waitsFor
+                    ?? rests[key].map { "the next attempt after a 421, at \(($0 + ahead).rfc3339)" }
                 return row
             }
         return PaceOverview(
