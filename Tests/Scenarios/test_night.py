@@ -83,6 +83,7 @@ def test_each_node_in_turn_is_destroyed_under_load_and_replaced_by_its_join_line
             quarantined.add(program.id)
             steps.replace(victim)
             world.settle(nodes)
+            world.await_votes(nodes)
             world.await_etcd(nodes)
     wait_for(lambda: not world.mailboxes.missing(accepted), "the arrival of all accepted mail")
     wait_for(lambda: all(quarantined == set(node.run("quarantine", "ls", "-q").stdout.split()) for node in nodes), "the whole quarantine")

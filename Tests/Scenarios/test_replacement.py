@@ -18,6 +18,7 @@ def provider(world, count):
         nodes.append(world.machine().start(ready=False))
         world.join(nodes[-1], nodes[0])
     world.settle(nodes)
+    world.await_votes(nodes)
     change(nodes[0], "tenant", "add", "acme")
     change(nodes[0], "domain", "add", "acme.example", "--tenant", "acme", f"route={HOST}", "recipients=anna")
     return nodes
@@ -101,6 +102,7 @@ def test_the_founder_is_replaced_at_once_and_twice_with_nothing_but_its_line(wor
         all_sent.extend([*sent, spam])
         wait_for(lambda: not world.mailboxes.missing(all_sent), "the mail of the lost member")
         world.settle(nodes)
+        world.await_votes(nodes)
         members = agreed_ids(nodes)
         assert len(members) == 3 and former not in members.values()
         wait_for(lambda: all(node.is_healthy for node in nodes), "a healthy cluster")

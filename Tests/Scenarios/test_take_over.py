@@ -84,6 +84,7 @@ def test_a_holder_that_was_down_learns_what_the_dead_owner_did_meanwhile(world):
     third = world.node()
     world.join(third, owner)
     world.settle([owner, holder, third])
+    world.await_votes([owner, holder, third])
     holder.stop()
     for command, message in ("hold", stopped), ("delete", deleted):
         assert holder.name in owner.run("queue", command, message.id, "--yes", "--reason", "scenario").stderr

@@ -124,6 +124,7 @@ def test_a_restricted_delegation_passes_only_to_a_replacement_and_warns_of_its_e
     world.join(third, first)
     nodes = [first, second, third]
     world.settle(nodes)
+    world.await_votes(nodes)
     writer(nodes).wipe()
     put(second, "a")
     replace(world, first, line, nodes)

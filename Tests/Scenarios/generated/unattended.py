@@ -28,6 +28,7 @@ class UnattendedSteps(Steps):
         while len(self.members) < size:
             assert self.join(self.first)
         self.world.settle(self.members)
+        self.world.await_votes(self.members)
         self.world.await_etcd(self.members)
         self.lines = {node: self.first.must("join-cmd", "--name", node.name).split()[1:] for node in self.members}
         self.add_customer()
@@ -116,6 +117,7 @@ class UnattendedRun(Run):
 
     def await_two_disks(self):
         self.world.settle(self.steps.members)
+        self.world.await_votes(self.steps.members)
         self.steps.is_exposed = True
         return super().await_two_disks()
 

@@ -93,6 +93,7 @@ class World:
         for node in nodes[1:]:
             self.join(node, nodes[0], *options)
         self.settle(nodes)
+        self.await_votes(nodes)
         return nodes
 
     def join(self, node, member, *options):
@@ -111,6 +112,11 @@ class World:
         """Waits until these nodes are ready, and see each other alive."""
         alive = {node.name: "alive" for node in nodes}.items()
         wait_for(lambda: all(alive <= node.sees().items() and node.is_ready for node in nodes), f"agreement of {nodes}")
+
+    def await_votes(self, nodes):
+        """`join` waits only 15 s for the new member's vote. Without it, two members of three may have no majority."""
+        if len(nodes) > 2:
+            wait_for(lambda: not any("\nchappe_agreement_is_voter 0" in node.monitor("/metrics")[1] for node in nodes), f"the votes of {nodes}")
 
     def await_etcd(self, nodes):
         """Waits until each of these nodes sees three working coordinators among them, and returns those."""
