@@ -1,4 +1,4 @@
-"""Each feature of the README has a scenario with real nodes."""
+"""The README is short, and each of its features has a scenario with real nodes."""
 
 import importlib
 import inspect
@@ -7,10 +7,13 @@ from pathlib import Path
 
 from nodeprocess import TREE
 
+README = Path(TREE, "README.md").read_text()
+WORDS_MOST = 900
+
 
 def listed_features():
     """The bold words at the start of each bullet, or else its first line."""
-    section = Path(TREE, "README.md").read_text().split("\n## Features\n")[1].split("\n## ")[0]
+    section = README.split("\n## Features\n")[1].split("\n## ")[0]
     return {(bold or line).rstrip(".") for bold, line in re.findall(r"(?m)^[-*] (?:\*\*(.+?)\*\*|(.+))", section)}
 
 
@@ -20,6 +23,10 @@ def shown_features():
     tests = [test for module in modules for name, test in inspect.getmembers(module, inspect.isfunction) if name.startswith("test_")]
     marks = [mark for test in tests for mark in getattr(test, "pytestmark", [])]
     return {mark.args[0].rstrip(".") for mark in marks if mark.name == "feature"}
+
+
+def test_the_readme_is_short():
+    assert len(README.split()) <= WORDS_MOST, "move the details to a runbook"
 
 
 def test_each_feature_has_a_scenario():
