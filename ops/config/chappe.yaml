@@ -1209,6 +1209,13 @@ admin:                             # [restart]
     # Record subjects in the history and the event log, for the search. Default: true if `address` is set.
     #subjects: true
 
+    name: Chappe                   # the name at the top of the page
+    #logo: logo.svg                # an SVG, PNG, JPEG or WebP file beside the name
+    mail-hosts: []                 # names that customers get for MX and SMTP; default: each `hostname`
+
+    # Your SPF record, which customers include in theirs. Default: they get the addresses.
+    #spf-include: spf.example.org
+
 # Address and ports for cluster traffic. The node opens them only after `chappe init` or `chappe join`.
 cluster:                           # [restart]
   # This node's address. Default: the one given with --address, or the one that routes to the cluster.
