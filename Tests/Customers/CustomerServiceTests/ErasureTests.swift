@@ -96,6 +96,21 @@ struct ErasureTests {
         #expect(checked("ann@b.example", nil) == nil)
     }
 
+    @Test("the log of changes loses a recipient that a domain lists without its name")
+    func localParts() throws {
+        let (before, after) = (CustomerFixture(), CustomerFixture())
+        after.set(.domain, "acme.example", ["recipients": ["anna", "petra", "petra2"]])
+        var entry = LogEntry(
+            LogPosition(), at: Self.before,
+            records: [try #require(after.directory.record(.domain, "acme.example"))])
+        entry.describeFields(replacing: before.directory)
+        #expect(erasing("petra@beta.example").rest(of: entry) == entry)
+        let rest = erasing("petra@acme.example").rest(of: entry)
+        #expect(rest.records.map { $0.fields.list("recipients") } == [["anna", AddressText.mask, "petra2"]])
+        #expect(
+            rest.fieldChanges.first { $0.field == "recipients" }?.new?.hasPrefix(AddressText.mask) == true)
+    }
+
     @Test("a tenant has a limit of erasures, and the provider has none")
     func limit() async throws {
         let (cluster, store, directory) = (

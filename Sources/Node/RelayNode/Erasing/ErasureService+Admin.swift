@@ -92,15 +92,10 @@ extension ErasureService {
         return report
     }
 
-    /// A domain lists its recipients and aliases without its own name.
     private func objects(under erasures: Erasures) -> [String] {
         guard let time = erasures.latest else { return [] }
         let naming = ObjectKind.allCases.flatMap { node.customers.directory.records(of: $0) }.filter {
-            record in
-            let fields = record.kind == .domain ? record.fields : [:]
-            let locals = (fields.list("recipients") + fields.list("aliases")).map { " \($0)@\(record.name)" }
-            let text = record.octets + locals.joined().utf8
-            return erasures.masking(text, of: record.tenant, at: time) != text
+            erasures.masking($0, at: time) != $0.octets
         }
         return Array(naming.map { "\($0.key.kind) \($0.name)" }.sorted().prefix(Self.objectsNamedMost))
     }
