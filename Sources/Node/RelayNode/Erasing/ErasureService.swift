@@ -1,4 +1,6 @@
 import AdminProtocol
+import ClusterInterface
+import ClusterNode
 import ClusterSharing
 import CustomerService
 import Delivery
@@ -24,11 +26,13 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         var due: Set<QueueID> = []
         var remaining: [String: Int] = [:]
         var failure: String?
+        /// When the erasures or the living members last changed. Late records mostly come soon after.
+        var lastChange: (checksum: UInt64, members: [NodeID], at: ContinuousClock.Instant) = (0, [], .now)
     }
 
     private static let doneKey = Array("erasures/done".utf8)
     private static let retryPause = Duration.seconds(2)
-    /// For the records that other members may have sent since.
+    /// The longest pause between two passes over the records that other members may have sent since.
     private static let recordsInterval = Duration.seconds(900)
     private static let wholeInterval = Duration.seconds(86_400)
 
@@ -44,6 +48,7 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         context.store.readRecords(under: Self.doneKey) { _, value in
             state.withLock { $0.done = value.words.first ?? 0 }
         }
+        node.cluster.sharing.wakeForMembers(wakeup)
         answerCalls()
     }
 
@@ -59,7 +64,8 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         func timeout() -> Duration? {
             guard erasures.latest != nil else { return nil }
             let isOpen = state.withLock { !$0.due.isEmpty || $0.failure != nil || $0.searched == nil }
-            return isOpen ? Self.retryPause : Self.recordsInterval
+            let quiet = ContinuousClock.now - state.withLock { $0.lastChange.at }
+            return isOpen ? Self.retryPause : min(max(quiet / 2, Self.retryPause), Self.recordsInterval)
         }
         wakeup.request()
         await wakeup.run(pause: .zero, timeout: timeout) {
@@ -74,7 +80,13 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     }
 
     private func round(_ erasures: Erasures) async {
-        let due = state.withLock { exchange(&$0.due, with: []) }
+        let members = context.cluster.livingOthers
+        let due = state.withLock { state in
+            if (state.lastChange.checksum, state.lastChange.members) != (erasures.checksum, members) {
+                state.lastChange = (erasures.checksum, members, .now)
+            }
+            return exchange(&state.due, with: [])
+        }
         do {
             let busy = try await pass(erasures, due: due)
             if busy.isEmpty, state.withLock({ $0.done }) != erasures.checksum {
