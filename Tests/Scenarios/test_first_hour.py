@@ -1,6 +1,7 @@
 """What a new installation meets: a mistyped password, and the certificates of public authorities."""
 
 import contextlib
+import json
 import smtplib
 import ssl
 
@@ -63,6 +64,27 @@ def test_a_short_lived_server_certificate_identifies_one_node_to_another(world):
     node.await_problem("a certificate expires")
 
 
+def test_a_joined_node_shows_and_rotates_the_keys_of_a_provider(world):
+    first, second = world.cluster(2, etcd=False)
+    records = first.must("setup", "provider", "--into", first.etc, "--replace", "--scanner", "none", "--hostname", "mx1.demo.example",
+                         "--domain", "demo.example", "--certificate", first.etc / "tls.crt", "--key", first.etc / "tls.key")
+    written = parse(first.config.read_text())
+    assert "srs.demo.example. IN MX" in records and written["admin"]["web"] and written["filter"]["quarantine"]["digest"]
+    spaces.run("chown", "-R", "root:root", first.etc)
+    first.configure({"srs": written["srs"]})
+    first.must("config", "apply", first.config)
+
+    def keys(node):
+        return sorted((key["use"], key["record"]) for key in node.json("dkim", "ls", "demo.example", "--config", node.config)["keys"])
+
+    rotate = ("dkim", "rotate", "demo.example", "--config", second.config)
+    assert keys(second) == keys(first) and "chappe config pull" in second.run(*rotate).stderr
+    second.must("config", "pull", "--force")
+    second.must(*rotate)
+    second.must("reload")
+    assert [use for use, _ in keys(first)] == ["next", "signs"]
+
+
 def test_setup_and_doctor_try_the_logins(world):
     authority = certificate(world.path, "authority", "authority.example")
     provider, node = world.node(start=False), world.machine()
@@ -92,8 +114,18 @@ def test_setup_and_doctor_try_the_logins(world):
     own = {name: node.settings[name] for name in ("data-directory", "user", "group", "admin", "events", "dns")}
     node.settings = parse(node.config.read_text())
     node.configure(own | {"tls": {"server-authorities": str(authority[0])}})
+    route, login = node.settings["routes"]["default"], node.settings["credentials"]["provider"]
+    node.write("secrets/partner", PASSWORD)
+    node.configure({"credentials": {"partner": login | {"password-file": "secrets/partner"}},
+                    "routes": {"partner.example": route | {"credentials": "partner"},
+                               "unused.example": route | {"credentials": "partner", "smarthost": f"{provider.host}:588"}}})
     spaces.run("chown", "-R", "root:root", node.etc)
-    page = node.start().run("doctor").stdout
+    findings = json.loads(node.start().run("doctor", "-o", "json").stdout)["findings"]
+    assert sorted(("accepts" in each["what"], each["severity"]) for each in findings if "credentials.partner" in each["what"]) == [
+        (False, "ok"), (True, "ok")], findings
+    node.configure("routes: {partner.example: null, unused.example: null}")
+    node.must("reload")
+    page = node.run("doctor").stdout
     assert "accepts the login" in page and "the directory company answers" in page, page
     node.write(node.settings["credentials"]["provider"]["password-file"], "mistyped")
     node.must("reload")
