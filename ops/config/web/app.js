@@ -1,6 +1,9 @@
 // The frame around the pages. The part of the address after # chooses the page.
 import {empty, fill, h, request, text} from './dom.js';
 import {link, user} from './page.js';
+import {brand} from './brand.js';
+import {domain} from './domain.js';
+import {ownLogin} from './logins.js';
 import {overview} from './overview.js';
 import {held, message, search} from './messages.js';
 import {queue} from './queue.js';
@@ -23,6 +26,8 @@ const pages = {
   quarantine: ['Quarantine', quarantine],
   quarantined: ['Message in quarantine', quarantined, 'quarantine'],
   customers: [user.tenant ? 'Settings' : 'Customers', customers],
+  domain: ['Domain', domain, 'customers'],
+  login: ['Your login', ownLogin, 'login'],
   figures: ['Figures', figures],
   suppressions: ['Suppressions', suppressions],
   filter: ['Filter', user.tenant ? tenantFilter : filter],
@@ -42,11 +47,11 @@ function show() {
   fill(document.querySelector('header nav'), menu.map(([each, [name]]) => h('a', {href: link(each), 'aria-current': each === (parent ?? path) && 'page'}, name)));
   const heading = h('h1', {tabindex: -1}, title);
   fill(document.querySelector('main'), heading, draw(Object.fromEntries(new URLSearchParams(parameters))));
-  document.title = `${title} · Chappe`;
+  document.title = `${title} · ${brand}`;
   heading.focus();
 }
 
 const logOut = () => request('logout', {}).then(() => location.reload());
-fill(document.getElementById('user'), text(user.name, 40), ` (${[user.role, user.tenant].filter(Boolean).join(' of ')}) `, h('button', {onclick: logOut}, 'Log out'));
+fill(document.getElementById('user'), h('a', {href: link('login')}, text(user.name, 40)), user.tenant ? ' ' : ` (${user.role}) `, h('button', {onclick: logOut}, 'Log out'));
 addEventListener('hashchange', show);
 show();

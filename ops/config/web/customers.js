@@ -1,19 +1,19 @@
 // Tenants, domains, accounts and the other objects. The lists and the forms follow from the node's description of each kind.
-import {advice, badge, count, empty, h, table, text, time} from './dom.js';
-import {action, choice, field, get, link, panel, searchForm, send, tenantField, user} from './page.js';
+import {advice, badge, count, exact, h, table, text, time} from './dom.js';
+import {action, choice, field, get, link, panel, plain, searchForm, send, tenantField, user, usualReason} from './page.js';
+import {changes} from './changes.js';
+import {resets} from './logins.js';
+import {newSelector} from './records.js';
 import {usage} from './usage.js';
+import {label} from './wording.js';
 
 const titles = {
   ...!user.tenant && {tenant: 'Tenants'}, domain: 'Domains', account: 'Accounts', key: 'DKIM keys', entry: 'Allow and block', mailing: 'Mailings', webhook: 'Webhooks', token: 'Tokens',
   ...!user.tenant && {source: 'Source addresses', usage: 'Usage'}, changes: 'Changes',
 };
 const nouns = {key: 'DKIM key', source: 'source address'};
-const labels = {totp: 'TOTP key', record: 'TXT record', helloName: 'EHLO name'};
-const label = name => labels[name] ?? (name[0].toUpperCase() + name.slice(1).replace(/[A-Z]/g, letter => ' ' + letter.toLowerCase()))
-  .replace(/\b(tls|lmtp|url|mx|ldap|http)\b/gi, word => word.toUpperCase());
-const usualReason = 'changed on the web page';
-/** Imports need them, people do not. */
-const hidden = ['verifier', 'digest'];
+/** These secrets are for imports, or have a dialog of their own. */
+const hidden = ['verifier', 'digest', 'totp', ...user.tenant ? ['passwordHash'] : []];
 /** The list of domains has these columns. The form folds the provider's other fields away while they are empty. */
 const mainDomainFields = ['accepts', 'recipients', 'aliases', 'catchAll', 'aliasOf', 'route', 'verify', 'ldap', 'pool', 'digest'];
 
@@ -39,9 +39,10 @@ export function customers(given) {
 
 function list({outline, page, deliveries}, given) {
   const {kind} = outline, role = kind === 'entry' ? 'help-desk' : 'administrator', isFixed = user.tenant && kind === 'domain';
-  const name = item => kind === 'tenant' ? h('a', {href: link('customers', {kind: 'domain', tenant: item.name})}, item.name) : text(item.name, 200);
+  const name = item => kind === 'tenant' ? h('a', {href: link('customers', {kind: 'domain', tenant: item.name})}, item.name)
+    : kind === 'domain' ? h('a', {href: link('domain', {name: item.name})}, text(item.name, 200)) : (kind === 'account' ? exact : text)(item.name, 200);
   return [
-    h('div', {class: 'row'}, !isFixed && editing(outline, role, {tenant: kind === 'tenant' ? undefined : given.tenant}), h('span', {class: 'soft'}, outline.summary)),
+    h('div', {class: 'row'}, !isFixed && editing(outline, role, {tenant: kind === 'tenant' ? undefined : given.tenant, ...kind === 'key' && {use: 'next', whenPublished: true}}), h('span', {class: 'soft'}, kind === 'domain' ? 'Open a domain for its DNS records, recipients and spam filter.' : outline.summary)),
     table([
       ['Name', name], ['Tenant', item => !user.tenant && kind !== 'tenant' && text(item.tenant)],
       ...outline.fields.filter(each => each.access !== 'secret' && (kind !== 'domain' || mainDomainFields.includes(each.name)))
@@ -51,7 +52,7 @@ function list({outline, page, deliveries}, given) {
       ['Changed', item => item.changedAt && time(item.changedAt)],
       ['File', item => item.file && text(item.file, 200)],
       ['Action', item => item.origin ? h('span', {class: 'soft'}, item.origin === 'order' ? 'an order of the operator' : 'in the configuration')
-        : [editing(outline, role, item), !isFixed && removing(outline, role, item)], 'short'],
+        : !isFixed && [editing(outline, role, item), kind === 'account' && resets(item), removing(outline, role, item)], 'short'],
     ], page.items, given.match ? 'Nothing was found.' : 'There are none yet.'),
     page.next && h('p', {}, h('a', {href: link('customers', {...given, cursor: page.next})}, 'Next page')),
   ];
@@ -66,10 +67,7 @@ function shown(value, {name, form}) {
   return [text(items.slice(0, 3).join(', '), 100), items.length > 3 && h('span', {class: 'soft'}, ` and ${count(items.length - 3)} more`)];
 }
 
-const proof = item => item.proof !== 'pending' ? text(item.proof) : [
-  badge('pending', 'warn'), ' Point the MX record to this relay, or publish this TXT record for the domain: ',
-  h('code', {class: 'record'}, item.proofRecord),
-];
+const proof = item => item.proof && (item.proof === 'pending' ? badge('not proved', 'warn') : user.tenant ? badge('proved', 'good') : text(item.proof));
 
 const delivery = state => state?.failure ? [badge('fails', 'bad'), ` ${count(state.waiting)} waiting: `, text(state.failure)]
   : state?.dropped ? badge(`${count(state.dropped)} dropped`, 'warn') : badge('no failure', 'good');
@@ -77,7 +75,7 @@ const delivery = state => state?.failure ? [badge('fails', 'bad'), ` ${count(sta
 function editing(outline, role, item) {
   const {kind} = outline, isNew = !item.name, noun = nouns[kind] ?? kind;
   const fields = outline.fields.filter(each => each.access !== 'shown' && !(each.access === 'secret' && hidden.includes(each.name))
-    && !(user.tenant && (each.access === 'provider' || each.name === 'httpToken')) && (isNew || !['privateKey', 'algorithm'].includes(each.name))
+    && !(user.tenant && each.access === 'provider') && (isNew || !['privateKey', 'algorithm'].includes(each.name))
     && (each.name !== 'locked' || item.locked));
   const isFolded = ({name, access}) => kind === 'domain' && ['provider', 'secret'].includes(access) && !mainDomainFields.includes(name) && item[name] == null;
   const inputs = some => some.map(each => input(each, item[each.name], isNew));
@@ -100,12 +98,6 @@ function editing(outline, role, item) {
   });
 }
 
-/** Another installation may create a key for the same domain in the same month. */
-function newSelector() {
-  const month = new Date().toISOString().slice(0, 7).replace('-', '');
-  return `s${month}-${crypto.getRandomValues(new Uint32Array(1))[0].toString(36)}`;
-}
-
 const nameFields = ({kind, naming}) => kind === 'entry' ? [
   choice('Action', 'verb', [['allow', 'Allow, if SPF or DKIM proves the sender'], ['block', 'Block']]),
   field('Sender: an address or a domain', 'sender', '', {required: true}), field('Only for this recipient or domain (optional)', 'recipient'),
@@ -116,7 +108,7 @@ const newName = (kind, values) => kind === 'entry' ? `${values.verb} ${values.se
   : kind === 'key' ? `${values.selector.trim()}._domainkey.${values.domain.trim()}` : values.objectName.trim();
 
 function input({name, form, help, choices, access}, value, isNew) {
-  const hint = h('small', {}, advice(help), form === 'list' && !choices && ' One on each line.', form === 'table' && ` One on each line, such as ${name === 'routes' ? 'anna: new.example.org' : 'info: anna, bob'}`,
+  const hint = h('small', {}, advice(plain(help)), form === 'list' && !choices && ' One on each line.', form === 'table' && ` One on each line, such as ${name === 'routes' ? 'anna: new.example.org' : 'info: anna, bob'}`,
     access === 'secret' && !isNew && ' Empty keeps the present one.');
   const box = (title, more) => h('label', {class: 'check'}, h('input', {type: 'checkbox', name, ...more}), title);
   if (form === 'flag') return box(h('span', {}, h('b', {}, label(name)), ' ', hint), {checked: value});
@@ -160,11 +152,3 @@ const removing = ({kind, path}, role, item) => action('Remove', role, {
   fields: () => kind === 'tenant' && h('label', {class: 'check'}, h('input', {type: 'checkbox', name: 'all', value: 'true'}), 'Also remove its domains, accounts and keys'),
   run: ({reason, all}) => send('DELETE', `${path}/${encodeURIComponent(item.name)}`, {reason, all, tenant: item.tenant, version: item.version}).then(() => `Removed: ${item.name}.`),
 });
-
-const changes = ({changes, next}) => !changes.length ? empty('Nothing was changed yet.') : [
-  table([
-    ['Time', row => time(row.at)], ['By', row => text(row.by)],
-    ['Change', row => [text(row.objects[0]), row.count > 1 && ` and ${count(row.count - 1)} more`]], ['Reason', row => text(row.reason)],
-  ], changes),
-  next && h('p', {}, h('a', {href: link('customers', {kind: 'changes', before: next})}, 'Older changes')),
-];

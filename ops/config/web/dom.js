@@ -1,4 +1,5 @@
 // Elements, formats and requests that all pages use. No text ever becomes markup.
+import {readable} from './names.js';
 
 /** Makes an element. An attribute that begins with "on" is a listener; false and null are left out. */
 export function h(tag, attributes = {}, ...children) {
@@ -23,7 +24,10 @@ export function visible(value, longest = 160) {
 }
 
 /** Text that may come from a message. */
-export function text(value, longest) {
+export const text = (value, longest) => exact(readable(String(value ?? '')), longest);
+
+/** The same, for a login name or a link, in which the spelling of a domain matters. */
+export function exact(value, longest) {
   const shown = visible(value, longest);
   // Only a very long word may be broken to fit a column; otherwise tables would break every address.
   return shown === '' ? null : h('bdi', {class: /\S{32}/.test(shown) && 'long'}, shown);
@@ -33,7 +37,7 @@ export function text(value, longest) {
 export const sender = (address, longest) => address === '' ? '<> (no sender)' : text(address, longest);
 
 /** Text of the node, in which `this` is a command. */
-export const advice = value => visible(value, 1000).split('`').map((part, index) => index % 2 ? h('code', {}, part) : part);
+export const advice = value => visible(readable(value ?? ''), 1000).split('`').map((part, index) => index % 2 ? h('code', {}, part) : part);
 
 export const count = number => Number(number).toLocaleString('en');
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
@@ -42,12 +46,12 @@ export const size = octets => octets < 1024 ? `${octets} B` : octets < 2 ** 20 ?
 export const badge = (label, tone = 'soft') => h('span', {class: `badge ${tone}`}, label);
 export const empty = sentence => h('p', {class: 'soft'}, sentence);
 
-export function time(moment) {
+export function time(moment, language = []) {
   if (!moment) return null;
   const [date, now] = [new Date(moment), new Date()];
   const day = date.toDateString() === now.toDateString() ? {second: '2-digit'}
     : {year: date.getFullYear() === now.getFullYear() ? undefined : 'numeric', month: 'short', day: 'numeric'};
-  return h('time', {datetime: moment, title: moment, class: 'short'}, date.toLocaleString([], {...day, hour: '2-digit', minute: '2-digit'}));
+  return h('time', {datetime: moment, title: moment, class: 'short'}, date.toLocaleString(language, {...day, hour: '2-digit', minute: '2-digit'}));
 }
 
 /** Each column is [title, function of a row, class]. A column without any value is left out. */

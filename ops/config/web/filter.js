@@ -1,6 +1,6 @@
 // Findings by hits and by mistakes, and what operators and users have added.
 import {advice, badge, count, h, plural, points, table, text, time} from './dom.js';
-import {action, get, link, panel, post} from './page.js';
+import {action, get, link, panel, plain, post} from './page.js';
 import {share} from './plots.js';
 import {removal, senderEntries} from './orders.js';
 
@@ -68,6 +68,6 @@ const lessons = list => [
   h('p', {class: 'soft'}, `Taught: ${count(list.spam)} spam, ${count(list.good)} good. Learned from answers: ${count(list.answered)}.`,
     list.ownMail != null && ` Automatic: ${count(list.provenSpam)} spam, ${count(list.ownMail)} good.`),
   table([
-    ['Time', row => time(row.at)], ['Class', row => row.isSpam ? badge('spam', 'bad') : badge('good', 'good')], ['Subject', row => text(row.subject)], ['By', row => text(row.by)], ['Action', undo],
+    ['Time', row => time(row.at)], ['Class', row => row.isSpam ? badge('spam', 'bad') : badge('good', 'good')], ['Subject', row => text(row.subject)], ['By', row => text(plain(row.by))], ['Action', undo],
   ], list.lessons, 'Nothing was taught yet.'),
 ];

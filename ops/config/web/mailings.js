@@ -1,6 +1,6 @@
 // Buttons that pause, resume and cancel a mailing, for the pages that show one.
 import {badge} from './dom.js';
-import {action, get, send, user} from './page.js';
+import {action, get, send, user, usualReason} from './page.js';
 
 /** The orders of one tenant, or of all owners. */
 export async function mailingOrders(tenant) {
@@ -32,7 +32,7 @@ export function mailingActions(orders, name, tenant) {
       about: tenant && !user.tenant ? `${tenant}: ${name}` : name,
       explanation: explanation + (fields.cancelled ? warning : ''),
       tone,
-      usualReason: 'changed on the web page',
+      usualReason,
       async run({reason}) {
         await send('PATCH', `mailings/${encodeURIComponent(name)}`, {tenant, reason}, fields);
         return `${done}: ${name}.`;

@@ -1,6 +1,7 @@
 // The search, held mail, and the story of one message.
 import {advice, badge, facts, fill, h, plainTable, plural, points, sender, size, table, text, time} from './dom.js';
-import {action, field, get, link, missing, panel, post, searchForm, teaching, tenantField, user} from './page.js';
+import {action, field, get, link, missing, panel, plain, post, searchForm, teaching, tenantField, user} from './page.js';
+import {bounceCauses} from './causes.js';
 import {mailingActions, mailingOrders, mailingState} from './mailings.js';
 import {bar} from './plots.js';
 import {senderEntries} from './orders.js';
@@ -59,7 +60,7 @@ const results = rows => table([
   ['From', row => [sender(row.sender, 60), h('div', {class: 'soft'}, text(row.client))]],
   ['To', row => text(row.recipients.join(', '), 80)],
   ['Message', row => [row.id && h('a', {href: link('message', {id: row.id})}, text(row.subject, 100) ?? row.id),
-    row.state !== 'delivered' && h('div', {class: row.id && 'soft'}, text(row.reply))]],
+    row.state !== 'delivered' && h('div', {class: row.id && 'soft'}, text(plain(row.reply)))]],
   ['Score', row => row.score && points(row.score), 'number'], ['Node', row => text(row.node), 'short'],
 ], rows);
 
@@ -89,6 +90,7 @@ function story({id, entry, events, queuedOn, header, released, orders}) {
   const judge = first.judged_for === '*' ? undefined : first.judged_for ?? first.tenant;
   const all = [...events, ...released.flatMap(copy => copy.events.slice(1))].sort((one, other) => Date.parse(one.at) - Date.parse(other.at));
   return [
+    bounceCauses(all),
     h('h2', {}, text(header.subject, 200) ?? id),
     h('p', {}, outcome(entry ?? released.find(copy => copy.entry)?.entry, all, isQuarantined), isQuarantined && [' ', h('a', {href: link('quarantined', {id})}, 'Look at it, or release it.')]),
     facts([
@@ -115,9 +117,9 @@ function outcome(entry, events, isQuarantined) {
     const junk = [badge('marked as spam', 'warn'), ' It was delivered with a spam mark, so it is probably in the Junk folder. '];
     return ends.size ? [...ends].map(state => state === 'delivered' && events[0].action === 'tag' ? junk : [badge(state, tones[state]), ' ']) : 'It is not in the queue.';
   }
-  if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(hold.by, 40), ': ', text(hold.reason, 400), '. '])];
+  if (entry.hold) return [badge('held', 'warn'), ' ', [entry.hold, ...entry.otherHolds ?? []].map(hold => ['By ', text(plain(hold.by), 40), ': ', text(plain(hold.reason), 400), '. '])];
   const cause = entry.obstacle ?? entry.recipients.find(each => each.state === 'waiting')?.lastReply;
-  return [entry.isScheduled ? badge('scheduled') : badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' Cause: ', text(cause, 400)]];
+  return [entry.isScheduled ? badge('scheduled') : badge(entry.state, 'warn'), entry.nextAttempt && [' The next attempt is at ', time(entry.nextAttempt), '.'], cause && [' Cause: ', text(plain(cause), 400)]];
 }
 
 function changes(id, entry) {
@@ -142,14 +144,14 @@ export function scoreSheet(event) {
   });
   const ends = [0, ...rows.map(row => row.to)], [lowest, highest] = [Math.min(...ends), Math.max(...ends)];
   rows.push({name: h('b', {}, 'Score'), weight: Number(event.score), from: 0, to: sum, tone: 'accent'});
-  const lines = (title, some) => some?.length > 0 && [title, h('ul', {class: 'plain'}, some.map(line => h('li', {}, text(line, 400))))];
+  const lines = (title, some) => some?.length > 0 && [title, h('ul', {class: 'plain'}, some.map(line => h('li', {}, text(plain(line), 400))))];
   return [
     h('h3', {}, 'What the filter found'),
     event.decision?.length > 0 && facts([lines('Decision', event.decision)]),
     rows.length === 1 ? h('p', {}, `Nothing. The score is ${points(event.score)}.`) : plainTable([
       ['Finding', row => row.name, 'short'], ['Points', row => row.weight.toFixed(2), 'number'],
       ['Sum', row => bar([[row.from, row.to, row.tone ?? (row.weight > 0 ? 'bad' : 'good')]], lowest, highest, {mark: 0}), 'graph'],
-      ['Evidence', row => text(row.evidence, 300)],
+      ['Evidence', row => text(plain(row.evidence), 300)],
     ], rows),
     facts([lines('Authentication', event.authentication), lines('Not checked', event.not_checked)].filter(Boolean)),
   ];

@@ -1,10 +1,15 @@
 // What the pages behind the login share: the user, the API, panels and actions.
 import {advice, empty, fill, h, request, text, visible} from './dom.js';
+import {readable} from './names.js';
+import {forCustomer} from './wording.js';
 
 export const user = await request('session');
 const roles = ['view', 'help-desk', 'administrator'];
 /** The node checks the role again. */
 export const may = role => roles.indexOf(user.role) >= roles.indexOf(role);
+/** A sentence of the node, as this user should read it. */
+export const plain = sentence => user.tenant && sentence ? forCustomer(sentence) : sentence;
+export const usualReason = 'changed on the web page';
 
 export const query = parameters => Object.entries(parameters).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
 export const link = (path, parameters = {}) => `#/${path}${query(parameters) ? '?' + query(parameters) : ''}`;
@@ -14,7 +19,7 @@ async function api(address, body, method) {
     return await request('v1/' + address, body, method);
   } catch (error) {
     if (error.status === 401) location.reload();
-    throw error;
+    throw Object.assign(error, {message: plain(error.message)});
   }
 }
 export const get = (path, parameters = {}) => api(query(parameters) ? `${path}?${query(parameters)}` : path);
@@ -69,8 +74,8 @@ export const searchForm = (path, ...fields) => h('form', {class: 'row card', rol
 
 let noticeTimer, noticePage;
 /** Shows a sentence for some seconds, or until the user leaves `page`. */
-function notice(sentence, page = location.hash) {
-  document.getElementById('notice').textContent = visible(sentence, 400);
+export function notice(sentence, page = location.hash) {
+  document.getElementById('notice').textContent = visible(readable(sentence ?? ''), 400);
   noticePage = page;
   clearTimeout(noticeTimer);
   if (sentence) noticeTimer = setTimeout(() => notice(''), 15000);
@@ -82,16 +87,16 @@ addEventListener('hashchange', () => location.hash !== noticePage && notice(''))
  * Afterwards the page is drawn again, or the page `then`. `about` names what the change applies to.
  * With `usualReason`, the user need not give one.
  */
-export function action(label, role, {about, explanation, fields = () => [], run, then, tone, usualReason, confirmation = label}) {
+export function action(label, role, {about, explanation, fields = () => [], run, then, tone, usualReason, asksReason = true, confirmation = label}) {
   if (!may(role)) return null;
   async function submit(event) {
     event.preventDefault();
-    const form = event.target, button = form.querySelector('button'), focused = document.activeElement;
+    const form = event.target, button = form.querySelector('button:not([type])'), focused = document.activeElement;
     button.disabled = true;
     fill(form.querySelector('[role=alert]'));
     try {
       const data = new FormData(form);
-      notice(await run({...Object.fromEntries(data), reason: data.get('reason').trim() || usualReason}, data), then);
+      notice(await run({...Object.fromEntries(data), reason: data.get('reason')?.trim() || usualReason}, data), then);
       form.parentElement.close();
       if (then && then !== location.hash) location.hash = then; else dispatchEvent(new Event('hashchange'));
     } catch (error) {
@@ -104,7 +109,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
   async function ask() {
     const dialog = h('dialog', {'aria-labelledby': 'dialog-title', 'aria-describedby': 'dialog-text', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
       h('h2', {id: 'dialog-title'}, label), about && h('p', {}, h('b', {}, text(about, 100))), h('p', {id: 'dialog-text'}, explanation), await fields(),
-      field(`Reason (${usualReason ? 'optional' : 'required'}), recorded with your name`, 'reason', '', {required: !usualReason}), h('p', {role: 'alert', class: 'bad'}),
+      asksReason && field(`Reason (${usualReason ? 'optional' : 'required'}), recorded with your name`, 'reason', '', {required: !usualReason}), h('p', {role: 'alert', class: 'bad'}),
       h('div', {class: 'row'}, h('button', {class: tone ?? 'primary'}, confirmation), h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'))));
     document.body.append(dialog);
     dialog.showModal();

@@ -1,4 +1,4 @@
-// The texts of the recipients' page, in the language of the browser.
+// The texts of the recipients' page.
 const languages = ['en', 'fr', 'de', 'es'];
 const phrases = {
   title: ['Your messages in quarantine', 'Vos messages en quarantaine', 'Ihre Nachrichten in Quarantäne', 'Sus mensajes en cuarentena'],
@@ -72,7 +72,34 @@ const phrases = {
     'El correo de un remitente permitido pasa si su dominio lo confirma. Los virus se siguen deteniendo.',
   ],
   sender: ['Address or domain', 'Adresse ou domaine', 'Adresse oder Domain', 'Dirección o dominio'],
+  expired: [
+    'The link is incomplete, or older than 14 days.',
+    'Le lien est incomplet ou date de plus de 14 jours.',
+    'Der Link ist unvollständig oder älter als 14 Tage.',
+    'El enlace está incompleto o tiene más de 14 días.',
+  ],
+  badSender: [
+    'Write an address or a domain, such as anna@example.org.',
+    'Saisissez une adresse ou un domaine, par exemple anna@example.org.',
+    'Geben Sie eine Adresse oder Domain ein, zum Beispiel anna@example.org.',
+    'Escriba una dirección o un dominio, por ejemplo anna@example.org.',
+  ],
+  listRefused: [
+    'Your list is full, or cannot be changed now.',
+    'Votre liste est pleine ou ne peut pas être modifiée pour le moment.',
+    'Ihre Liste ist voll oder lässt sich gerade nicht ändern.',
+    'Su lista está llena o no se puede modificar ahora.',
+  ],
+  failed: [
+    'That did not work. Try again later.',
+    'L’opération a échoué. Réessayez plus tard.',
+    'Das hat nicht geklappt. Versuchen Sie es später.',
+    'No ha funcionado. Inténtelo más tarde.',
+  ],
 };
 
-export const language = navigator.languages.map(each => each.slice(0, 2)).find(each => languages.includes(each)) ?? 'en';
-export const say = Object.fromEntries(Object.entries(phrases).map(([name, texts]) => [name, texts[languages.indexOf(language)]]));
+/** The texts in the first of these languages that has any. */
+export function phrasesIn(wanted) {
+  const language = wanted.map(each => each.slice(0, 2)).find(each => languages.includes(each)) ?? 'en';
+  return {language, ...Object.fromEntries(Object.entries(phrases).map(([name, texts]) => [name, texts[languages.indexOf(language)]]))};
+}

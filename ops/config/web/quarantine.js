@@ -1,5 +1,5 @@
-import {badge, facts, h, plainTable, plural, points, sender, size, table, text, time, visible} from './dom.js';
-import {action, choice, field, get, link, may, panel, post, searchForm, teaching, tenantField, user} from './page.js';
+import {badge, exact, facts, h, plainTable, plural, points, sender, size, table, text, time, visible} from './dom.js';
+import {action, choice, field, get, link, may, panel, plain, post, searchForm, teaching, tenantField, user} from './page.js';
 import {scoreSheet} from './messages.js';
 import {senderEntries} from './orders.js';
 
@@ -64,7 +64,7 @@ function change(label, verb, role, entry, options) {
       const body = {ids: [entry.id], reason, recipient: recipient || undefined, allowDangerous: verb === 'release' && entry.isAdministratorOnly};
       const [result] = (await post(`quarantine/${verb}`, body)).results;
       if (!result || result.problem) throw new Error(result?.problem ?? 'The message is no longer in quarantine, or its node is down.');
-      return verb === 'delete' ? 'Deleted.' : result.heldBy ? `Released, but still held by ${result.heldBy}.` : 'Released. It is being delivered.';
+      return verb === 'delete' ? 'Deleted.' : result.heldBy ? `Released, but still held by ${plain(result.heldBy)}.` : 'Released. It is being delivered.';
     },
   });
 }
@@ -93,7 +93,7 @@ export function quarantined({id}) {
 const preview = content => [
   h('p', {class: 'soft'}, 'Only the text is shown. Pictures are not loaded, and links do not work.'),
   h('pre', {tabindex: 0}, visible(content.text, 70000), content.isCut && '\n…'),
-  content.links.length > 0 && [h('h3', {}, 'Links'), plainTable([['Shown as', each => text(each.shown) ?? '(no text)'], ['Leads to', each => h('code', {}, text(each.target, 300))]], content.links)],
+  content.links.length > 0 && [h('h3', {}, 'Links'), plainTable([['Shown as', each => text(each.shown) ?? '(no text)'], ['Leads to', each => h('code', {}, exact(each.target, 300))]], content.links)],
   h('h3', {}, 'Parts'),
   plainTable([['Type', part => ['· '.repeat(part.depth), text(part.type, 80)], 'short'], ['Name', part => text(part.name)], ['Size', part => part.sizeOctets > 0 && size(part.sizeOctets), 'number']], content.parts),
   h('details', {}, h('summary', {}, 'Header'), h('pre', {tabindex: 0}, visible(content.header, 70000))),

@@ -1,6 +1,6 @@
 // The addresses that get no more outgoing mail.
 import {advice, badge, empty, h, table, text, time} from './dom.js';
-import {action, field, get, link, panel, post, searchForm, tenantField, user} from './page.js';
+import {action, field, get, link, panel, plain, post, searchForm, tenantField, user} from './page.js';
 
 export function suppressions(given) {
   const tenant = given.tenant || undefined;
@@ -24,7 +24,7 @@ export function suppressions(given) {
       h('div', {class: 'row'}, adding, h('span', {class: 'soft'}, 'Addresses that have bounced or complained get no more mail. Each tenant has its own list.')),
       table([
         ['Address', row => text(row.address)], ['Reason', row => badge(row.reason, row.reason === 'complaint' ? 'bad' : 'warn')], ['Stops', row => row.scope === 'bulk' ? 'all but transactional mail' : 'all mail'],
-        ['Detail', row => text(row.note)],
+        ['Detail', row => text(plain(row.note))],
         ['Since', row => time(row.since)], ['Until', row => time(row.expires) ?? 'no end'], ['Action', removing],
       ], page.rows, given.match ? 'No address was found.' : 'The list is empty.'),
       page.next && h('p', {}, h('a', {href: link('suppressions', {...given, cursor: page.next})}, 'Next page')),

@@ -1,5 +1,6 @@
 // One event in the story of a message, as sentences. Its other fields are behind "Details".
 import {h, text, time} from './dom.js';
+import {plain, user} from './page.js';
 
 const titles = {reception: 'Accepted', rejection: 'Refused', delivery: 'Delivered', relayed: 'Delivered', deferral: 'Deferred', bounce: 'Bounced', expiration: 'Expired', hold: 'Held',
   release: 'Released', deletion: 'Deleted', amendment: 'Changed', handover: 'Moved to another node', filter: 'Checked for another server', dsn: 'Report sent',
@@ -10,7 +11,7 @@ const shownElsewhere = ['at', 'kind', 'id', 'member', 'reply', 'from', 'header_f
 const list = value => [value ?? []].flat().join(', ');
 const recipients = event => list(event.rcpt_to ?? event.to) || 'the recipient';
 const server = event => event.host ?? event.peer ?? 'the next server';
-const author = name => !name ? 'The node' : name.startsWith('operator:') ? 'An operator' : name === 'recipient' ? 'The recipient'
+const author = name => !name ? 'The node' : name.startsWith('operator:') ? (user.tenant ? 'Your provider' : 'An operator') : name === 'recipient' ? 'The recipient'
   : name === 'quarantine' ? 'The quarantine' : name.replace(/^web:/, '');
 const why = event => event.reason ? ` Reason: ${event.reason}.` : '';
 const actions = {tag: 'The filter marked it as spam.', discard: 'The filter discarded it.'};
@@ -46,8 +47,8 @@ export function step(event) {
   const details = Object.entries(event).filter(([name]) => !shownElsewhere.includes(name));
   return h('li', {},
     h('b', {}, titles[event.kind] ?? event.kind), ' ', h('span', {class: 'soft'}, time(event.at), event.member && [' on ', text(event.member)]),
-    h('p', {}, text(Object.hasOwn(sentences, event.kind) ? sentences[event.kind](event) : why(event), 900)),
-    event.reply && h('p', {}, h('code', {}, text(event.reply, 600))),
+    h('p', {}, text(plain(Object.hasOwn(sentences, event.kind) ? sentences[event.kind](event) : why(event)), 900)),
+    event.reply && h('p', {}, h('code', {}, text(plain(event.reply), 600))),
     details.length > 0 && h('details', {class: 'soft'}, h('summary', {}, 'Details'),
-      details.map(([name, value]) => h('div', {}, `${name.replaceAll('_', ' ')}: `, text(list(value), 300)))));
+      details.map(([name, value]) => h('div', {}, `${name.replaceAll('_', ' ')}: `, text(plain(list(value)), 300)))));
 }

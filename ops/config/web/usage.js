@@ -2,6 +2,7 @@
 import {badge, count, h, size, table, text} from './dom.js';
 import {field, get, link, panel, query, searchForm, tenantField, user} from './page.js';
 import {plot} from './plots.js';
+import {quotas} from './quotas.js';
 
 const day = 86400e3;
 const date = time => new Date(time).toISOString().slice(0, 10);
@@ -22,6 +23,12 @@ export const usage = given => [
   report({tenant: given.tenant, from: given.from, to: given.to}),
 ];
 
+const domains = ({items, next}) => [
+  h('p', {class: 'soft'}, items.length ? 'Open a domain to set it up, or to check its DNS records.' : 'Ask your provider to add a domain.'),
+  items.map(({name, proof}) => h('p', {}, h('a', {href: link('domain', {name})}, text(name)), proof === 'pending' && [' ', badge('not set up', 'warn')])),
+  next && h('p', {}, h('a', {href: link('customers')}, 'All domains')),
+];
+
 export function tenantOverview() {
   const days = Array.from({length: 31}, (_, index) => date(Date.now() - (30 - index) * day));
   const plots = ({rows}) => h('div', {class: 'plots'}, [['received', 'accent'], ['sent', 'good'], ['spam', 'warn'], ['quarantined', 'bad']].map(([name, tone]) =>
@@ -32,9 +39,9 @@ export function tenantOverview() {
       (tenant.suspended || tenant.paused) && h('p', {role: 'status'}, badge(tenant.suspended ? 'suspended' : 'paused', 'bad'),
         tenant.suspended ? ' You cannot send mail, and your queued mail waits.' : ' Your outgoing mail is accepted, and waits in the queue.', ' Only the provider can end this.'),
       h('p', {}, h('a', {href: link('customers')}, 'Manage your domains, accounts and keys'), ', or ', h('a', {href: link('messages')}, 'find a message'), '.'),
-      [['maxDomains', 'domains'], ['maxAccounts', 'accounts'], ['maxRecipientsPerDay', 'outgoing recipients a day']].filter(([name]) => tenant[name] != null)
-        .map(([name, noun]) => h('p', {class: 'soft'}, `Quota: ${count(tenant[name])} ${noun}.`)),
     ]),
+    panel('Your domains', () => get('domains', {origin: 'all', limit: 10}), domains),
+    quotas(user.tenant),
     panel('Messages of the last 31 days', () => get('usage', {from: days[0]}), plots, 30),
     report({from: days[0]}),
   ];
