@@ -1,0 +1,100 @@
+"""Erasing reaches every record of every member, and nothing that was not named."""
+
+import json
+
+from attachments import PROGRAM
+from harness import HOST, letter, store, wait_for
+from test_administration import PAGE, Visitor
+from test_customers import load
+from test_filter import with_file
+from test_mail_orders import send
+from test_tenant_views import customer, usage
+
+PERSON, OTHER = "petra@remote.example", "other@remote.example"
+# The page and the suppression list are off by default. With the page, the history has subjects.
+SETTINGS = f"{PAGE}\nbounces: {{suppress: true}}"
+
+
+def places(node, *words):
+    """The families, and the kinds of notes, that have one of the words. An envelope stores an address in two parts."""
+    return {key.split(b"/")[1].decode() if family == "state" else family for family, key, value in store.records(node)
+            if any(word.encode() in (key + value).lower() for word in words)}
+
+
+def await_erased(nodes, *words):
+    wait_for(lambda: nodes[0].run("erase", "status").returncode == 0, "the end of the erasure")
+    for node in nodes:
+        wait_for(lambda node=node: not places(node, *words), f"a store of {node} without {words}")
+
+
+def test_an_address_and_a_tenant_are_erased_also_on_a_member_that_was_down(world):
+    first, second, third = nodes = world.cluster(3, SETTINGS)
+    # Nothing listens for the webhooks, so their events wait.
+    load(first, [each for name in ("acme", "beta", "gone") for each in customer(name, recipients=["anna"])])
+    for node in nodes:
+        wait_for(lambda node=node: node.get("webhooks/all?tenant=gone"), "the customers")
+    world.remote.wait(send(second, "acme", PERSON.title(), subject="Diagnosis"))
+    world.remote.defer()
+    alone = [send(node, "acme", PERSON, subject="Diagnosis") for node in nodes]
+    shared = [send(node, "acme", [PERSON, OTHER], headers={"To": OTHER}) for node in (first, third)]
+    of_beta, of_gone = send(first, "beta", PERSON), [send(node, "gone", subject="Merger") for node in (first, third)]
+    program = with_file("notes.exe", "application/octet-stream", PROGRAM)
+    assert third.send_until_final("anna@acme.example", PERSON, content=program).accepted
+    assert first.send_until_final("nobody@acme.example", PERSON).code == 550
+    first.must("learn", "spam", input=letter(OTHER, [OTHER], subject=f"A prize for {PERSON}").decode())
+    first.must("suppress", "add", PERSON, "--tenant", "acme", "--reason", f"{PERSON} has opted out")
+    first.must("suppress", "add", "merger@remote.example", "--tenant", "gone", "--reason", "scenario")
+    for aliases in {"info": PERSON}, {}:
+        load(first, customer("beta", recipients=["anna"], aliases=aliases)[1:2])
+    everywhere = {"envelope", "content", "ledger", "outbox", "suppress", "customers", "table"}
+    wait_for(lambda: places(third, "petra") >= everywhere, "the address in each kind of record")
+    wait_for(lambda: usage(first, "gone")[1] == 2, "the usage")
+
+    beta, request = Visitor(second, "beta" * 10), {"address": PERSON, "reason": "scenario"}
+    assert beta.request("POST", "/v1/erasures/address", request | {"tenant": "acme"})[0] == 403
+    assert beta.request("POST", "/v1/erasures/tenant", {"tenant": "acme", "reason": "scenario"})[0] == 403
+    assert beta.request("POST", "/v1/erasures/address", request)[0] == 200
+    wait_for(lambda: first.events(kind="deletion", id=of_beta.id), "the end of beta's message")
+    unconfirmed = first.run("erase", "address", PERSON, "--reason", "scenario").stderr
+    assert "stored messages: 6" in unconfirmed and "add --yes" in unconfirmed
+    assert "still exists" in first.run("erase", "tenant", "gone", "--reason", "scenario", "--yes").stderr
+    assert first.json("erase", "address", "anna@acme.example", "--dry-run")["objects"] == ["domain acme.example"]
+
+    third.stop()
+    first.must("tenant", "rm", "gone", "--all")
+    for words in ("address", PERSON), ("tenant", "gone"):
+        erased = second.run("erase", *words, "--reason", f"request of {words[1]}", "--yes")
+        assert erased.returncode == 1 and "mx3 did not answer" in erased.stderr, erased
+    for node, sent in (first, alone[0]), (second, alone[1]), (first, shared[0]), (first, of_gone[0]):
+        wait_for(lambda node=node, sent=sent: node.events(kind="deletion", id=sent.id), "the deletion")
+    world.remote.resume()
+    third.start().retry()
+    await_erased(nodes, "petra", "diagnosis", "merger", "gone.example")
+    for node in nodes:
+        for resource in "messages", f"messages?text={PERSON}", "overview/queued", "quarantine", "suppressions?tenant=acme", "customers/changes", "learning":
+            answer = node.get(resource)
+            assert answer and PERSON not in json.dumps(answer).lower()
+    for node in nodes:
+        assert node.send_until_final(PERSON, "anna@acme.example", source=HOST).code == 550
+
+    # Later mail and a later tenant outlast another pass.
+    load(first, customer("gone", recipients=["anna"]))
+    assert usage(first, "gone") == [0] * 4
+    first.must("suppress", "rm", PERSON, "--tenant", "acme", "--reason", "scenario")
+    world.remote.defer()
+    later = [send(first, name, PERSON) for name in ("acme", "gone")]
+    first.run("erase", "address", "unknown@remote.example", "--reason", "scenario", "--yes")
+    await_erased([first], "unknown@")
+    world.remote.resume()
+
+    def have_arrived():
+        for node in nodes:
+            node.retry()
+        return not world.remote.missing(shared + later)
+
+    wait_for(have_arrived, "the mail that was not erased")
+    for sent in shared:
+        [[recipient]] = [message.recipients for message in world.remote.arrivals(sent)]
+        assert OTHER in recipient
+    assert world.remote.missing(alone + of_gone + [of_beta]) == alone + of_gone + [of_beta]
+    assert PERSON in first.must("explain", later[0].id) and usage(first, "gone")[1] == 1
