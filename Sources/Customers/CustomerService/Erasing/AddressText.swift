@@ -2,7 +2,7 @@ package import Bounces
 
 /// Finds the mail addresses in plain text or JSON.
 package enum AddressText {
-    /// RFC 2606 §2 reserves it, so nobody has an address there.
+    /// The top-level domain is reserved, so nobody has an address there.
     package static let erasedDomain = "erased.invalid"
     package static let mask = "erased@" + erasedDomain
 
