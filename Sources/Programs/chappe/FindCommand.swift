@@ -18,7 +18,7 @@ struct FindCommand: ReportingCommand {
             "Text in the sender, a recipient, the subject, the Message-ID, the id, the client or the refusal."
     ) var text: String?
     @Option(help: .addresses("envelope sender or From field")) var from: String?
-    @Option(help: .addresses("one of the first 20 recipients")) var to: String?
+    @Option(help: .addresses("recipient")) var to: String?
     @Option(help: "Text in the subject.") var subject: String?
     @Option(help: "Only messages of the last 90m, 4h or 2d.") var youngerThan: Span?
     @Option(help: "Only messages before that.") var olderThan: Span?
@@ -53,7 +53,7 @@ struct FindCommand: ReportingCommand {
         if found.messages.isEmpty, subject != nil {
             screen.warn("chappe: note: a node records subjects only with a web page or admin.web.subjects")
         } else if found.messages.isEmpty, to != nil {
-            screen.warn("chappe: note: --to searches only the first 20 recipients of each message")
+            screen.warn("chappe: note: --to searches only the first 24 KiB of each message's recipients")
         }
         found.messages = Array(found.messages.prefix(most))
         try screen.answer(

@@ -14,6 +14,8 @@ import Timers
 /// No call removes a message: only this node's clock and its own operator do.
 package final class DroppedMail: Service {
     package static let keptDays = Dispatcher.dropKeptDays
+    /// Stands for the member in the drop of erased mail. No listing has the addresses of that mail.
+    package static let erasure = "erasure"
 
     private static let (listCall, recoverCall) = ("dropped/list", "dropped/recover")
     /// A member of 0.3.0 would ignore the tenant and select all mail, so such calls have names that it refuses.
@@ -44,7 +46,8 @@ package final class DroppedMail: Service {
                 [weak self] request, caller -> Int in
                 let author = DropAuthor(
                     by: request.by ?? "", reason: request.reason ?? "", member: caller.name)
-                return try await self?.change(request.selection) { try await $0.recover($1, author) } ?? 0
+                return try await self?.change(request.selection, skipsErased: !request.selection.namesErased)
+                { try await $0.recover($1, author) } ?? 0
             }
         }
     }
@@ -150,13 +153,15 @@ package final class DroppedMail: Service {
     }
 
     private func change(
-        _ selection: DroppedSelection, _ body: @Sendable (Dispatcher, [QueueID]) async throws -> Int
+        _ selection: DroppedSelection, skipsErased: Bool = false,
+        _ body: @Sendable (Dispatcher, [QueueID]) async throws -> Int
     ) async throws -> Int {
         try await withTaskExecutorPreference(DiskExecutor.shared) {
             var count = 0
             for batch in try candidates(selection).batches(of: Self.batchSize) {
                 let ids = try batch.compactMap { try dispatcher.droppedEnvelope($0) }
-                    .filter { selection.matches($0) }.map(\.id)
+                    .filter { selection.matches($0) && !(skipsErased && $0.droppingMember == Self.erasure) }
+                    .map(\.id)
                 count += try await body(dispatcher, ids)
             }
             return count
@@ -171,10 +176,13 @@ package final class DroppedMail: Service {
                 let drop = envelope.drop, request.selection.matches(envelope)
             else { continue }
             let waiting = envelope.recipients.filter { $0.progress.state == .waiting }
+            let shown: (String) -> String = { envelope.droppingMember == Self.erasure ? "(erased)" : $0 }
             entries.append(
                 DroppedPage.Entry(
-                    id: id.description, node: "", sender: envelope.reversePath.description,
-                    recipients: waiting.prefix(DroppedPage.recipientsMost).map(\.mailbox.description),
+                    id: id.description, node: "", sender: shown(envelope.reversePath.description),
+                    recipients: waiting.prefix(DroppedPage.recipientsMost).map {
+                        shown($0.mailbox.description)
+                    },
                     recipientCount: waiting.count, sizeOctets: envelope.sizeOctets,
                     wasQuarantined: envelope.wasQuarantined, member: envelope.droppingMember ?? "",
                     reason: drop.reason, droppedAt: Moment(drop.since),

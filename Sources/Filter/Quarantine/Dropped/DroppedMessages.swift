@@ -24,6 +24,9 @@ package struct DroppedSelection: Codable, Sendable, Equatable {
             && all != true
     }
 
+    /// Erased mail is recovered only on purpose.
+    var namesErased: Bool { member == DroppedMail.erasure || !(ids ?? []).isEmpty }
+
     func matches(_ id: QueueID) -> Bool {
         guard let ids, !ids.isEmpty else { return true }
         return ids.contains { !$0.isEmpty && id.text.starts(with: $0.uppercased().utf8) }

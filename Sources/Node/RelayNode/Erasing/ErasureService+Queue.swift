@@ -1,21 +1,24 @@
 import CustomerService
 import Delivery
 import MailValues
+import Quarantine
 import QueueCopies
 import QueueEngine
 import Services
 import Telemetry
 
 /// Erases queued, quarantined and dropped mail. The copies on other members follow their messages.
+///
+/// † A member's word never destroys mail (decision 34). So the erased part of a message is dropped, and expires.
 extension ErasureService {
-    static let (author, reason) = ("erasure", "an address or a tenant was erased")
+    static let (author, reason) = (DroppedMail.erasure, "an address or a tenant was erased")
     private static let messagesPerCommit = 64
 
     /// Reads on the caller's thread.
     func messages(under erasures: Erasures) throws -> Set<QueueID> {
         var ids: Set<QueueID> = []
         try context.store.scan { envelope in
-            if erasures.rest(of: envelope) != nil { ids.insert(envelope.id) }
+            if erasures.concerns(envelope) { ids.insert(envelope.id) }
             return !Task.isCancelled
         }
         try Task.checkCancellation()
@@ -32,7 +35,7 @@ extension ErasureService {
         var busy: Set<QueueID> = []
         for batch in ids.sorted().batches(of: Self.messagesPerCommit) {
             try Task.checkCancellation()
-            let meant = try batch.filter { try context.store.envelope($0).flatMap(erasures.rest) != nil }
+            let meant = try batch.filter { try context.store.envelope($0).map(erasures.concerns) == true }
             let own = meant.filter {
                 !node.dispatcher.isOnHold && node.copies.possibleNewOwner(of: $0) == nil
             }
@@ -52,11 +55,11 @@ extension ErasureService {
             for id in ids { old[id] = try store.envelope(id) }
             for (id, envelope) in old {
                 let rest = Self.successor(erasures.rest(of: envelope) ?? envelope)
-                if let rest {
-                    new.append(rest)
-                    try await store.copyChunks(of: id, count: rest.chunkCount, to: rest.id)
+                for case let part? in [rest, droppedPart(of: envelope, beside: rest, erasures)] {
+                    new.append(part)
+                    try await store.copyChunks(of: id, count: part.chunkCount, to: part.id)
                     let content = [try store.requiredPiece(id, number: 0)]
-                    changes.append(.accept(NewMessage(envelope: rest, content: content)))
+                    changes.append(.accept(NewMessage(envelope: part, content: content)))
                 }
                 changes.append(
                     .remove(id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count))
@@ -74,12 +77,24 @@ extension ErasureService {
         for rest in new { node.schedule(rest, content: []) }
     }
 
-    /// The new id has the old time, which decides about the owner and the end of a quarantine.
-    private static func successor(_ rest: Envelope) -> Envelope? {
+    /// Its id is newer than the erasures, so that they do not cover it again if the operator recovers it.
+    private func droppedPart(of envelope: Envelope, beside rest: Envelope?, _ erasures: Erasures) -> Envelope?
+    {
+        var part = envelope
+        part.recipients.removeAll { $0.progress.state != .waiting || rest?.recipients.contains($0) == true }
+        let time = (erasures.latest ?? envelope.id.time) + .milliseconds(1)
+        return Self.successor(part, at: time)?.dropped(
+            member: Self.author, by: Self.author, reason: Self.reason,
+            at: envelope.drop?.since ?? context.clock())
+    }
+
+    /// By default the new id has the old time, which decides about the owner and the end of a quarantine.
+    private static func successor(_ rest: Envelope, at time: Timestamp? = nil) -> Envelope? {
         guard !rest.recipients.isEmpty else { return nil }
         var new = rest
         let id = QueueID(
-            at: rest.id.time, entropyHigh: .random(in: 0 ... .max), entropyLow: .random(in: 0 ... .max))
+            at: time ?? rest.id.time, entropyHigh: .random(in: 0 ... .max),
+            entropyLow: .random(in: 0 ... .max))
         new.renew(as: id, at: rest.acceptedAt)
         new.holds.removeAll { $0.by == author }
         (new.offered, new.adopted) = (nil, nil)
@@ -105,5 +120,11 @@ extension ErasureService {
         start.add("copy_of", id.description)
         rest.describeLabels { start.add($0, $1) }
         return [(id, end), (rest.id, start)].map { .ledger(LedgerLine(id: $0, at: now, line: $1.encoded())) }
+    }
+}
+
+extension Erasures {
+    func concerns(_ envelope: Envelope) -> Bool {
+        rest(of: envelope) != nil && envelope.droppingMember != ErasureService.author
     }
 }

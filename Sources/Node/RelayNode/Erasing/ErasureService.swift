@@ -135,11 +135,11 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     }
 
     func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
-        guard erasures.rest(of: envelope) != nil else { return nil }
+        guard erasures.concerns(envelope) else { return nil }
         return Envelope.Hold(by: Self.author, reason: Self.reason, since: context.clock())
     }
 
-    func handedOver(_ envelope: Envelope) { if erasures.rest(of: envelope) != nil { addDue(envelope.id) } }
+    func handedOver(_ envelope: Envelope) { if erasures.concerns(envelope) { addDue(envelope.id) } }
 
     func addition(for line: [UInt8]) -> Addition? {
         let erasures = erasures

@@ -7,7 +7,8 @@ import CustomerService
 struct EraseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "erase", abstract: "Erase the data of an address or a removed tenant on all members.",
-        discussion: "This cannot be undone. runbooks/erase.md lists what it cannot reach.",
+        discussion:
+            "The mail is kept as dropped mail for 7 days; the rest cannot be undone. runbooks/erase.md lists what erasing cannot reach.",
         subcommands: [Address.self, Tenant.self, Status.self])
 
     struct Address: NodeCommand {
@@ -70,7 +71,7 @@ struct EraseCommand: ParsableCommand {
                 request.dryRun = true
                 let preview = try client.send(request, to: route)
                 let count = preview.members.values.reduce(0) { $0 + ($1.messages ?? 0) }
-                let plan = Table.harmless("permanently erase \(what) (stored messages: \(count))")
+                let plan = Table.harmless("erase \(what) (stored messages: \(count))")
                 preview.warnOfObjects(on: screen)
                 let outcome = screen.outcome(
                     unanswered: preview.unanswered, then: "; its mail is not counted")

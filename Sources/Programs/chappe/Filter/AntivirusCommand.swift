@@ -80,7 +80,7 @@ struct AntivirusCommand: ParsableCommand {
             abstract:
                 "Ignore a false signature on all nodes, and release the mail that it put in quarantine.",
             discussion:
-                "Released mail is not scanned again. To list it first: chappe quarantine ls --signature NAME")
+                "To list that mail first: chappe quarantine ls --signature NAME")
 
         @OptionGroup var node: NodeOptions
         @OptionGroup var form: OutputOptions
