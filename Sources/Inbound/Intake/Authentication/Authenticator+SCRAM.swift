@@ -25,6 +25,7 @@ extension Authenticator {
             session.state = .awaitingScramFinal(exchange, name: name)
             return .challenge(exchange.firstMessage)
         } catch {
+            noteScram(from: facts.client, isRight: false, now: now)
             return refusal(for: error, FailureLimiter.Attempt(from: facts.client, account: nil), now)
         }
     }

@@ -418,6 +418,11 @@ private extension Answer {
         #expect(offers() == [true, true] && !here.authenticator.expectsScram(from: IPAddress("192.0.2.2")!))
         _ = try scram(there, "ghost", "pencil")
         #expect(offers() == [true, false])
+        var session = AuthenticationSession()
+        _ = here.authenticator.beginScram(
+            Array("p=tls-unique,,n=alice,r=abc".utf8), isPlus: true, &session, here.facts,
+            Timestamp(seconds: 0))
+        #expect(offers() == [false, false])
     }
 
     @Test("SCRAM with a wrong password, or for a made-up name, fails at the proof")
