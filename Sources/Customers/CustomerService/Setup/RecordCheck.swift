@@ -6,8 +6,9 @@ import MailValues
 struct RecordCheck: Sendable {
     typealias Record = DomainRecords.Record
 
-    /// Of a larger pool, an evenly spaced sample is checked.
-    static let addressesMost = 32
+    /// An address that is reserved, so that no record has a reason to allow it.
+    static let stranger = IPAddress.v4(0xF000_0001)
+    private static let policies = ["p=none", "p=quarantine", "p=reject"]
     private static let foundMost = 10
     private static let textOctetsLongest = 4096
 
@@ -23,36 +24,22 @@ struct RecordCheck: Sendable {
             .sorted { ($0.preference, $0.exchange) < ($1.preference, $1.exchange) }.prefix(Self.foundMost)
         record.found = all.map { "\($0.preference) \($0.exchange)" }
         record.state = all.isEmpty ? .missing : .ok
-        for each in all where each.preference == all.first?.preference && !names.contains(each.exchange) {
-            if await lookup.isMember(each.exchange) { continue }
-            (record.state, record.problem) = (.wrong, "mail goes to another server first")
+        for each in all where record.state == .ok {
+            let (host, isFirst) = (each.exchange, each.preference == all.first?.preference)
+            if host.isEmpty {
+                (record.state, record.problem) = (
+                    .wrong, "the record with the host \".\" says that the domain accepts no mail"
+                )
+            } else if !names.contains(host), await !lookup.isMember(host) {
+                if isFirst { record.state = .wrong }
+                record.problem =
+                    isFirst
+                    ? "mail goes to another server first" : "mail can also go to \(host), past our filter"
+            } else if await lookup.values({ try await $0.addressesV4(host) }) == nil, isFirst {
+                (record.state, record.problem) = (.wrong, "\(host) is not in the DNS; tell your provider")
+            }
         }
         if lookup.hasFailed, record.state != .ok { (record.state, record.problem) = (.unknown, nil) }
-        return record
-    }
-
-    /// - Parameter senders: Addresses and host names.
-    func spf(senders: [String], include: String?) async -> Record {
-        let terms = include.map { ["include:\($0)"] } ?? senders.map(Self.term)
-        var record = Record(purpose: .spf, name: domain, values: [])
-        guard let found = await texts(at: domain, beginning: "v=spf1") else { return record }
-        record.found = found
-        if !terms.isEmpty { record.values = [Self.spfText(adding: terms, to: record.found)] }
-        let addresses = await addresses(of: senders)
-        guard !addresses.isEmpty else { return await withoutAddresses(record, terms) }
-        let outcomes = await withTaskGroup(of: (address: String, outcome: Outcome).self) { group in
-            for address in addresses {
-                group.addTask { (address.description, await results(from: address).spf.outcome) }
-            }
-            return await group.reduce(into: []) { $0.append($1) }
-        }
-        let failure = outcomes.filter { $0.outcome.status != .pass }.min { $0.address < $1.address }
-        guard let failure else {
-            (record.state, record.values) = (.ok, record.found)
-            return record
-        }
-        (record.state, record.problem) =
-            Self.defect(failure.outcome) ?? (.wrong, "the record does not allow \(failure.address)")
         return record
     }
 
@@ -73,31 +60,52 @@ struct RecordCheck: Sendable {
         record.found = found
         (record.state, record.problem) =
             Self.defect(await results(from: Self.stranger).dmarc.outcome) ?? (.ok, nil)
-        record.values = record.state == .ok || record.state == .unknown ? found : ["v=DMARC1; p=none"]
-        if record.state == .missing, !record.found.isEmpty {
+        guard record.state != .unknown else { return record }
+        // A wildcard can put other texts at this name.
+        let own = found.filter {
+            $0.lowercased().firstRange(of: "dmarc") != nil || Self.policy(in: $0) != nil
+        }
+        if own.count > 1 || own.contains(where: { !Self.isSound($0) })
+            || record.state == .missing && !own.isEmpty
+        {
             (record.state, record.problem) = (.wrong, "there must be exactly one valid record")
+        }
+        record.values = record.state == .ok ? own : [Self.dmarcText(replacing: own)].compactMap { $0 }
+        if record.state != .ok, record.values.isEmpty {
+            record.problem = "p must be none, quarantine or reject"
         }
         return record
     }
 
-    /// A domain has only one SPF record (RFC 7208 §3.2), so the senders of those that exist stay in it.
-    static func spfText(adding terms: [String], to records: [String]) -> String {
-        let present = records.flatMap { $0.split(separator: " ").dropFirst().map(String.init) }
-        func isAll(_ term: String) -> Bool { term.lowercased().drop { "+-~?".contains($0) } == "all" }
-        var seen: Set<String> = []
-        let kept = (terms + present).filter { !isAll($0) && seen.insert($0.lowercased()).inserted }
-        let end = records.isEmpty ? ["~all"] : Array(present.filter(isAll).prefix(1))
-        return (["v=spf1"] + kept + end).joined(separator: " ")
+    private static func tags(of text: String) -> [String] {
+        text.replacing(" =", with: "=").replacing("= ", with: "=").replacing(", ", with: ",")
+            .split { "; \t\"".contains($0) }.map(String.init)
     }
 
-    private static let stranger = IPAddress.v4(0xC000_0201)
+    /// Its place in `policies`.
+    private static func policy(in text: String) -> Int? {
+        policies.lastIndex(where: tags(of: text.lowercased()).contains)
+    }
 
-    private static func term(for sender: String) -> String {
-        IPAddress(sender).map { "\($0.isV4 ? "ip4" : "ip6"):\($0)" } ?? "a:\(sender)"
+    /// Receivers take a record with a misspelt policy for `p=none`, or use that of the parent domain.
+    private static func isSound(_ text: String) -> Bool {
+        let parts = text.filter { !$0.isWhitespace }.split(separator: ";")
+        return parts.first?.dropFirst() == "=DMARC1" && parts.contains { policies.contains($0.lowercased()) }
+    }
+
+    /// Keeps the strictest record, with all its tags. Nil if no policy can be read.
+    private static func dmarcText(replacing records: [String]) -> String? {
+        guard let strictest = records.max(by: { policy(in: $0) ?? -1 < policy(in: $1) ?? -1 }) else {
+            return "v=DMARC1; p=none"
+        }
+        let others = tags(of: strictest).filter {
+            $0.contains("=") && !["v=", "p="].contains($0.lowercased().prefix(2))
+        }
+        return policy(in: strictest).map { (["v=DMARC1", policies[$0]] + others).joined(separator: "; ") }
     }
 
     /// Nil if there is a valid record.
-    private static func defect(_ outcome: Outcome) -> (Record.State, String?)? {
+    static func defect(_ outcome: Outcome) -> (Record.State, String?)? {
         switch outcome.status {
         case .absent: (.missing, nil)
         case .temperror: (.unknown, nil)
@@ -106,33 +114,7 @@ struct RecordCheck: Sendable {
         }
     }
 
-    /// Behind a smarthost, the record must be valid and have the terms.
-    private func withoutAddresses(_ record: Record, _ terms: [String]) async -> Record {
-        var record = record
-        let present = record.found.flatMap { $0.lowercased().split(separator: " ").map(String.init) }
-        if let defect = Self.defect(await results(from: Self.stranger).spf.outcome) {
-            (record.state, record.problem) = defect
-        } else if let lacking = terms.first(where: { !present.contains($0) }) {
-            (record.state, record.problem) = (.wrong, "the record lacks \(lacking)")
-        } else if terms.isEmpty {
-            record.problem = "only your provider can tell which servers the record must allow"
-        } else {
-            record.state = .ok
-        }
-        return record
-    }
-
-    private func addresses(of senders: [String]) async -> [IPAddress] {
-        var (all, lookup) = ([IPAddress](), ProofLookup(resolver, MailHosts()))
-        for sender in senders {
-            let texts = IPAddress(sender) == nil ? await lookup.addresses(of: sender) : [sender]
-            all += texts.compactMap { IPAddress($0) }
-        }
-        let count = min(all.count, Self.addressesMost)
-        return (0..<count).map { all[$0 * all.count / count] }
-    }
-
-    private func results(from address: IPAddress) async -> AuthenticationResults {
+    func results(from address: IPAddress) async -> AuthenticationResults {
         await AuthenticationResults.check(
             MessageContent([Array("From: postmaster@\(domain)\r\n\r\n".utf8)]),
             from: SessionIdentity(client: address, helloName: domain, reversePath: .null), trustedSealers: [],
@@ -140,7 +122,7 @@ struct RecordCheck: Sendable {
     }
 
     /// Nil if the lookup has failed.
-    private func texts(at name: String, beginning start: String = "") async -> [String]? {
+    func texts(at name: String, beginning start: String = "") async -> [String]? {
         var lookup = ProofLookup(resolver, MailHosts())
         let records = await lookup.values { try await $0.txt(name) } ?? []
         guard !lookup.hasFailed else { return nil }
