@@ -29,8 +29,13 @@ struct PageFiles: Sendable {
             guard let type = name.split(separator: ".").last.flatMap({ Self.types[String($0)] }),
                 let octets = try? SmallFile(path).read(limitOctets: Self.octetsLongest)
             else { continue }
-            files[name] = .octets(octets, type: type)
+            files[name] = .octets(name == "punycode.js" ? Self.asScript(octets) : octets, type: type)
         }
+    }
+
+    /// Debian 13 has punycode.js only as a CommonJS module.
+    private static func asScript(_ module: [UInt8]) -> [UInt8] {
+        Array("(function (module) {\n".utf8) + module + Array("\n;globalThis.punycode ??= module.exports; }).call(globalThis, {});\n".utf8)
     }
 
     func file(at path: String, isLoggedIn: Bool) -> Response? {
