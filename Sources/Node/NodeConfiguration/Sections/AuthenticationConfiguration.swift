@@ -48,8 +48,8 @@ package struct AuthenticationConfiguration: Sendable, Equatable {
                 "mechanisms", list: \.mechanisms, mechanism,
                 """
                 SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. \
-                With `ldap` or `dovecot`, or while an account has an imported hash, the node leaves SCRAM out of the \
-                default list. Debian's mutt fails with -PLUS, so the file of a new installation leaves that out.
+                With `ldap` or `dovecot`, the node leaves SCRAM out of the default list. While an account has an imported \
+                hash, it does so for most clients. Debian's mutt fails with -PLUS, so the file of a new installation leaves that out.
                 """,
                 .needsRestartIf("-PLUS is added or removed") { $0.bindsChannel != $1.bindsChannel })
             Setting(
