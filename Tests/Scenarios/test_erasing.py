@@ -23,8 +23,15 @@ def places(node, *words):
 
 def await_erased(nodes, *words):
     wait_for(lambda: nodes[0].run("erase", "status").returncode == 0, "the end of the erasure")
+    assert not any(word in nodes[0].must("dropped", "ls", "--json").lower() for word in words)
+
+    def is_clean(node):
+        # Without this, the dropped mail stays for 7 days.
+        node.run("dropped", "purge", "--asked-by", "erasure", "--reason", "scenario")
+        return not places(node, *words)
+
     for node in nodes:
-        wait_for(lambda node=node: not places(node, *words), f"a store of {node} without {words}")
+        wait_for(lambda node=node: is_clean(node), f"a store of {node} without {words}")
 
 
 def test_an_address_and_a_tenant_are_erased_also_on_a_member_that_was_down(world):
@@ -98,3 +105,25 @@ def test_an_address_and_a_tenant_are_erased_also_on_a_member_that_was_down(world
         assert OTHER in recipient
     assert world.remote.missing(alone + of_gone + [of_beta]) == alone + of_gone + [of_beta]
     assert PERSON in first.must("explain", later[0].id) and usage(first, "gone")[1] == 1
+
+
+def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
+    [node] = world.cluster(1, SETTINGS)
+    load(node, customer("acme", recipients=["anna"]))
+    world.remote.defer()
+    sent = send(node, "acme", [PERSON, OTHER])
+    node.run("erase", "address", PERSON, "--reason", "scenario", "--yes")
+    [entry] = wait_for(lambda: node.json("dropped", "ls")["entries"], "the dropped mail")
+    for words in ("explain",), ("queue", "show"), ("quarantine", "show"), ("dropped", "ls"):
+        assert PERSON not in node.run(*words, entry["id"]).stdout
+    node.run("dropped", "recover", "--all", "--reason", "scenario")
+    assert [each["id"] for each in node.json("dropped", "ls")["entries"]] == [entry["id"]]
+    world.remote.resume()
+    node.must("dropped", "recover", "--asked-by", "erasure", "--reason", "scenario")
+
+    def recipients():
+        node.retry()
+        return [each for message in world.remote.arrivals(sent) for each in message.recipients]
+
+    wait_for(lambda: len(recipients()) >= 2, "both parts")
+    assert sorted(PERSON in each for each in recipients()) == [False, True]

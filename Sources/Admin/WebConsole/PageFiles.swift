@@ -35,7 +35,8 @@ struct PageFiles: Sendable {
 
     /// Debian 13 has punycode.js only as a CommonJS module.
     private static func asScript(_ module: [UInt8]) -> [UInt8] {
-        Array("(function (module) {\n".utf8) + module + Array("\n;globalThis.punycode ??= module.exports; }).call(globalThis, {});\n".utf8)
+        Array("(function (module) {\n".utf8) + module
+            + Array("\n;globalThis.punycode ??= module.exports; }).call(globalThis, {});\n".utf8)
     }
 
     func file(at path: String, isLoggedIn: Bool) -> Response? {

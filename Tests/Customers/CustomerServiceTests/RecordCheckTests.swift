@@ -16,7 +16,9 @@ struct RecordCheckTests {
         resolver.change { $0.txt[name] = texts.map { Array($0.utf8) } }
     }
 
-    private func publishOwnHost() { resolver.change { $0.addresses["mx.relay.example"] = [.v4(0xC000_0207)] } }
+    private func publishOwnHost() {
+        resolver.change { $0.addresses["mx.relay.example"] = [.v4(0xC000_0207)] }
+    }
 
     @Test(
         "the advised SPF record keeps the other senders, and passes",
