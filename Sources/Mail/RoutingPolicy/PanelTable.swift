@@ -31,9 +31,10 @@ package struct PanelTable: Sendable {
     package init?(_ file: [UInt8], areTitles: (Set<String>) -> Bool) throws(Problem) {
         // mysql escapes the LF of a line break in a cell, but not its CR.
         let file = FileText.unwrapped(file).replacing(Array("\r\\n".utf8), with: Array("\\n".utf8))
-        var text = try FileText(file)
-        if let joined = try CSV.joiningRows(of: file, breaksMost: Self.breaksMost) { text = joined }
-        let lines = text.lines.filter { $0.octets.contains { !" \t;|,\"".utf8.contains($0) } }
+        let text = try FileText(file)
+        let joined = try CSV.joiningRows(of: file, breaksMost: Self.breaksMost)
+        func hasText(_ line: FileText.Line) -> Bool { line.octets.contains { !" \t;|,\"".utf8.contains($0) } }
+        let lines = (joined ?? text).lines.filter(hasText)
         let captions = lines.prefix(Self.captionRowsMost).prefix { !$0.octets.contains(0x40) }
         let candidates = captions.map { Self.cells(of: $0, separator: Self.separator(in: $0)) }
         let matches = candidates.indices.filter { areTitles(Set(candidates[$0].map(Self.key))) }
@@ -49,7 +50,16 @@ package struct PanelTable: Sendable {
             }
         }
         let separator = Self.separator(in: lines[index])
-        for line in lines[(index + 1)...] { add(line, separator, columns) }
+        // mysql does not quote cells, so a line with all its tabs is a row, also between quotation marks.
+        var written = ArraySlice(separator == 0x09 && joined != nil ? text.lines.filter(hasText) : [])
+        let tabs = titles.count - 1
+        for row in lines.indices.dropFirst(index + 1) {
+            let end = row + 1 < lines.count ? lines[row + 1].number : Int.max
+            written = written.drop { $0.number < lines[row].number }
+            let parts = written.prefix { $0.number < end }
+            let hasWholeRow = parts.contains { part in part.octets.count { $0 == 0x09 } == tabs }
+            for line in hasWholeRow ? parts : [lines[row]] { add(line, separator, columns) }
+        }
     }
 
     /// Titles are compared by their letters and digits: `local_part` is `localpart`.

@@ -75,7 +75,7 @@ struct PanelImportTests {
                 && value("tenant", of: "b.example") == "a.example")
         #expect(value("name", of: "off.example") == nil && value("name", of: "c.example") == nil)
         #expect(value("route", of: "far2.example") == "[mx.example]:26")
-        #expect(warnings.count == 5 && !warnings.joined().contains("a8f6"))
+        #expect(warnings.count == 6 && !warnings.joined().contains("a8f6"))
     }
 
     @Test("ISPConfig, from mysql: receiving and sending are separate, and the rows of one source add up")
@@ -97,7 +97,8 @@ struct PanelImportTests {
         #expect(value("recipients") == "anna, carl" && logins == ["anna@a.example", "bob@a.example", "web1"])
         #expect(site.directory.record(.account, "web1")?.fields["senders"] == ["anna@a.example"])
         #expect(value("aliases") == "info: anna@a.example,sam@far.example,carl@a.example")
-        #expect(value("aliasOf", of: "b.example") == "a.example" && warnings.count == 1)
+        #expect(value("aliasOf", of: "b.example") == "a.example" && warnings.count == 2)
+        #expect(warnings.last?.contains("authentication.send-as-aliases") == true)
     }
 
     @Test("mailcow: a mailbox that may not log in still receives, and an internal alias is not opened")
@@ -129,12 +130,73 @@ struct PanelImportTests {
         #expect(logins.isEmpty)
     }
 
+    @Test("quotation marks join only those lines of a tab file that lack cells", arguments: ["\n", "\r\n"])
+    func quotationMarks(end: String) throws {
+        let lines = [
+            "email\tname\tactive", "a@a.example\t\"Bob\t1", "b@a.example\tB\t1", "c@a.example\tCarl\"\t1",
+            "d@a.example\t\"two", "lines\"\t1", "e@a.example\tE\t1",
+        ]
+        #expect(try load(lines.joined(separator: end)).isEmpty)
+        #expect(value("recipients") == "a, b, c, d, e")
+    }
+
+    private func secret(_ field: String, of user: String) -> String? {
+        site.directory.record(.account, user + "@a.example")?.fields.text(field)
+    }
+
+    @Test("a later import replaces an imported hash, but no password that was set here")
+    func replacedPassword() throws {
+        _ = try load("email,password\na@a.example,\(hash)\nb@a.example,\(hash)")
+        site.set(.account, "a@a.example", ["tenant": "a.example", "password": "a new long password"])
+        let verifier = secret("verifier", of: "a")
+        let warnings = try load("email,password\na@a.example,\(hash)\nb@a.example,{CRYPT}\(hash)")
+        #expect(secret("verifier", of: "a") == verifier && secret("passwordHash", of: "a") == nil)
+        #expect(secret("passwordHash", of: "b") == "{CRYPT}\(hash)")
+        #expect(warnings.count == 1 && warnings[0].contains("used here: 1;"))
+    }
+
+    @Test(
+        "a hash in another encoding is converted",
+        arguments: [
+            ("{MD5-CRYPT.B64}JDEkb3lxUEVQT3MkMHNmeWIxdXlQR0pmYnZoWGh4YXkvLg==", "MD5-CRYPT"),
+            ("{crypt.hex}2431246f79715045504f7324307366796231757950474a6662766858687861792f2e", "MD5-CRYPT"),
+            ("{MD5RAW}a8f6830bce790a8a67fc2e84e12093ba", "PLAIN-MD5"),
+        ])
+    func encodings(text: String, scheme: String) throws {
+        #expect(try load("email,password\na@a.example,\(text)").isEmpty)
+        #expect(secret("hashScheme", of: "a") == scheme)
+    }
+
+    @Test(
+        "an LMTP transport is the route, unless it names the panel's own server",
+        arguments: [
+            ("inet:other.example:24", "other.example:24"), ("[192.0.2.1]", "[192.0.2.1]"),
+            ("unix:private/dovecot-lmtp", "imap.example"), ("inet:127.0.0.1:24", "imap.example"),
+        ])
+    func transports(hop: String, route: String) throws {
+        _ = try load("domain,transport\na.example,lmtp:\(hop)")
+        #expect(value("route") == route)
+        #expect(site.directory.record(.domain, "a.example")?.fields.flag("lmtp") == (route != "imap.example"))
+    }
+
+    @Test(
+        "an alias domain keeps its active mailboxes, and a domain that leads to itself accepts any recipient")
+    func aliasDomains() throws {
+        _ = try load(
+            "email\nown@a.example\nold@a.example\nanna@b.example",
+            "address,goto\n@a.example,@b.example\n@c.example,@c.example")
+        _ = try load("email,active\nold@a.example,0")
+        #expect(value("aliasOf") == "b.example" && value("aliases") == "own: own@a.example")
+        #expect(value("route") == "imap.example" && value("accepts", of: "c.example") == "any")
+    }
+
     @Test(
         "a doubtful row is an error",
         arguments: [
             ("email,active\na@a.example,", "line 2: `active`"),
             ("email\na@a.example\nA@a.example", "also in t, line 2"),
             ("address,goto\na@a.example,b@b.example,c@b.example", "3 cells"),
+            ("domain,transport\na.example,slow:[mx.example]", "line 2: `transport`"),
             ("local_part\nanna", "not a full address"),
             ("domain,status\na.example,off", "`status`"),
             ("username,email\na@a.example,b@b.example", "differ"),

@@ -42,6 +42,8 @@ struct PanelDomain {
         return text.split { $0 == "," || $0 == ";" || $0.isWhitespace }.map(String.init)
     }
 
+    var isAlias: Bool { body.fields["aliasOf"] != nil }
+
     /// Whether `recipients` decides which mailboxes exist.
     var isListed: Bool {
         body.text("accepts") ?? "listed" == "listed"
@@ -50,6 +52,11 @@ struct PanelDomain {
 
     /// Removes the targets in this domain that do not exist, and returns a warning for each.
     mutating func removeDeadTargets() -> [String] {
+        guard !isAlias else {
+            for key in inactiveMailboxes { aliases[key]?.removeAll { [name] in $0 == "\(key)@\(name)" } }
+            aliases = aliases.filter { !$0.value.isEmpty }
+            return []
+        }
         // PostfixAdmin and mailcow give each mailbox an alias to itself.
         aliases = aliases.filter { key, targets in
             targets != ["\(key)@\(name)"]
@@ -80,7 +87,12 @@ struct PanelDomain {
         var (body, aliases) = (body, aliases)
         body.fields["kind"] = .text(ObjectKind.domain.rawValue)
         body.fields["catchAll"] = aliases.removeValue(forKey: Self.catchAll).map(ObjectBody.Value.list)
-        if !recipients.isEmpty { body.fields["recipients"] = .list(recipients.sorted()) }
+        if isAlias {
+            // An alias domain has no list. An alias to itself keeps the mail of a mailbox in the domain.
+            for key in recipients where aliases[key] == nil { aliases[key] = ["\(key)@\(name)"] }
+        } else if !recipients.isEmpty {
+            body.fields["recipients"] = .list(recipients.sorted())
+        }
         if !aliases.isEmpty {
             body.fields["aliases"] = .table(aliases.mapValues { $0.joined(separator: ",") })
         }

@@ -5,6 +5,8 @@ import RoutingPolicy
 
 /// The rows of `mailbox`, `mail_user`, `alias` and `mail_forwarding`.
 extension PanelImport {
+    private static let clearLabels = ["PLAIN", "CLEAR", "CLEARTEXT"]
+
     mutating func addMailbox(_ row: PanelTable.Row) throws {
         let (local, domain) = try parts(of: try row.address().lowercased(), row)
         let address = "\(local)@\(domain)"
@@ -47,9 +49,9 @@ extension PanelImport {
             warn("\(address) gets no password, because it logs in at an identity provider")
             return [:]
         }
-        guard let text = try row.text("password") else { return [:] }
+        guard let text = try row.text("password").map(Self.usualForm) else { return [:] }
         let (label, rest) = PasswordHash.parts(of: text)
-        if ["PLAIN", "CLEAR", "CLEARTEXT"].contains(label) { return ["password": .text(String(rest))] }
+        if Self.clearLabels.contains(label) { return ["password": .text(String(rest))] }
         do {
             if ScramVerifier(imported: text) == nil { _ = try PasswordHash(text) }
             return ["passwordHash": .text(text)]
@@ -61,6 +63,23 @@ extension PanelImport {
         }
     }
 
+    /// Converts Courier's `{MD5RAW}`, and text in one of Dovecot's encodings, such as `{SHA512-CRYPT.B64}`.
+    private static func usualForm(of password: String) -> String {
+        let (label, rest) = PasswordHash.parts(of: password)
+        if label == "MD5RAW" { return "{PLAIN-MD5}\(rest)" }
+        let scheme = String(label.prefix { $0 != "." })
+        let octets: [UInt8]? =
+            switch label.dropFirst(scheme.count) {
+            case ".B64", ".BASE64": Base64.decode(rest.utf8)
+            case ".HEX": [UInt8](hexDigits: rest.lowercased())
+            default: nil
+            }
+        guard let octets, let text = String(validating: octets, as: UTF8.self),
+            scheme.hasSuffix("CRYPT") || clearLabels.contains(scheme) || text.hasPrefix("$1$")
+        else { return password }
+        return "{\(scheme)}\(text)"
+    }
+
     private mutating func account(
         _ name: String, for address: String, _ secret: [String: ObjectBody.Value], isEnabled: Bool
     ) -> ObjectBody? {
@@ -68,7 +87,12 @@ extension PanelImport {
         guard stored != nil || !secret.isEmpty else { return nil }
         var body = stored ?? ObjectBody(["name": .text(name), "version": .number(0)])
         (body.fields["verifier"], body.fields["passwordHash"]) = (nil, nil)
-        body.fields.merge(secret) { $1 }
+        // The panel's password may have been replaced here because it was stolen.
+        if stored == nil || stored?.text("passwordHash") != nil {
+            body.fields.merge(secret) { $1 }
+        } else if !secret.isEmpty {
+            keptPasswords += 1
+        }
         body.fields["kind"] = .text(ObjectKind.account.rawValue)
         if stored == nil, name != address { body.fields["senders"] = .list([address]) }
         // It may have been disabled here because its password was stolen.

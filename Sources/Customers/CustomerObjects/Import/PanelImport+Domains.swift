@@ -34,20 +34,44 @@ extension PanelImport {
                 "\(domain.name) is a backup MX domain\(acceptsAny ? " and accepts any recipient" : ""); check its route"
             )
         }
-        // Transports such as `virtual` and `lmtp:unix:…` deliver on the panel's own server.
-        let parts = try row.text("transport")?.lowercased().split(separator: ":", maxSplits: 1) ?? []
-        guard let first = parts.first, first == "smtp" || first == "relay", try row.text("route") == nil
-        else { return }
-        guard parts.count == 1 || parts[1].first == "[" else {
-            throw row.problem("`transport` needs an MX lookup; write smtp:[HOST], or add a column `route`")
+        if try row.text("route") == nil { try setTransport(of: &domain, row) }
+    }
+
+    private func setTransport(of domain: inout PanelDomain, _ row: PanelTable.Row) throws {
+        let text = try row.text("transport")?.lowercased() ?? ""
+        let service = text.prefix { $0 != ":" }
+        let hop = String(text.dropFirst(service.count + 1).trimmingPrefix("inet:"))
+        switch service {
+        case "smtp", "relay":
+            guard hop.isEmpty || hop.first == "[" else {
+                throw row.problem(
+                    "`transport` needs an MX lookup; write smtp:[HOST], or add a column `route`")
+            }
+        case "virtual", "local": return
+        case _ where Self.isPanelServer(hop): return
+        case "lmtp": domain.body.fields["lmtp"] = .flag(true)
+        default:
+            throw row.problem(
+                "`transport` is not known; write smtp:[HOST] or lmtp:inet:HOST:PORT, or add a column `route`")
         }
-        domain.body.fields["route"] = parts.count == 1 ? nil : .list([String(parts[1])])
-        domain.body.fields["routeMx"] = parts.count == 1 ? .flag(true) : nil
+        domain.body.fields["route"] = hop.isEmpty ? nil : .list([hop])
+        domain.body.fields["routeMx"] = hop.isEmpty ? .flag(true) : nil
+    }
+
+    /// Whether the next hop of a transport is the panel's own server, which `--route` replaces.
+    private static func isPanelServer(_ hop: String) -> Bool {
+        let host = hop.first == "[" ? hop.dropFirst().prefix { $0 != "]" } : hop.prefix { $0 != ":" }
+        return ["", "unix", "localhost", "127.0.0.1", "::1", "ipv6:::1"].contains(host)
     }
 
     mutating func addAliasDomain(_ row: PanelTable.Row, _ alias: String?, of main: String?) throws {
         let (name, target) = (try domainName(alias, row), try domainName(main, row))
         guard !skippedDomains.contains(name) else { return }
+        guard name != target else {
+            guard try row.allows(PanelTableKind.activeTitles), open(name) else { return }
+            domains[name]?.body.fields["accepts"] = .text("any")
+            return warn("\(name) leads to itself, so it accepts any recipient")
+        }
         let stored = existing[.domain]?[name]
         var domain = domains[name] ?? PanelDomain(name, existing: stored, at: place)
         if try row.allows(PanelTableKind.activeTitles) {

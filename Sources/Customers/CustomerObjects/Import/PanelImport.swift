@@ -51,6 +51,7 @@ package struct PanelImport {
     var domains: [String: PanelDomain] = [:]
     var skippedDomains: Set<String> = []
     var accounts: [(object: ImportedObject, domain: String)] = []
+    var keptPasswords = 0
 
     package init(_ files: [File], onto present: ImportTrial.Existing, _ defaults: Defaults) {
         existing = present.mapValues { Dictionary($0.map { ($0.text("name"), $0) }) { $1 } }
@@ -59,6 +60,29 @@ package struct PanelImport {
             for file in files where file.kind == kind { read(file) }
         }
         collectObjects()
+        if keptPasswords > 0 {
+            warnings.append(
+                "passwords kept, because they were set or used here: \(keptPasswords); change one with `chappe account set`"
+            )
+        }
+        if hasAliasOfAccount {
+            warnings.append(
+                "users can send as their aliases only with `authentication.send-as-aliases: true`; check the "
+                    + "configuration (mailcow's sender_acl is not read)")
+        }
+    }
+
+    private var hasAliasOfAccount: Bool {
+        let logins = Set(accounts.map { $0.object.body.text("name") }).union(
+            existing[.account, default: [:]].keys)
+        return !logins.isEmpty
+            && domains.values.contains { domain in
+                domain.isAlias
+                    || domain.aliases.contains { key, targets in
+                        key != PanelDomain.catchAll && !logins.contains("\(key)@\(domain.name)")
+                            && targets.contains { logins.contains($0) }
+                    }
+            }
     }
 
     private mutating func read(_ file: File) {
@@ -122,7 +146,8 @@ package struct PanelImport {
         if domain.isListed, domain.recipients.isEmpty, domain.aliases.isEmpty {
             warn("\(domain.name) has no mailbox and no alias, so its mail is refused")
         }
-        guard ["route", "routeMx", "aliasOf"].allSatisfy({ domain.body.fields[$0] == nil }),
+        guard ["route", "routeMx"].allSatisfy({ domain.body.fields[$0] == nil }),
+            !domain.isAlias || !domain.recipients.isEmpty,
             domain.body.text("accepts") != "none"
         else { return }
         if !defaults.route.isEmpty {
