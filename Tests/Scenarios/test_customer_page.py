@@ -34,7 +34,7 @@ def test_a_customer_needs_no_manual(world):
     for path in "domains/beta.example/records", "domains/demo.example/records", "tenants/beta/quotas":
         assert page.status(f"v1/{path}") == 404
     page.follow(SHOWN)
-    for step in records, addresses, thresholds, bounce, logins:
+    for step in records, addresses, thresholds, bounce, searches, returned, logins:
         step(page, node)
 
 
@@ -68,7 +68,9 @@ def records(page, node):
     assert selectors() == []
     [first] = publish(page, node.world.dns)
     page.look("records-ready", "All records are correct")
+    page.run("scrollTo(0, 500)")
     page.follow("Rotate key")
+    assert page.run("return scrollY") == 500
     await_states(page, ["not ready", "correct", "correct", "correct", "missing", "correct"])
     assert selectors() == [first]
     _, second = publish(page, node.world.dns)
@@ -85,8 +87,9 @@ def addresses(page, node):
     page.ask("Remove", "tr:nth-child(2)")
     assert not page.save()
     page.ask("Add alias")
+    assert "must be in the list of recipients" in page.save(alias="info", targets="zoey")
     assert not page.save(alias="info", targets=f"zoe@{SHOWN}")
-    page.look("recipients", f"info@{SHOWN}")
+    page.look("recipients", f"info@{SHOWN}", "catch-all")
     assert node.get(f"domains/{DOMAIN}")["recipients"] == ["anna", "zoe"]
     assert "zoe@" in node.world.mailboxes.wait(node.send_until_final(f"info@{DOMAIN}")).recipients[0]
 
@@ -105,10 +108,14 @@ def thresholds(page, node):
     page.look("changes", "your provider", f"Recipients: was carl@{SHOWN}", "Mark as spam: new")
 
 
+def await_event(node, sent, kind):
+    wait_for(lambda: any(each["kind"] == kind for each in (node.get(f"explain/{sent.id}") or {}).get("events", [])), f"the {kind}")
+
+
 def bounce(page, node):
     node.world.remote.refuse = lambda recipient: "550 5.1.1 User unknown"
     sent = submit(node, "gone@remote.example", subject="Your order")
-    wait_for(lambda: any(each["kind"] == "bounce" for each in (node.get(f"explain/{sent.id}") or {}).get("events", [])), "the bounce")
+    await_event(node, sent, "bounce")
     page.follow("Messages")
     page.look("messages", "Your order")
     page.follow("Your order")
@@ -116,6 +123,32 @@ def bounce(page, node):
     assert page.text(".card").startswith("The address does not exist.")
     page.follow("Overview")
     page.look("overview", "Domains: 1 of 5", "4 of 100")
+
+
+def searches(page, node):
+    for path, found in (f"messages?text=anna@{SHOWN}", "Your order"), ("customers?match=Bücher", SHOWN), (f"customers?kind=key&match={SHOWN}", SHOWN):
+        page.mark()
+        page.open(f"{SITE}/#/{path}")
+        page.settle()
+        page.look("search", found)
+    assert not page.texts("[aria-description*=xn--]")
+    page.follow("Accounts")
+    page.ask("Add account")
+    assert not re.search("tenant|verifier", page.text("dialog"))
+    assert page.save(objectName=f"zoe@{SHOWN}") == "An account needs a password."
+    page.run("history.back()")
+    wait_for(lambda: not page.texts("dialog"), "the dialog to close")
+
+
+def returned(page, node):
+    node.world.remote.refuse = lambda recipient: "451 4.2.0 Try again later"
+    sent = submit(node, subject="Your invoice")
+    await_event(node, sent, "deferral")
+    wait_for(lambda: "bounced 1" in node.run("queue", "bounce", sent.id, "--reason", "ticket 42").stdout, "the command")
+    await_event(node, sent, "bounce")
+    page.follow("Messages")
+    page.follow("Your invoice")
+    page.look("returned", "It was returned by your provider.")
 
 
 def code(key):

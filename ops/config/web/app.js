@@ -40,15 +40,27 @@ const pages = {
   },
 };
 
-function show() {
+/** Keeps the height until all panels have loaded, so that the page does not jump to its top. */
+function keepHeight(main) {
+  main.style.minHeight = `${main.offsetHeight}px`;
+  new MutationObserver((_, observer) => {
+    if (main.querySelector('[aria-busy]')) return;
+    main.style.minHeight = '';
+    observer.disconnect();
+  }).observe(main, {subtree: true, childList: true, attributeFilter: ['aria-busy']});
+}
+
+function show(event) {
+  const main = document.querySelector('main'), isSamePage = Boolean(event && !event.newURL);
+  if (isSamePage) keepHeight(main);
   const [path, parameters] = location.hash.slice(2).split('?');
   const [title, draw, parent] = Object.hasOwn(pages, path) ? pages[path] : ['Not found', () => empty('There is no such page.')];
   const menu = Object.entries(pages).filter(([, page]) => !page[2]);
   fill(document.querySelector('header nav'), menu.map(([each, [name]]) => h('a', {href: link(each), 'aria-current': each === (parent ?? path) && 'page'}, name)));
   const heading = h('h1', {tabindex: -1}, title);
-  fill(document.querySelector('main'), heading, draw(Object.fromEntries(new URLSearchParams(parameters))));
+  fill(main, heading, draw(Object.fromEntries(new URLSearchParams(parameters))));
   document.title = `${title} · ${brand}`;
-  heading.focus();
+  heading.focus({preventScroll: isSamePage});
 }
 
 const logOut = () => request('logout', {}).then(() => location.reload());

@@ -1,8 +1,9 @@
 // Why a message has bounced, and what its sender can do.
 import { count, empty, h, text } from './dom.js';
-import { plain } from './page.js';
+import { plain, user } from './page.js';
 
 const shownMost = 5;
+const provider = user.tenant ? 'your provider' : 'an operator';
 const causes = {
   'invalid-recipient': ['The address does not exist.', 'Check its spelling.'],
   'inactive-mailbox': ['The mailbox is no longer in use.', 'Ask the recipient for another address.'],
@@ -23,8 +24,10 @@ const causes = {
 };
 
 function cause(event) {
-  const [what, remedy] = event.by
-    ? [`It was returned by ${plain(event.by)}.`, event.reason]
+  // The event of `queue bounce` names no author, and has the same class as a refusal by the receiver.
+  const author = event.by ?? (!event.host && event.reply?.includes('Returned by the postmaster') && provider);
+  const [what, remedy] = author
+    ? [`It was returned by ${plain(author)}.`, event.reason]
     : causes[event.class] ?? (event.kind === 'expiration' ? causes.expired : ['The delivery has failed.']);
   const recipients = [event.rcpt_to ?? event.to ?? []].flat().join(', ');
   return h(

@@ -3,6 +3,7 @@ import {advice, badge, count, exact, h, table, text, time} from './dom.js';
 import {action, choice, field, get, link, panel, plain, searchForm, send, tenantField, user, usualReason} from './page.js';
 import {changes} from './changes.js';
 import {resets} from './logins.js';
+import {encoded, readable} from './names.js';
 import {newSelector} from './records.js';
 import {usage} from './usage.js';
 import {label} from './wording.js';
@@ -26,7 +27,7 @@ export function customers(given) {
   async function load() {
     const outline = (await get('customers/kinds')).find(each => each.kind === kind);
     const [page, deliveries] = await Promise.all([
-      get(outline.path, {match: given.match, tenant: given.tenant, cursor: given.cursor, origin: 'all'}),
+      get(outline.path, {match: ['domain', 'key'].includes(kind) ? encoded(given.match) : given.match, tenant: given.tenant, cursor: given.cursor, origin: 'all'}),
       kind === 'webhook' && get('customers/deliveries')]);
     return {outline, page, deliveries, unanswered: deliveries.unanswered};
   }
@@ -42,7 +43,7 @@ function list({outline, page, deliveries}, given) {
   const name = item => kind === 'tenant' ? h('a', {href: link('customers', {kind: 'domain', tenant: item.name})}, item.name)
     : kind === 'domain' ? h('a', {href: link('domain', {name: item.name})}, text(item.name, 200)) : (kind === 'account' ? exact : text)(item.name, 200);
   return [
-    h('div', {class: 'row'}, !isFixed && editing(outline, role, {tenant: kind === 'tenant' ? undefined : given.tenant, ...kind === 'key' && {use: 'next', whenPublished: true}}), h('span', {class: 'soft'}, kind === 'domain' ? 'Open a domain for its DNS records, recipients and spam filter.' : outline.summary)),
+    h('div', {class: 'row'}, !isFixed && editing(outline, role, {tenant: kind === 'tenant' ? undefined : given.tenant, ...kind === 'key' && {use: 'next', whenPublished: true}}), h('span', {class: 'soft'}, kind === 'domain' ? ['Open a domain for its DNS records, recipients and spam filter.', isFixed && ' To add a domain, ask your provider.'] : plain(outline.summary))),
     table([
       ['Name', name], ['Tenant', item => !user.tenant && kind !== 'tenant' && text(item.tenant)],
       ...outline.fields.filter(each => each.access !== 'secret' && (kind !== 'domain' || mainDomainFields.includes(each.name)))
@@ -102,7 +103,7 @@ const nameFields = ({kind, naming}) => kind === 'entry' ? [
   choice('Action', 'verb', [['allow', 'Allow, if SPF or DKIM proves the sender'], ['block', 'Block']]),
   field('Sender: an address or a domain', 'sender', '', {required: true}), field('Only for this recipient or domain (optional)', 'recipient'),
 ] : kind === 'key' ? [field('Domain', 'domain', '', {required: true}), field('Selector', 'selector', newSelector(), {required: true})]
-  : field(`Name: ${naming}`, 'objectName', '', {required: true});
+  : field(`Name: ${plain(naming)}`, 'objectName', '', {required: true, literal: true});
 
 const newName = (kind, values) => kind === 'entry' ? `${values.verb} ${values.sender.trim()}${values.recipient.trim() && ` to ${values.recipient.trim()}`}`
   : kind === 'key' ? `${values.selector.trim()}._domainkey.${values.domain.trim()}` : values.objectName.trim();
@@ -115,7 +116,7 @@ function input({name, form, help, choices, access}, value, isNew) {
   if (form === 'list' && choices) return h('fieldset', {}, h('legend', {}, h('b', {}, label(name)), ' ', hint), choices.map(each => box(each, {value: each, checked: value?.includes(each) ?? false})));
   const lines = form === 'table' ? Object.entries(value ?? {}).map(([key, targets]) => `${key}: ${targets}`) : [value ?? []].flat();
   const control = choices ? h('select', {name}, ['', ...choices].map(each => h('option', {value: each, selected: each === value}, each || 'default')))
-    : ['list', 'table'].includes(form) || name === 'privateKey' ? h('textarea', {name, rows: Math.min(8, lines.length + 2), spellcheck: 'false'}, lines.join('\n'))
+    : ['list', 'table'].includes(form) || name === 'privateKey' ? h('textarea', {name, rows: Math.min(8, lines.length + 2), spellcheck: 'false'}, (name === 'senders' ? lines.map(readable) : lines).join('\n'))
     : h('input', {name, value, type: form === 'number' ? 'number' : access === 'secret' ? 'password' : 'text', min: form === 'number' && 0, autocomplete: access === 'secret' ? 'new-password' : 'off'});
   return h('label', {}, h('b', {}, label(name)), control, hint);
 }

@@ -3,6 +3,7 @@ import {advice, badge, facts, fill, h, plainTable, plural, points, sender, size,
 import {action, field, get, link, missing, panel, plain, post, searchForm, teaching, tenantField, user} from './page.js';
 import {bounceCauses} from './causes.js';
 import {mailingActions, mailingOrders, mailingState} from './mailings.js';
+import {encoded} from './names.js';
 import {bar} from './plots.js';
 import {senderEntries} from './orders.js';
 import {step} from './timeline.js';
@@ -33,6 +34,11 @@ export function search(given) {
         const page = await get('messages', {...wanted, cursor});
         cursor = page.next;
         rows.push(...page.messages);
+        // The page shows an international domain in Unicode, but most mail has it in ASCII.
+        if (!cursor && !rows.length && encoded(wanted.text) !== wanted.text) {
+          wanted.text = encoded(wanted.text);
+          return find();
+        }
         const isPaused = cursor && rows.length >= goal;
         fill(status, !cursor ? `${plural(rows.length, 'result')}; ${Object.keys(page.unanswered ?? {}).length ? 'not all nodes were searched' : 'the search is complete'}.` : [isPaused ? 'Searched' : 'Searching,', ' back to ', time(page.searchedTo), `: ${plural(rows.length, 'result')}.`]);
         fill(list, missing(page.unanswered), rows.length > 0 && results(rows), isPaused && h('button', {onclick(event) { event.target.remove(); find(cursor); }}, 'Show older'));

@@ -19,4 +19,10 @@ function decoded(name) {
   }
 }
 
+/** For a search: the domain of an address, or whole labels of a domain, as the node stores them. */
+export const encoded = (name) =>
+  /\P{ASCII}/u.test(name ?? '') && globalThis.punycode
+    ? globalThis.punycode.toASCII(name.trim().toLowerCase().normalize())
+    : name;
+
 export const readable = (text) => /xn--/i.test(text) ? text.replace(domains, decoded) : text;

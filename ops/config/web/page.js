@@ -62,7 +62,9 @@ export function panel(title, load, draw, seconds) {
   return section;
 }
 
-export const field = (label, name, value, more = {}) => h('label', {class: more.wide && 'wide'}, label, h('input', {name, value, type: more.type ?? 'text', required: more.required}));
+/** A phone must not capitalize or correct an address. */
+const literal = {autocapitalize: 'none', autocorrect: 'off', spellcheck: 'false'};
+export const field = (label, name, value, more = {}) => h('label', {class: more.wide && 'wide'}, label, h('input', {name, value, type: more.type ?? 'text', required: more.required, ...more.literal && literal}));
 export const choice = (label, name, options, chosen) => h('label', {}, label, h('select', {name}, options.map(([value, title]) => h('option', {value, selected: value === chosen}, title))));
 
 /** A form whose values become the parameters of the page, so that a search can be bookmarked. */
@@ -81,6 +83,8 @@ export function notice(sentence, page = location.hash) {
   if (sentence) noticeTimer = setTimeout(() => notice(''), 15000);
 }
 addEventListener('hashchange', () => location.hash !== noticePage && notice(''));
+// After Back, the dialog of an action would cover another page.
+addEventListener('hashchange', event => event.newURL && document.getElementById('dialog-title')?.closest('dialog').close());
 
 /**
  * A button that asks for a reason and then makes a change. `run` gets the values of the form and returns what to tell.
@@ -107,6 +111,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
     }
   }
   async function ask() {
+    notice('');
     const dialog = h('dialog', {'aria-labelledby': 'dialog-title', 'aria-describedby': 'dialog-text', onclose: () => dialog.remove()}, h('form', {class: 'stack', onsubmit: submit},
       h('h2', {id: 'dialog-title'}, label), about && h('p', {}, h('b', {}, text(about, 100))), h('p', {id: 'dialog-text'}, explanation), await fields(),
       asksReason && field(`Reason (${usualReason ? 'optional' : 'required'}), recorded with your name`, 'reason', '', {required: !usualReason}), h('p', {role: 'alert', class: 'bad'}),
@@ -114,7 +119,7 @@ export function action(label, role, {about, explanation, fields = () => [], run,
     document.body.append(dialog);
     dialog.showModal();
   }
-  return h('button', {class: tone, 'aria-description': about && visible(about, 100), onclick: () => ask().catch(error => notice(error.message))}, label);
+  return h('button', {class: tone, 'aria-description': about && visible(readable(about), 100), onclick: () => ask().catch(error => notice(error.message))}, label);
 }
 
 export const teaching = id => [['spam', 'Teach as spam'], ['ham', 'Teach as good']].map(([kind, label]) => action(label, 'help-desk', {

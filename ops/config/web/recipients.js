@@ -4,8 +4,9 @@ import { readable } from './names.js';
 import { action, choice, field, usualReason } from './page.js';
 
 const rowsMost = 200;
+const addressInput = { required: true, literal: true };
 const words = (written) => written.split(/[\s,;]+/).filter(Boolean);
-const accepting = [['', 'Automatic: the known addresses, if there are any'], ['listed', 'Only the known addresses'], [
+const accepting = [['', 'Known addresses, if any (default)'], ['listed', 'Only the known addresses'], [
   'any',
   'Every address',
 ], ['none', 'No mail']];
@@ -46,7 +47,7 @@ function mailboxes(domain, { full, isSame, button }) {
       button('Add recipients', add, {
         tone: 'primary',
         explanation: 'Each needs a mailbox on your mail server.',
-        fields: () => field('Names or addresses, with commas between them', 'names', '', { required: true }),
+        fields: () => field('Names or addresses, with commas between them', 'names', '', addressInput),
       }),
     ),
     rows(
@@ -60,8 +61,7 @@ function mailboxes(domain, { full, isSame, button }) {
 
 function aliases(domain, { full, isSame, button }) {
   const targets = (name) => words(domain.aliases[name]).map(full).join(', ');
-  const targetField = (value) =>
-    field('Goes to: addresses, with commas between them', 'targets', value, { required: true });
+  const targetField = (value) => field('Goes to: addresses, with commas between them', 'targets', value, addressInput);
   const row = (name, written) => ({ aliases: { [name]: written && words(written).join(', ') } });
   function add(values, present) {
     const name = values.alias.trim();
@@ -95,7 +95,7 @@ function aliases(domain, { full, isSame, button }) {
       button('Add alias', add, {
         tone: 'primary',
         explanation: 'An alias forwards its mail to other addresses.',
-        fields: () => [field('Name, such as info', 'alias', '', { required: true }), targetField()],
+        fields: () => [field('Name, such as info', 'alias', '', addressInput), targetField()],
       }),
     ),
     rows('aliases', columns, Object.keys(domain.aliases ?? {}), (name) => `${full(name)} ${targets(name)}`),
@@ -113,12 +113,14 @@ function others(domain, { full, button }) {
     'section',
     { class: 'part' },
     heading(
-      'Unknown addresses',
+      'Unknown addresses (catch-all)',
       button('Change', (values) => ({ accepts: values.accepts || null, catchAll: words(values.catchAll) }), {
+        about: domain.name,
+        explanation: 'Recipients and aliases are known addresses. With a catch-all, every address counts as known.',
         confirmation: 'Save',
         fields: () => [
           choice('Accept', 'accepts', accepting, domain.accepts),
-          field('Mail for unknown addresses goes to (optional)', 'catchAll', catchAll),
+          field('Catch-all: mail for unknown addresses goes to (optional)', 'catchAll', catchAll, { literal: true }),
         ],
       }),
     ),
