@@ -132,7 +132,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
         guard isAdmitted else { return }
         isAdmitted = false
         if kind == .submission, mechanism == nil, account == nil, facts.tls != nil, helloName != nil {
-            flow.authenticator.noteNoLogin(from: facts.client)
+            flow.authenticator.noteNoLogin(from: facts.client, now: flow.clock())
         }
         flow.census.leave(facts.client, isTrusted: isTrusted)
         flow.metrics.sessionsOpen.add(-1)

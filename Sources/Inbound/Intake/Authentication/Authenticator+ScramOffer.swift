@@ -7,20 +7,38 @@ internal import Synchronization
 /// clients use nothing but SCRAM. EHLO comes before the account's name, so the client's address decides. If the choice was wrong,
 /// the next connection gets the other list. The account plays no part, so the offer does not show whether it exists.
 extension Authenticator {
+    enum ScramOffer: Equatable {
+        case made
+        case withdrawn(at: Timestamp)
+    }
+
+    /// After a failure. A port monitor in the same office also leaves without a login, and must not bring the offer back.
+    static let scramPause = Duration.seconds(3600)
+
     package func expectsScram(from client: IPAddress) -> Bool {
         let site = Self.site(of: client)
-        return memory.withLock { $0.scramOffers[site] ?? ($0.failures.known?.usesScram(site) == true) }
+        return memory.withLock {
+            $0.scramOffers[site].map { $0 == .made } ?? ($0.failures.known?.usesScram(site) == true)
+        }
     }
 
     /// The client has seen the mechanisms, and has tried none.
-    func noteNoLogin(from client: IPAddress) {
-        memory.withLock { $0.scramOffers[Self.site(of: client)] = true }
+    func noteNoLogin(from client: IPAddress, now: Timestamp) {
+        let site = Self.site(of: client)
+        memory.withLock {
+            if case .withdrawn(let time) = $0.scramOffers[site], now - time < Self.scramPause,
+                $0.failures.known?.usesScram(site) != true
+            {
+                return
+            }
+            $0.scramOffers[site] = .made
+        }
     }
 
     func noteScram(from client: IPAddress, isRight: Bool, now: Timestamp) {
         let site = Self.site(of: client)
         memory.withLock {
-            $0.scramOffers[site] = isRight
+            $0.scramOffers[site] = isRight ? .made : .withdrawn(at: now)
             if isRight { $0.failures.known?.addScramUser(site, now: now) }
         }
     }

@@ -11,7 +11,7 @@ package final class Authenticator: Sendable {
         var failures: FailureLimiter
         var passwords: PasswordMemory
         /// The latest sign of whether an address needs SCRAM. Strangers can write here, so it is not stored.
-        var scramOffers: RecentTable<String, Bool>
+        var scramOffers: RecentTable<String, ScramOffer>
     }
 
     let settings: AuthenticationSettings

@@ -404,6 +404,18 @@ private extension Answer {
         #expect(answers.last == .authenticated(account: "alice"))
     }
 
+    @Test("after a failure, a port monitor at the same address does not bring SCRAM back for an hour")
+    func scramPause() {
+        let (office, start) = (client(records: MemoryRecords()), Timestamp(seconds: 0))
+        office.authenticator.noteScram(from: office.facts.client, isRight: false, now: start)
+        for (wait, isOffered) in [
+            (Authenticator.scramPause - .seconds(1), false), (Authenticator.scramPause, true),
+        ] {
+            office.authenticator.noteNoLogin(from: office.facts.client, now: start + wait)
+            #expect(office.authenticator.expectsScram(from: office.facts.client) == isOffered)
+        }
+    }
+
     @Test("an address that has used SCRAM is expected to use it at each member, until it fails there")
     func scramOffer() throws {
         let records = MemoryRecords()
@@ -412,7 +424,7 @@ private extension Answer {
             [here, there].map { $0.authenticator.expectsScram(from: here.facts.client) }
         }
         #expect(offers() == [false, false])
-        here.authenticator.noteNoLogin(from: here.facts.client)
+        here.authenticator.noteNoLogin(from: here.facts.client, now: Timestamp(seconds: 0))
         #expect(offers() == [true, false])
         _ = try scram(here, "alice", "pencil")
         #expect(offers() == [true, true] && !here.authenticator.expectsScram(from: IPAddress("192.0.2.2")!))
