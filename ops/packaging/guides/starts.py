@@ -158,4 +158,5 @@ def check_customers(world: World, nodes: list[Machine]) -> None:
         assert "@srs.provider.example" in world.arrival(world.expect(250, node, "eve@example.net", "info@c1.example")).mail
         log_in(node, f"https://{node.name}:8025", "anna")
         node.must("systemctl is-enabled chappe")
+        node.must("bash -c ': </dev/tcp/127.0.0.1/465'")
     print(f"old passwords of {len(HASHES)} schemes work on each node")

@@ -64,7 +64,14 @@ package struct FirstConfiguration {
         func listener(_ kind: String, _ addresses: String...) -> [YAMLEntry] {
             [YAMLEntry("kind", kind), YAMLEntry("address", list: addresses)]
         }
-        let submission = certificate == nil ? [] : [listener("submission", "0.0.0.0:587", "[::]:587")]
+        var submission = certificate == nil ? [] : [listener("submission", "0.0.0.0:587", "[::]:587")]
+        // Customers who move in keep the settings of their mail programs.
+        if role == .provider, certificate != nil {
+            submission.append(
+                [YAMLEntry("name", "submissions")] + listener("submission", "0.0.0.0:465", "[::]:465") + [
+                    YAMLEntry("tls", "implicit")
+                ])
+        }
         let others =
             role == .smarthost
             ? [listener("inside", "0.0.0.0:25", "[::]:25", "127.0.0.1:2525")]
