@@ -116,11 +116,11 @@ package struct Pacer: Sendable {
     }
 
     /// How many more messages the rates allow now. Nil without a rate.
-    package func freeMessages(for key: PaceKey, now: Timestamp) -> Int? {
+    package func freeMessages(for key: PaceKey, isUrgent: Bool = false, now: Timestamp) -> Int? {
         let free = limits(for: key, now: now).rates.map {
             $0.count - (lanes[key]?.messages[$0]?.count(at: now.milliseconds) ?? 0)
         }.min()
-        return free.map { min($0, tokenCount(.messages, key, now: now) ?? .max) }
+        return free.map { min($0, tokenCount(.messages, key, usesSpare: isUrgent, now: now) ?? .max) }
     }
 
     package func isConnected(_ key: PaceKey) -> Bool { lanes[key]?.connectionCount ?? 0 > 0 }

@@ -142,6 +142,7 @@ struct GrantTests {
             bench.round((0..<3).map { $0 == node ? 999 : nil }, after: .milliseconds(pause))
             let mayGo = bench.pacers[0].wait(for: Bench.standard, isUrgent: true, now: bench.now) == nil
             let burst = bench.burst(node)
+            #expect(bench.pacers[node].freeMessages(for: Bench.standard, now: bench.now) == 0)
             guard round >= 0 else { continue }
             (sent, passed) = (sent + burst, mayGo ? 0 : passed + burst)
             passedMost = max(passedMost, passed)

@@ -168,10 +168,8 @@ extension DispatchState {
             return false
         }
         // Each connection that is being opened will take one message.
-        guard claimed + sites[site].concurrency.opening < pacer.freeMessages(for: key, now: now) ?? .max
-        else {
-            return false
-        }
+        let free = pacer.freeMessages(for: key, isUrgent: sites[site].queue.hasUrgentMail, now: now)
+        guard claimed + sites[site].concurrency.opening < free ?? .max else { return false }
         let wait = pacer.waitToConnect(for: key, now: now)
         let first = firstWaiting(for: key, now: now)
         if wait == nil, pacer.freeConnections(for: key, now: now) ?? 1 > 0, first ?? site == site {

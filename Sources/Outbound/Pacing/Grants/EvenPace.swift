@@ -11,6 +11,8 @@ struct EvenPace: Sendable {
     static let spareMost = 8
     /// After a pause, a process may send this fraction of its part at once.
     private static let burstFraction = 1.0 / 8
+    /// It may always make up for this many milliseconds, such as those of a new connection or of a write that etcd has refused.
+    private static let pauseMadeUp = 300.0
 
     /// The messages that may go now. It is negative if urgent mail has used spare tokens.
     private var credit = Double.infinity
@@ -22,8 +24,9 @@ struct EvenPace: Sendable {
     mutating func allowance(of part: Rate, usedCount: Int, now: Timestamp) -> Int {
         let whole = Double(part.count)
         let earned = whole * min(1, (now - (updatedAt ?? now)) / .milliseconds(part.milliseconds))
+        let burst = whole * max(Self.burstFraction, Self.pauseMadeUp / Double(part.milliseconds))
         let left = max(credit - Double(usedCount), -Double(Self.spare(of: part.count)))
-        (credit, updatedAt) = (min(left + earned, max(earned, whole * Self.burstFraction) + 1), now)
+        (credit, updatedAt) = (min(left + earned, max(earned, burst) + 1), now)
         return Int(credit.rounded(.down))
     }
 }

@@ -130,15 +130,14 @@ extension Pacer {
     }
 
     /// Nil if the meter needs no tokens.
-    func tokenCount(_ meter: Meter, _ key: PaceKey, now: Timestamp) -> Int? {
+    func tokenCount(_ meter: Meter, _ key: PaceKey, usesSpare: Bool = true, now: Timestamp) -> Int? {
         guard needsGrant(key), !wholeLimits(for: key)[meter].isEmpty else { return nil }
-        return grants[key]?.tokens[meter].count(at: now) ?? 0
+        return grants[key].map { max(0, $0.tokens[meter].count(at: now) - (usesSpare ? 0 : $0.spareCount)) }
+            ?? 0
     }
 
     func waitForToken(_ meter: Meter, _ key: PaceKey, usesSpare: Bool = true, now: Timestamp) -> PaceWait? {
-        guard let count = tokenCount(meter, key, now: now),
-            count <= (usesSpare ? 0 : grants[key]?.spareCount ?? 0)
-        else { return nil }
+        guard tokenCount(meter, key, usesSpare: usesSpare, now: now) == 0 else { return nil }
         // The next day of a warm-up replaces the rate that was used up.
         if let wait = grants[key]?.exhausted[meter], wait.until > now,
             wholeLimits(for: key)[meter].contains(where: { meter.cause($0) == wait.cause })
