@@ -65,6 +65,7 @@ def records(page, node):
     page.follow("Create key")
     await_states(page, ["not ready", "wrong", "wrong", "missing", "missing", "not proved"])
     page.look("records-new", "v=spf1 a:mx1.demo.example ip4:192.0.2.9 -all", "10 mx.remote.example")
+    assert re.fullmatch(r'"v=DKIM1.{248}" "[^"]+"', page.run("return document.querySelector('details code').textContent"))
     assert selectors() == []
     [first] = publish(page, node.world.dns)
     page.look("records-ready", "All records are correct")

@@ -81,9 +81,19 @@ function block(record, domain) {
       ),
     problem && h('p', { class: 'bad' }, 'Problem: ', text(problem, 400), '.'),
     values.length > 0 && entry(purpose === 'mx' ? 'MX' : 'TXT', host, values),
+    values[0]?.length > 255 && inParts(values[0]),
     state === 'wrong' && facts([['Found', found.map((each) => h('div', {}, h('code', {}, text(each, 500))))]]),
   );
 }
+
+/** A string of a TXT record has at most 255 characters. Not every DNS provider splits a longer one itself. */
+const inParts = (value) =>
+  h(
+    'details',
+    {},
+    h('summary', {}, 'If your DNS provider says that it is too long'),
+    copyable(value.match(/.{1,255}/g).map((each) => `"${each}"`).join(' '), 'TXT value in parts'),
+  );
 
 const entry = (type, host, values) =>
   facts([
