@@ -156,8 +156,8 @@ authentication:
   #tokens: tokens
 
   # SASL mechanisms, in the order offered. PLAIN and LOGIN need TLS; EXTERNAL needs a client certificate. With `ldap` or
-  # `dovecot`, or while an account has an imported hash, the node leaves SCRAM out of the default list. Debian's mutt
-  # fails with -PLUS, so the file of a new installation leaves that out.
+  # `dovecot`, the node leaves SCRAM out of the default list. While an account has an imported hash, it does so for most
+  # clients. Debian's mutt fails with -PLUS, so the file of a new installation leaves that out.
   mechanisms: [SCRAM-SHA-256-PLUS, SCRAM-SHA-256, EXTERNAL, PLAIN, LOGIN] # [restart if -PLUS is added or removed]
 
   # A login may also send as each alias that leads to one of its senders. `chappe setup` turns it on.
