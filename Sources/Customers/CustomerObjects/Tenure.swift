@@ -74,6 +74,11 @@ extension CustomerDirectory {
         }
     }
 
+    /// Whether the domain has left that tenant with `sameCustomer`, so that another owner gets its earlier mail.
+    package func hasMovedWithMail(_ domain: Domain, from tenant: String) -> Bool {
+        item(of: domain)?.record.tenant != tenant && isSameCustomer(Tenure(tenant: tenant), of: domain)
+    }
+
     /// Whether the domain was moved from that owner with `sameCustomer`.
     private func isSameCustomer(_ former: Tenure, of domain: Domain) -> Bool {
         let fields = item(of: domain)?.record.fields { $0 == DomainMove.ownersField } ?? [:]

@@ -48,6 +48,20 @@ struct DomainMoveTests {
         #expect(directory.domain(Domain("keep.example"))?.catchAll.count == (isSame ? 2 : 0))
     }
 
+    @Test("leaves an account that can be changed, and that cannot send as the domain")
+    func formerSender() throws {
+        func set(_ name: String, _ password: String) -> AdminProblem.Code? {
+            site.set(
+                .account, name,
+                ["tenant": "acme", "password": .text(password), "senders": ["acme.example", "keep.example"]])
+        }
+        #expect(set("shop", "secret") == nil && move() == nil)
+        #expect(set("shop", "another") == nil && set("till", "secret") == .refused)
+        let senders = try #require(site.directory.account("shop")).senders
+        #expect(senders.allows(Mailbox(localPart: "a", domain: Domain("keep.example"))))
+        #expect(!senders.allows(Mailbox(localPart: "a", domain: Domain("acme.example"))))
+    }
+
     @Test("leaves the provider its administrators")
     func provider() {
         #expect(move(to: "") == nil)

@@ -23,6 +23,7 @@ extension ChangeDraft {
             author.tenant == nil || change.fields["verifier"] == nil
                 || verifier.iterations <= 10 * ScramVerifier.iterationsDefault
         else { throw AdminProblem(.badRequest, "`verifier` has too many iterations") }
+        let earlier = Set(old?.fields.list("senders") ?? [])
         for sender in fields.list("senders") where sender != SenderScope.nobody {
             guard AccountFile.isSender(sender), !sender.hasPrefix("*@"), SenderScope([sender]) != nil else {
                 throw AdminProblem(
@@ -30,8 +31,9 @@ extension ChangeDraft {
                     advice: "use user@example.org, example.org, * or none")
             }
             let domain = Domain(sender.split(separator: "@").last ?? "")
-            // A restored entry is harmless, because the domain is checked again for each message.
-            guard let tenant, !isRestored(change), sender != "*", directory.tenant(of: domain) != tenant
+            // An earlier or restored entry is harmless, because the domain is checked again for each message.
+            guard let tenant, !isRestored(change), sender != "*", !earlier.contains(sender),
+                directory.tenant(of: domain) != tenant
             else { continue }
             throw AdminProblem(.refused, "`senders`: \(sender) is not in a domain of \(tenant)")
         }
