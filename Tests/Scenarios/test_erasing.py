@@ -1,10 +1,11 @@
 """Erasing reaches every record of every member, and nothing that was not named."""
 
 import json
+import re
 
 from attachments import PROGRAM
 from harness import HOST, letter, store, wait_for
-from test_administration import PAGE, Visitor
+from test_administration import PAGE, PASSWORD, Visitor
 from test_customers import load
 from test_filter import with_file
 from test_mail_orders import send
@@ -119,7 +120,7 @@ def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
     node.run("dropped", "recover", "--all", "--reason", "scenario")
     assert [each["id"] for each in node.json("dropped", "ls")["entries"]] == [entry["id"]]
     world.remote.resume()
-    node.must("dropped", "recover", "--asked-by", "erasure", "--reason", "scenario")
+    node.must("dropped", "recover", "--asked-by", "erasure", "--to", PERSON, "--reason", "scenario")
 
     def recipients():
         node.retry()
@@ -127,3 +128,49 @@ def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
 
     wait_for(lambda: len(recipients()) >= 2, "both parts")
     assert sorted(PERSON in each for each in recipients()) == [False, True]
+
+
+def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_domain(world):
+    [node] = world.cluster(1, SETTINGS)
+    boss = "boss@acme.example"
+    account = {"kind": "account", "name": boss, "tenant": "acme", "password": PASSWORD, "role": "administrator"}
+    load(node, [*customer("acme", recipients=["anna"]), *customer("gone", recipients=["gus"]), account])
+    world.remote.defer()
+    world.mailboxes.defer()
+    moved = node.send_until_final("gus@gone.example")
+    program = node.send_until_final("gus@gone.example", content=with_file("notes.exe", "application/octet-stream", PROGRAM))
+    node.must("suppress", "add", OTHER, "--tenant", "gone", "--reason", "scenario")
+    warning = node.run("domain", "move", "gone.example", "--to", "acme", "--same-customer").stderr
+    export, add, quarantined = (command.split() for command in re.findall(r"chappe ([^`|]+)", warning))
+    node.must(*add, input=node.must(*export))
+    node.must("suppress", "show", OTHER, "--tenant", "acme")
+    node.must("tenant", "rm", "gone", "--all")
+    node.run("erase", "tenant", "gone", "--reason", "scenario", "--yes")
+
+    visitor = Visitor(node)
+    visitor.log_in(boss)
+    assert visitor.request("PATCH", "/v1/domains/acme.example", {"aliases": {"spy": PERSON}})[0] == 200
+    assert node.send_until_final(PERSON, boss, port=587, login=(boss, PASSWORD)).accepted
+    node.must("host", "isolate", "account", boss, "--reason", "scenario")
+    wait_for(lambda: node.run("queue", "ls", "--held-by", "host", "-q").stdout.strip(), "the hold")
+    for address in PERSON, boss:
+        assert "ask the provider" in visitor.request("POST", "/v1/erasures/address", {"address": address, "reason": "scenario"})[1]
+    wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasures")
+    changes = node.get("customers/changes")["changes"][:3]
+    assert [each["objects"] for each in changes[:2]] == [["erase address within acme"]] * 2
+    assert {each["by"] for each in changes} == {f"web:{boss}"} and PERSON in json.dumps(changes[2])
+
+    [entry] = node.json("dropped", "ls")["entries"]
+    time = re.search(r"within acme at ([^,]+)", entry["reason"])[1]
+    node.must("dropped", "recover", "--asked-by", "erasure", "--matching", time, "--reason", "scenario")
+    assert entry["id"] in node.must("queue", "ls", "--held-by", "before-erasure", "-q")
+
+    world.mailboxes.resume()
+    node.must("quarantine", "release", node.must(*quarantined, "-q").strip(), "--allow-dangerous", "--reason", "scenario")
+
+    def have_arrived():
+        node.retry()
+        return len(world.mailboxes.messages) == 2
+
+    assert moved.accepted and program.accepted
+    wait_for(have_arrived, "the mail of the moved domain")

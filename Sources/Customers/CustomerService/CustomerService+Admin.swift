@@ -258,9 +258,7 @@ extension CustomerService {
             while list.changes.count < limit, number > store.state.first, let entry = store.entry(number - 1)
             {
                 number -= 1
-                let records = entry.records.filter {
-                    $0.kind != nil && tenant?.name ?? $0.tenant == $0.tenant
-                }
+                let records = entry.listed.filter { tenant?.name ?? $0.tenant == $0.tenant }
                 guard !records.isEmpty, entry.at >= tenant?.since.timestamp ?? entry.at else { continue }
                 list.changes.append(
                     .init(

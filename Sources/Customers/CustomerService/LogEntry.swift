@@ -66,6 +66,14 @@ package struct LogEntry: Sendable, Equatable {
         }
     }
 
+    /// The records that `chappe customers log` shows.
+    var listed: [(tenant: String?, summary: String)] {
+        records.compactMap { record in
+            guard record.kind == nil else { return (record.tenant, record.summary) }
+            return Erasure(record).map { ($0.tenant, $0.summary) }
+        }
+    }
+
     private static func plain(_ text: String) -> String {
         String(text.unicodeScalars.filter { $0.value >= 0x20 }.prefix(600).map(Character.init))
     }

@@ -39,7 +39,8 @@ struct ErasureTests {
         "an address is found in each spelling, and never as part of another",
         arguments: [
             ("<Ann@B.example>, ann@b.example.", "<#>, #."), (#""x\tann@b.example""#, #""x\t#""#),
-            ("'ann@b.example' to=ann@b.example", "'#' to=#"), (#"["\"ann\"@b.example"]"#, ##"["#"]"##),
+            ("'ann@b.example' to=<ann@b.example>", "'#' to=<#>"), (#"["\"ann\"@b.example"]"#, ##"["#"]"##),
+            (#"a=ann@b.example <a/ann@b.example> "a\/ann@b.example" <'ann@b.example>"#, nil),
             ("joann@b.example o'ann@b.example a.ann@b.example ann@b.example.org @ \"@", nil),
         ] as [(String, String?)])
     func spellings(text: String, expected: String?) {
@@ -63,6 +64,22 @@ struct ErasureTests {
             #expect(rest(erasures, archived) == ["archive"])
             #expect(erasures.rest(of: archived).flatMap(erasures.rest) == nil)
         }
+    }
+
+    @Test(
+        "mail that has moved with its domain is not the former tenant's to erase", arguments: [true, false])
+    func moved(isSame: Bool) {
+        let site = CustomerFixture()
+        site.set(.domain, "b.example", ["tenant": "acme"])
+        #expect(site.apply(DomainMove(to: "beta", sameCustomer: isSame).change(of: "b.example")) == nil)
+        func isErased(_ address: String?, in tenant: String?) -> Bool {
+            let erasure = Erasure(ErasureSubject(address: address, tenant: tenant), key: "key", at: Self.now)
+            return rest(Erasures([erasure], in: site.directory), message(to: .tenant("acme"))) != nil
+        }
+        for address in [nil, "ann@b.example", "sam@b.example"] {
+            #expect(isErased(address, in: "acme") != isSame)
+        }
+        #expect(isErased("ann@b.example", in: nil))
     }
 
     @Test("an author loses name and subject, and a history that two tenants share is not one's to erase")

@@ -12,7 +12,8 @@ package enum AddressText {
         for at in text.indices where text[at] == UInt8(ascii: "@") {
             var domain = text[(at + 1)...].prefix(ListAddress.octetsLongest).prefix(while: isInDomain)
             while domain.last == UInt8(ascii: ".") { domain.removeLast() }
-            let start = starts(in: text[copied..<at].suffix(ListAddress.octetsLongest)).first { start in
+            let local = text[copied..<at].suffix(ListAddress.octetsLongest)
+            let start = starts(in: local, closedBy: text[domain.endIndex...].first).first { start in
                 let octets = text[start..<domain.endIndex].filter { $0 != backslash }
                 return ListAddress(String(decoding: octets, as: UTF8.self)).map(isChosen) == true
             }
@@ -27,21 +28,21 @@ package enum AddressText {
     private static let (backslash, quote) = (UInt8(ascii: "\\"), UInt8(ascii: "\""))
 
     /// Where the local part at the end of the text may begin.
-    private static func starts(in text: ArraySlice<UInt8>) -> [Int] {
+    private static func starts(in text: ArraySlice<UInt8>, closedBy next: UInt8?) -> [Int] {
         if text.last == quote {
             guard let open = text.dropLast().lastIndex(of: quote) else { return [] }
             let isEscaped = text[..<open].last == backslash
             return isEscaped == (text.dropLast().last == backslash) ? [isEscaped ? open - 1 : open] : []
         }
-        var word = text[(text.lastIndex { !isInLocalPart($0) }.map { $0 + 1 } ?? text.startIndex)...]
+        // JSON may escape a slash.
+        let gap = text.indices.last { !isInLocalPart(text[$0]) && !text[$0...].starts(with: #"\/"#.utf8) }
+        var word = text[(gap.map { $0 + 1 } ?? text.startIndex)...]
         // An escape of JSON, such as \t or \u0009.
         if !text[..<word.startIndex].reversed().prefix(while: { $0 == backslash }).count.isMultiple(of: 2) {
             word = word.dropFirst(word.first == UInt8(ascii: "u") ? 5 : 1)
         }
-        // As in 'anna@…', to=anna@… and acme/anna@….
-        let unquoted = word.drop { "'`".utf8.contains($0) }.startIndex
-        let named = word.lastIndex { "=/".utf8.contains($0) }.map { $0 + 1 } ?? unquoted
-        return Set([word.startIndex, unquoted, named]).sorted()
+        let isQuoted = word.first.map { $0 == next && "'`".utf8.contains($0) } == true
+        return [isQuoted ? word.startIndex + 1 : word.startIndex]
     }
 
     private static func isInDomain(_ octet: UInt8) -> Bool {

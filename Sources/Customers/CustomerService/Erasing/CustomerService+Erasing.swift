@@ -45,7 +45,7 @@ extension CustomerService {
         let masked = {
             Erasures([draft]).masking($0 as String, of: draft.tenant, at: draft.period.upperBound)
         }
-        let (name, reason) = (masked(author.name), masked(reason))
+        let (name, reason) = (draft.isByTenant ? author.name : masked(author.name), masked(reason))
         let (position, problem) = try await log.append(by: name, reason: reason) {
             [self] number, now -> ([ObjectRecord], AdminProblem?) in
             do throws(AdminProblem) {
@@ -79,8 +79,10 @@ extension CustomerService {
     }
 
     /// Erases in this node's log of changes, and among the objects that another log has replaced.
-    package func erase(_ erasures: Erasures) async throws {
-        let state = log.stored.state
+    ///
+    /// A tenant's own erasures do not apply here, because a login could hide what it has changed.
+    package func erase(_ all: Erasures) async throws {
+        let (state, erasures) = (log.stored.state, all.byProvider)
         for first in stride(from: state.first, through: state.head.number, by: Int(Self.entriesPerTurn)) {
             try Task.checkCancellation()
             try await log.inTurn { try await $0.redact(first..<first + Self.entriesPerTurn, erasures.rest) }

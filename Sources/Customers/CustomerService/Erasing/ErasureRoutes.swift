@@ -39,6 +39,8 @@ package struct ErasureReport: Codable, Sendable {
     package var unanswered: [String: String] = [:]
     /// The first customer objects that name the address. They are settings, so they stay.
     package var objects: [String] = []
+    /// What an erasure within one tenant leaves out, and how to erase that.
+    package var warning: String?
 
     package init() {}
 }
@@ -47,8 +49,8 @@ package struct ErasureReport: Codable, Sendable {
 package struct ErasureSubject: Codable, Sendable {
     package var address: String?
     package var tenant: String?
-    /// A tenant cannot erase the data of an earlier tenant of its name.
-    var sinceMilliseconds: Int64 = 0
+    /// Set if a tenant asks, which cannot erase the data of an earlier tenant of its name.
+    var sinceMilliseconds: Int64?
 
     package init(address: String?, tenant: String?) { (self.address, self.tenant) = (address, tenant) }
 

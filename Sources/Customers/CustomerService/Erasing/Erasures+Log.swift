@@ -53,7 +53,7 @@ extension Erasures {
     }
 
     func rest(of entry: LogEntry) -> LogEntry {
-        let owners = Set(entry.records.filter { $0.kind != nil }.map(\.tenant))
+        let owners = Set(entry.listed.map(\.tenant))
         let owner = owners.count == 1 ? owners.first ?? nil : nil
         guard !covers(tenant: owner, at: entry.at) else { return LogEntry(entry.position, at: entry.at) }
         var new = entry

@@ -1,5 +1,6 @@
 import AdminProtocol
 package import Bounces
+import CustomerObjects
 import FoundationEssentials
 package import MailValues
 package import QueueEngine
@@ -13,17 +14,31 @@ extension Erasures {
     package func rest(of envelope: Envelope) -> Envelope? {
         let time = envelope.id.time
         guard let latest, time <= latest else { return nil }
-        let owner = Self.soleTenant(on: [envelope.owners])
-        func isErased(_ mailbox: Mailbox) -> Bool { covers(ListAddress(mailbox), of: owner, at: time) }
-        let isWhole = covers(tenant: owner, at: time) || envelope.reversePath.mailbox.map(isErased) == true
         var rest = envelope
-        rest.recipients.removeAll { recipient in
-            !envelope.isArchiveCopy(recipient)
-                && (isWhole || envelope.path(of: recipient).steps.contains { isErased($0.address) })
-        }
+        rest.recipients.removeAll { !covering($0, of: envelope).isEmpty }
         guard rest.recipients.count < envelope.recipients.count else { return nil }
         rest.recipients.removeAll { $0.progress.state != .waiting }
         return rest.withoutCopies.isEmpty ? envelope.waitingCopies(id: envelope.id) ?? rest : rest
+    }
+
+    /// Names the erasures that concern the message, without their addresses.
+    package func reason(for envelope: Envelope) -> String {
+        let all = envelope.recipients.flatMap { covering($0, of: envelope) }
+        return Set(all.map { "\($0.summary) at \($0.period.upperBound.rfc3339)" }).sorted().joined(
+            separator: ", ")
+    }
+
+    private func covering(_ recipient: Recipient, of envelope: Envelope) -> [Erasure] {
+        guard !envelope.isArchiveCopy(recipient) else { return [] }
+        let (path, sender) = (envelope.path(of: recipient), envelope.reversePath.mailbox.map { [$0] } ?? [])
+        let steps = path.steps.map(\.address)
+        var owner = Self.soleTenant(on: [envelope.owners])
+        if let tenant = owner, let directory {
+            // The mail of a moved domain is shared with its new owner.
+            let own = path.sender == .tenant(tenant) ? sender + steps : steps
+            if own.contains(where: { directory.hasMovedWithMail($0.domain, from: tenant) }) { owner = nil }
+        }
+        return covering((sender + steps).map { ListAddress($0) }, of: owner, at: envelope.id.time)
     }
 
     /// A quick test of one event.

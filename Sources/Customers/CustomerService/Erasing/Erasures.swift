@@ -1,5 +1,5 @@
 package import Bounces
-import CustomerObjects
+package import CustomerObjects
 package import MailValues
 import Synchronization
 
@@ -10,9 +10,12 @@ package struct Erasures: Sendable {
     package private(set) var checksum: UInt64 = 0
     private(set) var keys: Set<String> = []
     private var addresses: [String: [Erasure]] = [:]
-    private var tenants: [String: Timestamp] = [:]
+    private var tenants: [String: Erasure] = [:]
+    /// Shows which domains have moved.
+    let directory: CustomerDirectory?
 
-    package init(_ all: [Erasure]) {
+    package init(_ all: [Erasure], in directory: CustomerDirectory? = nil) {
+        self.directory = directory
         for erasure in all {
             let end = erasure.period.upperBound
             latest = max(latest ?? end, end)
@@ -21,21 +24,32 @@ package struct Erasures: Sendable {
                 keys.insert(erasure.key)
                 addresses[digest, default: []].append(erasure)
             } else if let tenant = erasure.tenant {
-                tenants[tenant] = end
+                tenants[tenant] = erasure
             }
         }
     }
 
     package var hasTenants: Bool { !tenants.isEmpty }
 
-    package func time(ofTenant name: String) -> Timestamp? { tenants[name] }
+    package func time(ofTenant name: String) -> Timestamp? { tenants[name]?.period.upperBound }
+
+    var byProvider: Erasures {
+        Erasures(addresses.values.joined().filter { !$0.isByTenant } + tenants.values, in: directory)
+    }
+
+    /// The erasures of the owner and of the addresses that cover data of that time.
+    func covering(_ addresses: [ListAddress], of owner: String?, at time: Timestamp) -> [Erasure] {
+        var all = addresses.flatMap(erasures(of:))
+        if let whole = owner.flatMap({ tenants[$0] }), covers(tenant: owner, at: time) { all.append(whole) }
+        return all.filter { $0.covers(dataOf: owner, at: time) }
+    }
 
     package func covers(tenant: String?, at time: Timestamp) -> Bool {
-        tenant.flatMap { tenants[$0] }.map { time < $0 } ?? false
+        tenant.flatMap { tenants[$0] }.map { time < $0.period.upperBound } ?? false
     }
 
     package func covers(_ address: ListAddress, of owner: String?, at time: Timestamp) -> Bool {
-        erasures(of: address).contains { $0.tenant ?? owner == owner && $0.period.contains(time) }
+        erasures(of: address).contains { $0.covers(dataOf: owner, at: time) }
     }
 
     package func masking(_ text: [UInt8], of owner: String?, at time: Timestamp) -> [UInt8] {
@@ -68,9 +82,11 @@ package final class ErasureBook: Sendable {
     package let changed = Hook<Void, Void> {}
     let byName = Mutex<[String: Erasure]>([:])
     private let index = Mutex(Erasures([]))
+    private let directory: CustomerDirectory
 
     /// Call it before the log is read.
     init(_ directory: CustomerDirectory) {
+        self.directory = directory
         directory.watch { [weak self] changes in
             self?.apply(changes.filter { ($0.new ?? $0.old)?.key.kind == Erasure.kind })
         }
@@ -82,7 +98,7 @@ package final class ErasureBook: Sendable {
         guard !changes.isEmpty else { return }
         let new = byName.withLock { all in
             for (old, new) in changes { all[(new ?? old)?.key.name ?? ""] = new.flatMap { Erasure($0) } }
-            return Erasures(Array(all.values))
+            return Erasures(Array(all.values), in: directory)
         }
         index.withLock { $0 = new }
         changed(())

@@ -59,7 +59,7 @@ extension ErasureService {
 
     private func erasures(in preview: Preview) throws -> Erasures {
         let subject = try preview.subject.checked(for: preview.author, in: node.customers.directory)
-        return Erasures([Erasure(subject, key: "preview", at: context.clock())])
+        return Erasures([Erasure(subject, key: "preview", at: context.clock())], in: node.customers.directory)
     }
 
     private func erase(_ request: ErasureRequest, by caller: Caller) async throws -> ErasureReport {
@@ -75,6 +75,12 @@ extension ErasureService {
             answer = await report(Self.stateCall, position, for: caller)
         }
         answer.objects = await withTaskExecutorPreference(DiskExecutor.shared) { objects(under: planned) }
+        let shared = "the mail and history that the tenant shares with another owner"
+        if caller.tenant != nil {
+            answer.warning = "the log of changes stays, as do \(shared); ask the provider to erase those"
+        } else if request.tenant != nil {
+            answer.warning = "\(shared) stay; to erase those, erase each address for all owners"
+        }
         return answer
     }
 

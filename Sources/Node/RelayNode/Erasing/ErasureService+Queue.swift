@@ -12,6 +12,7 @@ import Telemetry
 /// † A member's word never destroys mail (decision 34). So the erased part of a message is dropped, and expires.
 extension ErasureService {
     static let (author, reason) = (DroppedMail.erasure, "an address or a tenant was erased")
+    private static let formerHolder = "before-erasure"
     private static let messagesPerCommit = 64
 
     /// Reads on the caller's thread.
@@ -82,9 +83,14 @@ extension ErasureService {
     {
         var part = envelope
         part.recipients.removeAll { $0.progress.state != .waiting || rest?.recipients.contains($0) == true }
+        // A drop ends these holds, but nobody has reviewed this mail.
+        if var hold = part.holds.first(where: { $0.isBySender || $0.isByCampaign }) {
+            hold.by = Self.formerHolder
+            part.add(hold)
+        }
         let time = (erasures.latest ?? envelope.id.time) + .milliseconds(1)
         return Self.successor(part, at: time)?.dropped(
-            member: Self.author, by: Self.author, reason: Self.reason,
+            member: Self.author, by: Self.author, reason: erasures.reason(for: envelope),
             at: envelope.drop?.since ?? context.clock())
     }
 

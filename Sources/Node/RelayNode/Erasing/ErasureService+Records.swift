@@ -52,7 +52,8 @@ extension ErasureService {
         var counts: [String: Int] = [:]
         try node.store.notes(under: []) { key, value in
             guard !Self.treated.contains(where: { key.starts(with: $0) }) else { return !Task.isCancelled }
-            let text = key + [0] + value
+            // A slash in a key separates folders.
+            let text: [UInt8] = key.map { $0 == 0x2F ? 0 : $0 } + [0] + value
             if erasures.masking(text, of: nil, at: Timestamp(seconds: 0)) != text {
                 let folders = key.prefix { (0x20..<0x7F).contains($0) }.split(separator: 0x2F)
                 let kind = folders.prefix(folders.count > 2 || key.starts(with: "table/".utf8) ? 2 : 1)

@@ -72,7 +72,7 @@ struct EraseCommand: ParsableCommand {
                 let preview = try client.send(request, to: route)
                 let count = preview.members.values.reduce(0) { $0 + ($1.messages ?? 0) }
                 let plan = Table.harmless("erase \(what) (stored messages: \(count))")
-                preview.warnOfObjects(on: screen)
+                preview.warnOfRest(on: screen)
                 let outcome = screen.outcome(
                     unanswered: preview.unanswered, then: "; its mail is not counted")
                 if dryRun {
@@ -96,12 +96,13 @@ extension ErasureReport {
                 "\(name): \(state)\(kinds.isEmpty ? "" : "; erased addresses remain in \(kinds)")")
         }
         try screen.answer(form, self, page: lines)
-        warnOfObjects(on: screen)
+        warnOfRest(on: screen)
         let outcome = screen.outcome(unanswered: unanswered, then: "; it erases when it returns")
         return objects.isEmpty && members.values.allSatisfy(\.isDone) ? outcome : .partial
     }
 
-    fileprivate func warnOfObjects(on screen: Screen) {
+    fileprivate func warnOfRest(on screen: Screen) {
+        if let warning { screen.warn(Table.harmless("warning: \(warning)")) }
         for object in objects {
             screen.warn(Table.harmless("chappe: the \(object) names the address; change it, and erase again"))
         }
