@@ -1,5 +1,6 @@
 """A provider brings its customers along from a control panel, and their clients log in as before."""
 
+import base64
 import json
 import smtplib
 
@@ -68,6 +69,21 @@ def test_the_tables_of_a_panel_bring_addresses_and_passwords(world):
     settings.write_text(f"user = {ANNA}:grün\n", "latin-1")
     succeeds("curl", "-K", settings, "--noproxy", "*", "-k", "--ssl-reqd", f"smtp://{node.host}:587", "-T", message,
              "--mail-from", ANNA, "--mail-rcpt", "sam@remote.example")
+
+
+def test_alias_domains_receive_mail_and_a_second_import_keeps_a_new_password(world):
+    node = world.node()
+    encoded = "{SHA512-CRYPT.B64}" + base64.b64encode(HASHES[0].encode()).decode()
+    mailboxes = node.write("mailbox.csv", f"email,password\n{ANNA},{encoded}\nown@other.example,\n")
+    aliases = node.write("alias.csv", "address,goto\n@other.example,@acme.example\n@any.example,@any.example\n")
+    command = ("customers", "import", aliases, mailboxes, "--route", HOST)
+    assert "authentication.send-as-aliases" in node.run(*command).stderr
+    for address, target in [("anna@other.example", ANNA), ("own@other.example",) * 2, ("who@any.example",) * 2]:
+        assert world.mailboxes.wait(node.send_until_final(address)).recipients[0].startswith(f"<{target}>")
+    node.must("account", "set", ANNA, "password=a new long password")
+    assert "set or used here: 1;" in node.run(*command).stderr
+    for password, code in [("a new long password", 250), ("pencil", 535)]:
+        assert node.send("sam@remote.example", ANNA, port=587, login=(ANNA, password)).code == code
 
 
 def test_a_moved_domain_gets_its_earlier_mail_only_for_the_same_customer(world):
