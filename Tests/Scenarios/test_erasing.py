@@ -27,6 +27,8 @@ def await_erased(nodes, *words):
     assert not any(word in nodes[0].must("dropped", "ls", "--json").lower() for word in words)
 
     def is_clean(node):
+        # A shared message keeps the address on disk until its delivery.
+        node.retry()
         # Without this, the dropped mail stays for 7 days.
         node.run("dropped", "purge", "--asked-by", "erasure", "--reason", "scenario")
         return not places(node, *words)
@@ -117,6 +119,8 @@ def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
     [entry] = wait_for(lambda: node.json("dropped", "ls")["entries"], "the dropped mail")
     for words in ("explain",), ("queue", "show"), ("quarantine", "show"), ("dropped", "ls"):
         assert PERSON not in node.run(*words, entry["id"]).stdout
+    shown = node.must("queue", "show", sent.id, "--json")
+    assert OTHER in shown and PERSON not in shown, "the other recipient's mail keeps its id"
     node.run("dropped", "recover", "--all", "--reason", "scenario")
     assert [each["id"] for each in node.json("dropped", "ls")["entries"]] == [entry["id"]]
     world.remote.resume()

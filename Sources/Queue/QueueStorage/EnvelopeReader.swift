@@ -31,6 +31,9 @@ struct EnvelopeReader {
                 amend(by: try EnvelopeDecoding.envelope(id, value))
             } else if Int(number) < current!.envelope.recipients.count {
                 current!.envelope.recipients[Int(number)].progress = try EnvelopeDecoding.progress(value)
+                if current!.envelope.recipients[Int(number)].isErased {
+                    current!.envelope.recipients[Int(number)].erase()
+                }
             } else {
                 return fail("progress of recipient \(number) of \(id), which has no such recipient")
             }

@@ -82,6 +82,17 @@ struct ErasureTests {
         #expect(isErased("ann@b.example", in: nil))
     }
 
+    @Test("mail that was dropped under a newer id is still erased")
+    func droppedLater() throws {
+        let erasures = erasing(nil, in: "acme")
+        let later = try #require(erasures.latest) + .seconds(60)
+        var envelope = message()
+        envelope.renew(as: QueueID(at: later, entropyHigh: 0, entropyLow: 2), at: envelope.acceptedAt)
+        #expect(rest(erasures, envelope) == nil)
+        #expect(
+            rest(erasures, envelope.dropped(member: "mx2", by: "mx2", reason: "take-over", at: later)) == [])
+    }
+
     @Test("an author loses name and subject, and a history that two tenants share is not one's to erase")
     func history() {
         let line =

@@ -12,13 +12,16 @@ extension Erasures {
     ///
     /// The copies for the provider's archive always stay.
     package func rest(of envelope: Envelope) -> Envelope? {
-        let time = envelope.id.time
-        guard let latest, time <= latest else { return nil }
+        guard let latest, Self.time(of: envelope) <= latest else { return nil }
         var rest = envelope
-        rest.recipients.removeAll { !covering($0, of: envelope).isEmpty }
+        rest.recipients.removeAll { covers($0, of: envelope) }
         guard rest.recipients.count < envelope.recipients.count else { return nil }
         rest.recipients.removeAll { $0.progress.state != .waiting }
         return rest.withoutCopies.isEmpty ? envelope.waitingCopies(id: envelope.id) ?? rest : rest
+    }
+
+    package func covers(_ recipient: Recipient, of envelope: Envelope) -> Bool {
+        !covering(recipient, of: envelope).isEmpty
     }
 
     /// Names the erasures that concern the message, without their addresses.
@@ -38,7 +41,12 @@ extension Erasures {
             let own = path.sender == .tenant(tenant) ? sender + steps : steps
             if own.contains(where: { directory.hasMovedWithMail($0.domain, from: tenant) }) { owner = nil }
         }
-        return covering((sender + steps).map { ListAddress($0) }, of: owner, at: envelope.id.time)
+        return covering((sender + steps).map { ListAddress($0) }, of: owner, at: Self.time(of: envelope))
+    }
+
+    /// A node that returns keeps what was taken over as dropped mail, under new ids.
+    private static func time(of envelope: Envelope) -> Timestamp {
+        envelope.drop == nil ? envelope.id.time : min(envelope.id.time, envelope.acceptedAt)
     }
 
     /// A quick test of one event.

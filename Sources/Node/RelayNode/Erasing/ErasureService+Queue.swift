@@ -4,6 +4,7 @@ import MailValues
 import Quarantine
 import QueueCopies
 import QueueEngine
+import QueueStorage
 import Services
 import Telemetry
 
@@ -48,23 +49,30 @@ extension ErasureService {
         return busy
     }
 
-    /// The recipients of a stored message cannot change, so the others get a new message in the same commit.
+    /// † A message that others still get keeps its id. With a new one, a take-over or a restore would deliver it twice.
     private func replace(_ ids: [QueueID], _ erasures: Erasures) async throws {
         let store = context.store
         var (old, new, changes) = ([QueueID: Envelope](), [Envelope](), [QueueChange]())
         do {
             for id in ids { old[id] = try store.envelope(id) }
             for (id, envelope) in old {
-                let rest = Self.successor(erasures.rest(of: envelope) ?? envelope)
-                for case let part? in [rest, droppedPart(of: envelope, beside: rest, erasures)] {
+                let rest = erasures.rest(of: envelope) ?? envelope
+                let remaining = rest.waitingWithoutCopies.count
+                let forArchive = remaining == 0 ? Self.successor(rest) : nil
+                for case let part? in [forArchive, droppedPart(of: envelope, beside: rest, erasures)] {
                     new.append(part)
                     try await store.copyChunks(of: id, count: part.chunkCount, to: part.id)
                     let content = [try store.requiredPiece(id, number: 0)]
                     changes.append(.accept(NewMessage(envelope: part, content: content)))
                 }
-                changes.append(
-                    .remove(id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count))
-                changes += history(of: id, becoming: rest)
+                changes +=
+                    remaining > 0
+                    ? Self.erasingRecipients(of: envelope, erasures)
+                    : [
+                        .remove(
+                            id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count)
+                    ]
+                changes.append(deletion(of: id, remaining: remaining))
             }
             try await store.commit(changes)
         } catch {
@@ -76,13 +84,24 @@ extension ErasureService {
         }
         for case .ledger(let line) in changes { context.events.write(line.line) }
         for rest in new { node.schedule(rest, content: []) }
+        for case .amend(let rest) in changes { node.dispatcher.arrived(rest, content: []) }
+    }
+
+    private static func erasingRecipients(of envelope: Envelope, _ erasures: Erasures) -> [QueueChange] {
+        var rest = envelope
+        let erased = envelope.recipients.indices.filter {
+            erasures.covers(envelope.recipients[$0], of: envelope)
+        }
+        for index in erased { rest.recipients[index].erase() }
+        rest.holds.removeAll { $0.by == author }
+        return [.progress(rest.id, erased.map { ($0, rest.recipients[$0].progress) }), .amend(rest)]
     }
 
     /// Its id is newer than the erasures, so that they do not cover it again if the operator recovers it.
-    private func droppedPart(of envelope: Envelope, beside rest: Envelope?, _ erasures: Erasures) -> Envelope?
+    private func droppedPart(of envelope: Envelope, beside rest: Envelope, _ erasures: Erasures) -> Envelope?
     {
         var part = envelope
-        part.recipients.removeAll { $0.progress.state != .waiting || rest?.recipients.contains($0) == true }
+        part.recipients.removeAll { $0.progress.state != .waiting || rest.recipients.contains($0) }
         // A drop ends these holds, but nobody has reviewed this mail.
         if var hold = part.holds.first(where: { $0.isBySender || $0.isByCampaign }) {
             hold.by = Self.formerHolder
@@ -107,25 +126,13 @@ extension ErasureService {
         return new
     }
 
-    private func history(of id: QueueID, becoming rest: Envelope?) -> [QueueChange] {
-        let now = context.clock()
-        var end = Event(.deletion, at: now, message: id)
-        end.add("by", Self.author)
-        end.add("reason", Self.reason)
-        end.add("operation", "delete")
-        guard let rest, !rest.withoutCopies.isEmpty else {
-            return [.ledger(LedgerLine(id: id, at: now, line: end.encoded()))]
-        }
-        end.add("copies", .list([rest.id.description]))
-        // Without a client, it counts for no usage and no webhook.
-        var start = Event(.reception, at: now, message: rest.id)
-        start.add("listener", Self.author)
-        start.add("from", rest.reversePath.description)
-        rest.describeRecipients(in: &start)
-        start.add("size", .number(Int64(rest.sizeOctets)))
-        start.add("copy_of", id.description)
-        rest.describeLabels { start.add($0, $1) }
-        return [(id, end), (rest.id, start)].map { .ledger(LedgerLine(id: $0, at: now, line: $1.encoded())) }
+    private func deletion(of id: QueueID, remaining: Int) -> QueueChange {
+        var event = Event(.deletion, at: context.clock(), message: id)
+        event.add("by", Self.author)
+        event.add("reason", Self.reason)
+        event.add("operation", "delete")
+        if remaining > 0 { event.add("remaining", .number(Int64(remaining))) }
+        return .ledger(LedgerLine(id: id, at: event.at, line: event.encoded()))
     }
 }
 

@@ -106,7 +106,10 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         let searched = state.withLock { $0.searched }
         let isRecent = searched.map { $0.checksum == erasures.checksum && .now < $0.at + Self.wholeInterval }
         let edit: RocksQueue.HistoryEdit = { erasures.rest(ofHistory: $1, at: $0.time) }
-        let busy = try await eraseMessages(isRecent == true ? due : messages(under: erasures), erasures)
+        // Mail that another member has taken over is dropped here under a new id.
+        let since = context.clock() - Self.recordsInterval * 2
+        let late = due.union(node.dispatcher.dropped.lazy.filter { $1 > since }.map(\.key))
+        let busy = try await eraseMessages(isRecent == true ? late : messages(under: erasures), erasures)
         try await eraseRecords(erasures)
         guard isRecent != true, let latest = erasures.latest else {
             try await node.store.rewriteHistories(of: due, edit)
