@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from machines import Machine, wait_for
+from machines import HOME, Machine, wait_for
 from pages import Page
 from spaces import run
 from starts import OUTSIDER
@@ -82,7 +82,7 @@ def restore(world: World, nodes: list[Machine]) -> None:
         assert node.attempt(status).returncode in (0, 1), node.attempt(status).stdout
         node.must("systemctl is-enabled chappe; mkdir others")
         for other in set(nodes) - {node}:
-            node.write(f"/root/others/{other.name}", other.must("cat /var/log/chappe/events.jsonl"))
+            node.write(f"{HOME}/others/{other.name}", other.must("cat /var/log/chappe/events.jsonl"))
         if node.must("chappe queue ls --held-by restore -q").strip():
             node.follow(compare + sort)
         node.follow(verify)

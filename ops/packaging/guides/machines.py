@@ -14,7 +14,8 @@ from spaces import run
 
 BRIDGE, GATEWAY = "company", "10.0.0.1"
 PATIENCE = 300
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+HOME = "/root"
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": HOME, "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 Value = TypeVar("Value")
 
 

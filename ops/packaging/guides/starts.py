@@ -4,7 +4,7 @@ import json
 import re
 import shutil
 
-from machines import Machine, wait_for
+from machines import HOME, Machine, wait_for
 from pages import Page
 from world import MAILBOXES, PASSWORD, PRINTER, World
 
@@ -68,7 +68,7 @@ def bulk(world: World) -> None:
 
 
 def start_directory(server: Machine) -> None:
-    options = ["server services=ldap", "tls certfile=/root/fullchain.pem", "tls keyfile=/root/privkey.pem", "tls cafile=",
+    options = ["server services=ldap", f"tls certfile={HOME}/fullchain.pem", f"tls keyfile={HOME}/privkey.pem", "tls cafile=",
                "vfs objects=dfs_samba4 acl_xattr xattr_tdb"]
     words = " ".join(f"--option='{option}'" for option in options)
     server.must(f"""rm /etc/samba/smb.conf
