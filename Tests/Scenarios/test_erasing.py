@@ -75,8 +75,9 @@ def test_an_address_and_a_tenant_are_erased_also_on_a_member_that_was_down(world
     for words in ("address", PERSON), ("tenant", "gone"):
         erased = second.run("erase", *words, "--reason", f"request of {words[1]}", "--yes")
         assert erased.returncode == 1 and "mx3 did not answer" in erased.stderr, erased
-    for node, sent in (first, alone[0]), (second, alone[1]), (first, shared[0]), (first, of_gone[0]):
+    for node, sent in (first, alone[0]), (second, alone[1]), (first, of_gone[0]):
         wait_for(lambda node=node, sent=sent: node.events(kind="deletion", id=sent.id), "the deletion")
+    wait_for(lambda: first.events(kind="amendment", id=shared[0].id), "the end of one recipient")
     world.remote.resume()
     third.start().retry()
     await_erased(nodes, "petra", "diagnosis", "merger", "gone.example")

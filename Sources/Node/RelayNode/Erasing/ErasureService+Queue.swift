@@ -72,7 +72,7 @@ extension ErasureService {
                         .remove(
                             id, chunkCount: envelope.chunkCount, recipientCount: envelope.recipients.count)
                     ]
-                changes.append(deletion(of: id, remaining: remaining))
+                changes.append(ledgerLine(of: id, isWhole: remaining == 0))
             }
             try await store.commit(changes)
         } catch {
@@ -126,12 +126,11 @@ extension ErasureService {
         return new
     }
 
-    private func deletion(of id: QueueID, remaining: Int) -> QueueChange {
-        var event = Event(.deletion, at: context.clock(), message: id)
+    private func ledgerLine(of id: QueueID, isWhole: Bool) -> QueueChange {
+        var event = Event(isWhole ? .deletion : .amendment, at: context.clock(), message: id)
         event.add("by", Self.author)
         event.add("reason", Self.reason)
-        event.add("operation", "delete")
-        if remaining > 0 { event.add("remaining", .number(Int64(remaining))) }
+        event.add("operation", isWhole ? "delete" : "erase-recipient")
         return .ledger(LedgerLine(id: id, at: event.at, line: event.encoded()))
     }
 }
