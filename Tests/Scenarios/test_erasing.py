@@ -24,7 +24,7 @@ def places(node, *words):
 
 def await_erased(nodes, *words):
     wait_for(lambda: nodes[0].run("erase", "status").returncode == 0, "the end of the erasure")
-    assert not any(word in nodes[0].must("dropped", "ls", "--json").lower() for word in words)
+    assert not any(word in nodes[0].must("dropped", "ls", "-o", "json").lower() for word in words)
 
     def is_clean(node):
         # A shared message keeps the address on disk until its delivery.
