@@ -120,7 +120,7 @@ def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
     [entry] = wait_for(lambda: node.json("dropped", "ls")["entries"], "the dropped mail")
     for words in ("explain",), ("queue", "show"), ("quarantine", "show"), ("dropped", "ls"):
         assert PERSON not in node.run(*words, entry["id"]).stdout
-    shown = node.must("queue", "show", sent.id, "--json")
+    shown = node.must("queue", "show", sent.id, "-o", "json")
     assert OTHER in shown and PERSON not in shown, "the other recipient's mail keeps its id"
     node.run("dropped", "recover", "--all", "--reason", "scenario")
     assert [each["id"] for each in node.json("dropped", "ls")["entries"]] == [entry["id"]]
