@@ -23,7 +23,7 @@ package struct PasswordHash: Sendable, Equatable {
         case digest(algorithm: String, value: [UInt8], salt: [UInt8])
     }
 
-    // Anybody can try a login, so a check may cost about as much as `ScramVerifier.iterationsMost`.
+    // Anybody can try a login, so the cost of a check is limited.
     package static let bcryptCostMost = 12
     package static let roundsMost = 656_000
     /// The cost of `$5$` and `$6$` also grows with the password.
