@@ -7,8 +7,7 @@ import Synchronization
 package enum SharedTimer {
     private static let stepLongest = Duration.seconds(1)
     private static let delayLongest = Duration.milliseconds(50)
-    /// By the time of their wake-up, in nanoseconds of uptime. Each time has one timer.
-    private static let sleepers = Mutex<[UInt64: [ObjectIdentifier: Latch]]>([:])
+    private static let deadlines = Mutex(Deadlines())
 
     /// Returns false if the task is cancelled. The pause can differ by half its length, but at most by half a second.
     @discardableResult
@@ -46,18 +45,25 @@ package enum SharedTimer {
     private static func open<Value>(
         _ latch: Latch, at end: UInt64, during body: () async -> Value
     ) async -> Value {
-        let isFirst = sleepers.withLock {
-            let isFirst = $0[end] == nil
-            $0[end, default: [:]][ObjectIdentifier(latch)] = latch
-            return isFirst
-        }
-        if isFirst {
-            DispatchQueue.global().asyncAfter(deadline: DispatchTime(uptimeNanoseconds: end)) {
-                let due = sleepers.withLock { $0.removeValue(forKey: end) ?? [:] }
-                for latch in due.values { latch.open() }
-            }
-        }
-        defer { sleepers.withLock { $0[end]?[ObjectIdentifier(latch)] = nil } }
+        let place = add(latch, at: end)
+        defer { remove(place) }
         return await body()
+    }
+
+    private static func add(_ latch: Latch, at end: UInt64) -> Int {
+        let (place, needsTimer) = deadlines.withLock { $0.add(latch, at: end) }
+        if needsTimer { setTimer(until: end) }
+        return place
+    }
+
+    private static func remove(_ place: Int) { deadlines.withLock { $0.remove(place) } }
+
+    private static func setTimer(until end: UInt64) {
+        DispatchQueue.global().asyncAfter(deadline: DispatchTime(uptimeNanoseconds: end)) {
+            let now = max(end, DispatchTime.now().uptimeNanoseconds)
+            let (due, next) = deadlines.withLock { $0.timerFired(at: now) }
+            if let next { setTimer(until: next) }
+            for latch in due { latch.open() }
+        }
     }
 }

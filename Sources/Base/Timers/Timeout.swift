@@ -1,37 +1,31 @@
 import Synchronization
 
 /// Limits the time of asynchronous work.
+@usableFromInline
 package enum Timeout {
     /// Runs jobs concurrently, cancels them when the time is up, and returns their results in order.
     ///
     /// A cancelled job still returns what it has. If no job has to wait, no timer starts and no thread is woken.
+    @inlinable
     package static func run<Value: Sendable>(
         _ jobs: [@Sendable () async -> Value], within limit: Duration
     ) async -> [Value] {
-        guard !jobs.isEmpty else { return [] }
-        let results = Results<Value>(count: jobs.count)
-        await withTaskGroup(of: Void.self) { group in
-            for index in jobs.indices {
-                group.addImmediateTask { results.set(await jobs[index](), at: index) }
-            }
-            guard !results.end.isOpen else { return }
-            await SharedTimer.open(results.end, after: limit) { await results.end.wait() }
-            group.cancelAll()
-        }
-        return results.values.withLock { values in values.indices.map { values[$0].take()! } }
+        await results(count: jobs.count, within: limit) { await jobs[$0]() }
     }
 
+    @inlinable
     package static func run<Value: Sendable>(
         within limit: Duration, _ job: @escaping @Sendable () async -> Value
     ) async -> Value {
-        await run([job], within: limit)[0]
+        await results(count: 1, within: limit) { _ in await job() }[0]
     }
 
     /// Runs one job per item.
+    @inlinable
     package static func map<Item: Sendable, Value: Sendable>(
         _ items: [Item], within limit: Duration, _ job: @escaping @Sendable (Item) async -> Value
     ) async -> [Value] {
-        await run(items.map { item in { @Sendable in await job(item) } }, within: limit)
+        await results(count: items.count, within: limit) { await job(items[$0]) }
     }
 
     /// Returns nil at the timeout, also if `ask` ignores cancellation. It is then cancelled, but not awaited.
@@ -45,18 +39,44 @@ package enum Timeout {
         return await run(within: limit) { await answers.first { _ in true } }
     }
 
-    private final class Results<Value: Sendable>: Sendable {
+    /// Inlinable, so that each caller gets code for its own type of result.
+    @inlinable
+    static func results<Value: Sendable>(
+        count: Int, within limit: Duration, _ job: @escaping @Sendable (Int) async -> Value
+    ) async -> [Value] {
+        guard count > 0 else { return [] }
+        // Each job writes only its own element, and all have ended before the elements are read.
+        nonisolated(unsafe) let values = UnsafeMutablePointer<Value>.allocate(capacity: count)
+        defer { values.deallocate() }
+        await runAll(count: count, within: limit) { (values + $0).initialize(to: await job($0)) }
+        return (0..<count).map { (values + $0).move() }
+    }
+
+    @usableFromInline
+    static func runAll(
+        count: Int, within limit: Duration, _ job: @escaping @Sendable (Int) async -> Void
+    ) async {
+        let countdown = Countdown(from: count)
+        await withTaskGroup(of: Void.self) { group in
+            for index in 0..<count {
+                group.addImmediateTask {
+                    await job(index)
+                    countdown.step()
+                }
+            }
+            guard !countdown.end.isOpen else { return }
+            await SharedTimer.open(countdown.end, after: limit) { await countdown.end.wait() }
+            group.cancelAll()
+        }
+    }
+
+    private final class Countdown: Sendable {
         let end = Latch()
-        let values: Mutex<[Value?]>
         private let missing: Atomic<Int>
 
-        init(count: Int) {
-            values = Mutex(Array(repeating: nil, count: count))
-            missing = Atomic(count)
-        }
+        init(from count: Int) { missing = Atomic(count) }
 
-        func set(_ value: Value, at index: Int) {
-            values.withLock { $0[index] = value }
+        func step() {
             if missing.subtract(1, ordering: .acquiringAndReleasing).newValue == 0 { end.open() }
         }
     }

@@ -23,6 +23,22 @@ struct SharedTimerTests {
         #expect(found == UInt64(end) * 1_000_000)
     }
 
+    @Test("only the earliest deadline has a timer, and a removed one never gets a timer")
+    func earliest() {
+        var deadlines = Deadlines()
+        let latches = (0..<4).map { _ in Latch() }
+        let added = zip(latches, [20, 30, 40, 10]).map { deadlines.add($0, at: $1) }
+        #expect(added.map(\.needsTimer) == [true, false, false, true])
+        deadlines.remove(added[1].place)
+        for (now, index, next): (UInt64, Int, UInt64?) in [(10, 3, nil), (25, 0, 40), (40, 2, nil)] {
+            let (due, timer) = deadlines.timerFired(at: now)
+            #expect(due.map(ObjectIdentifier.init) == [ObjectIdentifier(latches[index])])
+            #expect(timer == next)
+        }
+        let later = deadlines.add(Latch(), at: 50)
+        #expect(later.place == added[1].place && later.needsTimer)
+    }
+
     @Test("a pause ends by itself, or when its task is cancelled")
     func ends() async {
         let long = Task { await SharedTimer.pause(about: .seconds(Int64.max)) }
