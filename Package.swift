@@ -306,7 +306,7 @@ let inputOutput: [Target] = [
             lifecycle,
         ]),
     // Clock, privileges, interfaces, key and account files
-    library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles", "Sockets"]),
+    library(5, "HostSystem", on: ["MailValues", "Cryptography", "SmallFiles", "Sockets", "Threads"]),
 ]
 
 /// The larger parts of a node.

@@ -1,11 +1,11 @@
-import Dispatch
+import HostSystem
+import Synchronization
 
 /// Runs all tasks of one message in turn, outside the event loops.
 ///
 /// A message has dozens of short tasks, most of them DNS lookups. On Swift's pool, each would wake another thread.
 final class MessageExecutor: TaskExecutor {
-    /// Without a target, each queue would get a thread of its own.
-    private let queue = DispatchQueue(label: "filter", target: .global())
+    private let state = Mutex((jobs: [UnownedJob](), isScheduled: false))
 
     static func run<Value: Sendable>(_ body: () async -> Value) async -> Value {
         let executor = MessageExecutor()
@@ -15,6 +15,22 @@ final class MessageExecutor: TaskExecutor {
 
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+        let wasScheduled = state.withLock { state in
+            state.jobs.append(job)
+            return exchange(&state.isScheduled, with: true)
+        }
+        if !wasScheduled { ComputeExecutor.shared.run { self.runJobs() } }
+    }
+
+    private func runJobs() {
+        var jobs: [UnownedJob] = []
+        repeat {
+            jobs.removeAll(keepingCapacity: true)
+            state.withLock { state in
+                swap(&state.jobs, &jobs)
+                state.isScheduled = !jobs.isEmpty
+            }
+            for job in jobs { job.runSynchronously(on: asUnownedTaskExecutor()) }
+        } while !jobs.isEmpty
     }
 }

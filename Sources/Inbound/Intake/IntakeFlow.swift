@@ -46,13 +46,13 @@ package final class IntakeFlow: MailReceiverFactory {
         responder: (any MailResponder)? = nil, bounces: (any BounceHandler)? = nil,
         reports: (any MailResponder)? = nil, senders: (any SenderWatch)? = nil,
         milters: (any MilterSource)? = nil, recipients: (any RecipientLookup)? = nil,
-        slowing: Slowing = Slowing(),
+        slowing: Slowing = Slowing(), signingExecutor: (any TaskExecutor)? = nil,
         clock: @escaping @Sendable () -> Timestamp
     ) {
         current = Mutex(policy)
         self.store = store
         refusals = RefusalLedger(store)
-        signatures = SigningBatch(clock: clock)
+        signatures = SigningBatch(executor: signingExecutor, clock: clock)
         self.feed = feed
         self.events = events
         self.metrics = metrics

@@ -18,10 +18,13 @@ final class SigningBatch: Sendable {
         let resume: @Sendable () -> Void
     }
 
+    private let executor: (any TaskExecutor)?
     private let clock: @Sendable () -> Timestamp
     private let state = Mutex((running: 0, waiting: [Waiting]()))
 
-    init(clock: @escaping @Sendable () -> Timestamp) { self.clock = clock }
+    init(executor: (any TaskExecutor)? = nil, clock: @escaping @Sendable () -> Timestamp) {
+        (self.executor, self.clock) = (executor, clock)
+    }
 
     /// - Parameter work: must not wait for I/O, because other messages wait for it. It is not cancelled.
     func run<Value: Sendable>(
@@ -29,7 +32,7 @@ final class SigningBatch: Sendable {
     ) async -> Value {
         begin()
         return await withCheckedContinuation { continuation in
-            Task.detached {
+            Task.detached(executorPreference: executor) {
                 let value = await work()
                 self.finish(on: lane) { continuation.resume(returning: value) }
             }

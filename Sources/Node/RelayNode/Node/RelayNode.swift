@@ -278,7 +278,7 @@ package final class RelayNode: Sendable {
             ids: ids, gate: knowledge, responder: quarantine, bounces: bounces,
             reports: ReportReader(filter, senders: hosts), senders: hosts, milters: policyServices,
             recipients: recipients,
-            clock: context.clock)
+            signingExecutor: ComputeExecutor.shared, clock: context.clock)
         quarantine.attach(intake.bar)
         injection = InjectService(
             receivers: intake, keys: IdempotencyKeys(context),

@@ -1,0 +1,29 @@
+import Dispatch
+import Testing
+
+@testable import HostSystem
+
+@Suite("Compute executor", .timeLimit(.minutes(10)))
+struct ComputeExecutorTests {
+    @Test("each thread takes work, and further work waits in order")
+    func order() async {
+        let (executor, end) = (ComputeExecutor(threads: 3), DispatchSemaphore(value: 0))
+        let (starts, started) = AsyncStream.makeStream(of: Int.self)
+        for number in 0..<100 {
+            executor.run {
+                started.yield(number)
+                if number < 3 { end.wait() }
+            }
+        }
+        #expect(await starts.prefix(3).reduce([Int]()) { $0 + [$1] }.sorted() == [0, 1, 2])
+        end.signal()
+        #expect(await starts.prefix(97).reduce([Int]()) { $0 + [$1] } == Array(3..<100))
+        for _ in 0..<2 { end.signal() }
+    }
+
+    @Test("no wake-up is lost while the threads fall asleep")
+    func wakeUps() async {
+        let executor = ComputeExecutor(threads: 2)
+        for number in 0..<500 { #expect(await Task(executorPreference: executor) { number }.value == number) }
+    }
+}
