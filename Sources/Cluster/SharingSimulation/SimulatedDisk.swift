@@ -36,7 +36,7 @@ final class SimulatedDisk: CopyStore, Lane {
                     }
                 case .remove(let id, _, _), .removeCopyContent(let id, _):
                     (stored.envelopes[id], stored.pieces[id]) = (nil, nil)
-                case .copyContent(let slot, _, let pieces): stored.pieces[slot] = Array(pieces.joined())
+                case .copyContent(let slot, _, let pieces, _): stored.pieces[slot] = Array(pieces.joined())
                 case .ledger: break
                 }
             }

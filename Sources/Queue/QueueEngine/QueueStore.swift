@@ -142,6 +142,8 @@ package struct NewMessage: Sendable {
     package var content: [[UInt8]]
     /// How long the store may wait for other commits, so that they share one sync.
     package var patience: Duration
+    /// `content` as a `PackingStore` has compressed it. Empty if that does not pay.
+    package var packed: [UInt8]?
 
     package init(envelope: Envelope, content: [[UInt8]], patience: Duration = .zero) {
         self.envelope = envelope
@@ -180,12 +182,15 @@ package enum QueueChange: Sendable {
     /// As a note, for the many short-lived records about copies. See `CopyStore`.
     case copyRecord(key: [UInt8], value: [UInt8]?)
     /// The content of a copy, which has no envelope here. With chunks, `pieces` is empty and all are written already.
-    case copyContent(slot: QueueID, chunkCount: UInt32, pieces: [[UInt8]])
+    /// `packed` follows the pieces, and needs a store with a `packer`.
+    case copyContent(slot: QueueID, chunkCount: UInt32, pieces: [[UInt8]], packed: [UInt8] = [])
     case removeCopyContent(slot: QueueID, chunkCount: UInt32)
 }
 
 /// A store that can keep copies of other nodes' messages.
 package protocol CopyStore: QueueStore {
+    /// Nil if the store's format has no packed content.
+    var packer: (any PackingStore)? { get }
     /// The records whose keys begin so, from `start` on, in order of key. Reads on the caller's thread.
     func copyRecords(
         under prefix: [UInt8], from start: [UInt8], _ body: ([UInt8], [UInt8]) -> Bool

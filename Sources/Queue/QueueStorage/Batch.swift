@@ -34,12 +34,17 @@ final class Batch {
         wire.removeAll()
         wire.envelope(message.envelope, epoch: epoch, withRecipients: true)
         put(database[.envelope], id: id)
-        content(id, chunkCount: message.envelope.chunkCount, message.content, to: database)
+        let packed = message.packed ?? []
+        let plain = packed.isEmpty ? message.content : []
+        content(id, chunkCount: message.envelope.chunkCount, plain, packed: packed, to: database)
     }
 
-    func content(_ id: QueueID, chunkCount: UInt32, _ first: [[UInt8]], to database: Database) {
+    func content(
+        _ id: QueueID, chunkCount: UInt32, _ first: [[UInt8]], packed: [UInt8], to database: Database
+    ) {
         if chunkCount > 0 { forgetChunks(of: id, in: database) }
-        if chunkCount == 0 || !first.isEmpty { put(database[.content], numbered: id, 0, pieces: first) }
+        guard chunkCount == 0 || !first.isEmpty else { return }
+        put(database[.content], numbered: id, 0, pieces: FirstPiece.stored(plain: first, packed: packed))
     }
 
     func removeContent(_ id: QueueID, chunkCount: UInt32, from database: Database) {
@@ -112,7 +117,8 @@ final class Batch {
             // Only reserved: `accept` puts it, and a single delete allows one put per key.
             if octets.isEmpty { return }
         }
-        put(database[.content], numbered: id, number, pieces: octets)
+        let stored = number == 0 ? FirstPiece.stored(plain: octets, packed: []) : octets
+        put(database[.content], numbered: id, number, pieces: stored)
     }
 
     /// † Always by a single delete, never mixed with true ones: a receiver fetches a message's chunks again after a

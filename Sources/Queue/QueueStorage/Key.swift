@@ -24,7 +24,9 @@ enum Key {
     static let notePrefix: [UInt8] = Array("note/".utf8)
 
     /// The note that `store upgrade` leaves for the next start.
-    static let upgradeNote: [UInt8] = Array("upgrade/\(StoredState.newestFormat)".utf8)
+    static let upgradeNote: [UInt8] = Array("upgrade/6".utf8)
+    /// The same of version 0.3.0. It asks for format 2 only.
+    static let ledgerUpgradeNote: [UInt8] = Array("upgrade/2".utf8)
 
     /// The note that shows that older tables of the ledger may have lines which were replaced since.
     static let rewrittenNote: [UInt8] = Array("ledger-rewritten".utf8)

@@ -75,6 +75,7 @@ extension RocksQueue {
     /// After this change is committed, the next start raises the store to the newest format, which the previous release
     /// refuses. Nil if the store has that format.
     package var upgrade: QueueChange? {
-        format < StoredState.newestFormat ? .note(key: Key.upgradeNote, value: []) : nil
+        format < StoredState.newestFormat || !options.packsContent
+            ? .note(key: Key.upgradeNote, value: []) : nil
     }
 }

@@ -23,9 +23,14 @@ extension RocksQueue {
     }
 
     package func contentPiece(_ id: QueueID, number: UInt32) throws(StoreError) -> [UInt8]? {
-        try reading(id) { database throws(DatabaseError) in
-            try database.get(.content, Key.numbered(id, number)) { [UInt8]($0) }
+        let found = try reading(id) { database throws(DatabaseError) -> [UInt8]?? in
+            try database.get(.content, Key.numbered(id, number)) { stored -> [UInt8]? in
+                number == 0 ? FirstPiece(stored)?.octets : [UInt8](stored)
+            }
         }
+        guard let found else { return nil }
+        guard let octets = found else { throw told("the content of \(id) cannot be decompressed", id) }
+        return octets
     }
 
     /// A damaged envelope ends the scan with `damaged`, after those before it: what is not read must not be

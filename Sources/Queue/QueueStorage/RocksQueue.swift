@@ -112,6 +112,7 @@ package final class RocksQueue: CopyStore {
                 let database = try Database(
                     directory: directory.path, options: options, recovery: .tolerateCorruptedTail)
                 let state = try StoredState.load(from: database, marker: directory.marker, now: now)
+                options.packsContent = state.packsContent
                 if state.format <= options.format { return (database, state) }
                 // RocksDB's options depend on the format, so the store is opened again.
                 options.format = state.format
@@ -156,7 +157,7 @@ package final class RocksQueue: CopyStore {
         let watchers = watchers.withLock { $0 }
         let (changes, completion) =
             watchers.isEmpty ? (changes, completion) : watchers.extending(changes, completion)
-        enqueue(Inbox.Commit(changes: changes, lane: lane, completion: completion))
+        enqueue(Inbox.Commit(changes: packing(changes), lane: lane, completion: completion))
     }
 
     func enqueue(_ commit: Inbox.Commit) {

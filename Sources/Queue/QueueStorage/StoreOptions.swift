@@ -40,6 +40,7 @@ package struct StoreOptions: Sendable, Equatable {
     package var shrinkOctetsLeast: Int { 2 * contentBufferOctets }
     /// Set from the store when it is opened.
     var format = StoredState.firstFormat
+    var packsContent = false
     /// The ledger drops whole tables, so each must be a small part of it.
     var ledgerBufferOctets: Int { min(smallBufferOctets, ledgerOctets / 4) }
     var blobFileOctets: Int { 2 * contentBufferOctets }

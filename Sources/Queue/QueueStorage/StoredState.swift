@@ -6,7 +6,7 @@ import SwiftProtobuf
 
 /// The store's format and epoch, kept in the column family `state`.
 struct StoredState: Equatable, Sendable {
-    /// The format of a new store, which the previous release reads too.
+    /// The format of version 0.1.0.
     static let firstFormat: UInt32 = 1
     /// Format 2 compresses the ledger with Zstandard.
     static let newestFormat: UInt32 = 2
@@ -14,17 +14,23 @@ struct StoredState: Equatable, Sendable {
     var format: UInt32
     var epoch: Epoch
     var isGuarded = false
+    /// True for a new store, and after `store upgrade`.
+    var packsContent = false
 
     /// Formats 3 and 4 are formats 1 and 2 with a `DowngradeGuard`.
     private static let guardOffset: UInt32 = 2
+    /// Formats 5 to 8 are formats 1 to 4 with `PackedContent`.
+    private static let packingOffset: UInt32 = 4
 
-    static func octets(ofFormat format: UInt32, isGuarded: Bool) -> [UInt8] {
-        Array("\(isGuarded ? format + guardOffset : format)".utf8)
+    static func octets(ofFormat format: UInt32, isGuarded: Bool, packsContent: Bool) -> [UInt8] {
+        Array("\(format + (isGuarded ? guardOffset : 0) + (packsContent ? packingOffset : 0))".utf8)
     }
 
     mutating func adopt(storedFormat number: UInt32) throws(StoreOpenError) {
-        let highest = Self.newestFormat + Self.guardOffset
+        let highest = Self.newestFormat + Self.guardOffset + Self.packingOffset
         guard number <= highest else { throw .formatTooNew(found: number, known: highest) }
+        packsContent = number > Self.packingOffset
+        let number = packsContent ? number - Self.packingOffset : number
         isGuarded = number > Self.newestFormat
         format = isGuarded ? number - Self.guardOffset : number
     }
@@ -39,7 +45,7 @@ struct StoredState: Equatable, Sendable {
         try sweepChunks(of: database)
         let format = try database.get(.state, Key.format) { UInt32(String(decoding: $0, as: UTF8.self)) }
         guard let format else {
-            let state = StoredState(format: firstFormat, epoch: Epoch())
+            let state = StoredState(format: firstFormat, epoch: Epoch(), packsContent: true)
             try state.save(to: database, isNew: true)
             return state
         }
@@ -49,18 +55,23 @@ struct StoredState: Equatable, Sendable {
         var state = StoredState(format: firstFormat, epoch: Epoch())
         try state.adopt(storedFormat: format)
         state.epoch = try loadEpoch(from: database)
-        if state.format < newestFormat,
-            try database.get(.state, Key.notePrefix + Key.upgradeNote, { _ in () }) != nil
-        {
-            state.format = newestFormat
-            try state.save(to: database)
-        }
+        try state.upgradeIfAsked(database)
         if let marker {
             state.epoch.number += 1
             state.epoch.hold = Envelope.Hold(by: marker.by, reason: marker.reason, since: now)
             try state.save(to: database)
         }
         return state
+    }
+
+    private mutating func upgradeIfAsked(_ database: Database) throws {
+        func has(_ note: [UInt8]) throws -> Bool {
+            try database.get(.state, Key.notePrefix + note) { _ in () } != nil
+        }
+        let old = self
+        if try has(Key.ledgerUpgradeNote) { format = Self.newestFormat }
+        if try has(Key.upgradeNote) { (format, packsContent) = (Self.newestFormat, true) }
+        if self != old { try save(to: database) }
     }
 
     private static func loadEpoch(from database: Database) throws -> Epoch {
@@ -79,7 +90,8 @@ struct StoredState: Equatable, Sendable {
         let batch = Batch()
         if isNew { batch.put(database[.state], key: Key.mayCopy, value: [StoredValue.version]) }
         batch.put(
-            database[.state], key: Key.format, value: Self.octets(ofFormat: format, isGuarded: isGuarded))
+            database[.state], key: Key.format,
+            value: Self.octets(ofFormat: format, isGuarded: isGuarded, packsContent: packsContent))
         if epoch.number > 0 {
             let wire = WireWriter()
             wire.octet(StoredValue.version)

@@ -154,7 +154,7 @@ final class Writer: @unchecked Sendable {
         case .amend, .remove: 256
         case .ledger(let line): line.line.count
         case .note(_, let value), .copyRecord(_, let value): 64 + (value?.count ?? 0)
-        case .copyContent(_, _, let pieces): pieces.reduce(64) { $0 + $1.count }
+        case .copyContent(_, _, let pieces, let packed): pieces.reduce(64 + packed.count) { $0 + $1.count }
         case .removeCopyContent: 64
         }
     }
@@ -210,13 +210,14 @@ final class Writer: @unchecked Sendable {
             case .note(let key, let value):
                 batch.note(key, value, to: database)
                 if key == DowngradeGuard.key {
-                    let format = StoredState.octets(ofFormat: options.format, isGuarded: value != nil)
+                    let format = StoredState.octets(
+                        ofFormat: options.format, isGuarded: value != nil, packsContent: options.packsContent)
                     batch.put(database[.state], key: Key.format, value: format)
                 }
             case .copyRecord(let key, let value): batch.copyRecord(key, value, to: database)
-            case .copyContent(let slot, let chunkCount, let pieces):
+            case .copyContent(let slot, let chunkCount, let pieces, let packed):
                 if chunkCount > 0 { backlog.write(of: slot, batch, database, &completions) }
-                batch.content(slot, chunkCount: chunkCount, pieces, to: database)
+                batch.content(slot, chunkCount: chunkCount, pieces, packed: packed, to: database)
             case .removeCopyContent(let slot, let chunkCount):
                 batch.removeContent(slot, chunkCount: chunkCount, from: database)
             }

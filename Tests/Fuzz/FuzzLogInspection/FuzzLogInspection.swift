@@ -27,6 +27,10 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     _ = Manifest.hasUnknownEdit(octets)
     _ = BlobFile.unknownFormat(header: octets)
     _ = LZ4Block.decoded(octets)
+    precondition(PackedContent.unpack(octets)?.count ?? 0 <= PackedContent.sizes.upperBound)
+    _ = (FirstPiece.mark + octets).withUnsafeBytes { FirstPiece($0)?.octets }
+    let stored = Array(FirstPiece.stored(plain: [Array(octets)], packed: []).joined())
+    precondition(stored.withUnsafeBytes { FirstPiece($0)?.octets } == Array(octets))
     _ = BlobFile.RecordHead(octets)
     let query = LedgerGrams.Query([("anna@example.org", ["to"])])
     var grams = LedgerGrams()

@@ -224,7 +224,7 @@ extension MemoryQueue.Contents {
         case .ledger(let line): ledger[line.id, default: []].append(line)
         case .note(let key, let value): notes[key] = value
         case .copyRecord(let key, let value): copyRecords[key] = value
-        case .copyContent(let slot, let chunkCount, let first):
+        case .copyContent(let slot, let chunkCount, let first, _):
             if chunkCount == 0 { pieces[slot] = [first.flatMap { $0 }] }
         case .removeCopyContent(let slot, _): pieces[slot] = nil
         }

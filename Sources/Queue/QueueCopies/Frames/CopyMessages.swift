@@ -43,12 +43,16 @@ package struct CopyOperation: CopyFrame {
     var content: [UInt8] = []
     /// The number of a piece, or for `put` the count of the pieces.
     var number: UInt32 = 0
+    /// For a `put` without pieces: `content` is packed after its `HistoryPrefix`.
+    var isPacked = false
 
     package static let blank = Self(kind: .put, id: .blank)
     package static let requiredFields: [UInt8] = [1, 2]
 
     package mutating func schema(_ coder: inout FieldCoder) {
-        coder.field(1, &kind)
+        var wire = WireKind(self)
+        coder.field(1, &wire)
+        (kind, isPacked) = (wire.kind, wire.isPacked)
         coder.field(2, &id)
         coder.field(3, &envelope)
         coder.field(4, &receiver)
@@ -149,6 +153,8 @@ package struct CopyAnswer: CopyFrame {
     /// In a write: the copies that the holder does not have afterwards. In a list: one page.
     var ids: [QueueID] = []
     var digests: [UInt64] = []
+    /// The holder can store packed content.
+    var takesPacked = false
     /// It changes with each start of the holder. Version 0.3.0 sends none.
     var life: UInt64 = 0
 
@@ -166,6 +172,7 @@ package struct CopyAnswer: CopyFrame {
         coder.field(8, &wantsEnd)
         coder.field(9, &isHandingOver)
         coder.field(10, &life)
+        coder.field(15, &takesPacked)
     }
 
     package var isValid: Bool { term <= CopyCall.termHighest }

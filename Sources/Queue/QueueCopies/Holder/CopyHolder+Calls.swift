@@ -86,7 +86,7 @@ extension CopyHolder {
         return CopyAnswer(
             state: .holding, term: request.term, zone: context.zone ?? "", parkedFor: parkedFor,
             isBehind: term?.freshness?.needsCatchUp == true, wantsEnd: isLeaving || term?.isAsking == true,
-            isHandingOver: isHandingOver, life: life)
+            isHandingOver: isHandingOver, takesPacked: context.store.packer != nil, life: life)
     }
 
     private func write(_ request: CopyRequest, from owner: NodeID) async throws -> CopyAnswer {
@@ -144,6 +144,7 @@ extension CopyHolder {
         // The owner may have taken it over from this node, which would drop it after taking it back.
         let mayAdd =
             operation.kind == .put && context.store.intakeRefusal == nil && own.hasRight(to: operation.id)
+            && (!operation.isPacked || context.store.packer != nil)
         return state.withLock { $0.apply(operation, from: owner, mayAdd: mayAdd, &changes) }
     }
 

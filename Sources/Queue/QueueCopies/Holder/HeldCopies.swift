@@ -29,7 +29,8 @@ struct HeldCopies {
         guard places[put.id] == nil else { return nil }
         guard put.number > 0 else {
             places[put.id] = HeldCopy.Place(slot: slot, chunkCount: 0)
-            return .copyContent(slot: slot, chunkCount: 0, pieces: [put.content])
+            let (plain, packed) = put.contentParts
+            return .copyContent(slot: slot, chunkCount: 0, pieces: [plain], packed: packed)
         }
         guard let (id, place) = large, id == put.id, place.chunkCount == put.number else { return nil }
         (places[id], large) = (place, nil)

@@ -82,6 +82,7 @@ extension CopyingStore {
             holder: isGone(index) ? .gone : isSlow ? .slow : .silent, isTimed: terms.patience != nil,
             isAlone: context.cluster.voters.count <= 1)
         let (actions, waiters) = state.withLock { state in
+            state.links[index].takesPacked = false
             failure.hasCopies = state.links[index].hasCopies
             failure.hasOtherHolder = state.links.indices.contains {
                 $0 != index && state.links[$0].term.takesCopies(at: now)
@@ -127,6 +128,7 @@ extension CopyingStore {
         state.withLock { [stops = request.stops] in
             $0.links[index].reported = .nothing
             $0.links[index].knowsOfStop = stops
+            $0.links[index].takesPacked = answer.takesPacked
         }
         try await handle(
             .answered(answer, sentAt: sentAt, patience: terms.patience, wasCurrent: request.isCurrent), index)

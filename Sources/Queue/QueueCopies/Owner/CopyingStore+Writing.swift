@@ -84,10 +84,10 @@ extension CopyingStore {
     private func operation(for job: HolderLink.Job, _ index: Int) async throws -> CopyOperation? {
         guard let copy = state.withLock({ $0.begin(job, on: index) }) else { return nil }
         if copy == .finished { return CopyOperation(kind: .drop, id: job.id) }
-        if let ready = job.ready { return ready }
+        if let ready = job.ready { return try readable(ready, on: index) }
         do {
             let operation = try await withTaskExecutorPreference(DiskExecutor.shared) {
-                try read(job.id, withContent: copy != .synced)
+                try readable(read(job.id, withContent: copy != .synced), on: index)
             }
             return try await sendingPieces(of: operation, index)
         } catch let error as StoreError where error.isDamage {
@@ -104,7 +104,9 @@ extension CopyingStore {
             receiver: envelope.offered?.node)
         guard withContent else { return operation }
         let history = HistoryPrefix.octets(((try? store.ledger(id)) ?? []).map { context.named($0.line) })
-        operation.content = history + (try store.requiredPiece(id, number: 0))
+        let packed = try store.packer?.packedContent(of: envelope)
+        operation.content = history + (try packed ?? store.requiredPiece(id, number: 0))
+        operation.isPacked = packed != nil
         operation.number = envelope.chunkCount
         return operation
     }

@@ -119,6 +119,7 @@ package final class CopyingStore: QueueStore {
         _ completion: @escaping StoreCompletion
     ) {
         let provisional = isRequired ? ProvisionalCommit() : nil
+        let changes = context.store.packer?.packing(changes) ?? changes
         let ready = readyOperations(changes, ids)
         let now = context.uptime()
         // The deadline says nothing about a large message, which needs many calls.
@@ -189,9 +190,12 @@ package final class CopyingStore: QueueStore {
             for case .ledger(let line) in changes where line.id == id {
                 lines.append(context.named(line.line))
             }
+            let packed = message.packed ?? []
+            let pieces = packed.isEmpty ? message.content : [packed]
             return CopyOperation(
                 kind: .put, id: id, envelope: context.coding.octets(of: message.envelope),
-                content: message.content.reduce(into: HistoryPrefix.octets(lines)) { $0 += $1 })
+                content: pieces.reduce(into: HistoryPrefix.octets(lines)) { $0 += $1 },
+                isPacked: !packed.isEmpty)
         }
     }
 

@@ -121,7 +121,10 @@ final class Salvage {
         }
         guard let content = readable(pieces, of: envelope) else { return }
         for entry in content {
-            batch.put(database[.content], key: entry.key, value: try octets(of: entry))
+            let value = try octets(of: entry)
+            // The record of the format may be lost.
+            if envelope.chunkCount == 0, value.starts(with: FirstPiece.mark) { state.packsContent = true }
+            batch.put(database[.content], key: entry.key, value: value)
             try writeIfLarge()
         }
         batch.put(database[.envelope], key: head.key, value: head.value)
