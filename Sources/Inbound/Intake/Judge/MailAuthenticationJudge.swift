@@ -8,12 +8,14 @@ import SMTPProtocol
 
 /// Runs SPF, DKIM, DMARC, ARC and iprev on a message from outside. The filter calls `check`.
 ///
-/// While the filter is off, it is intake's judge: it adds Authentication-Results, and never refuses or holds.
+/// While the filter is off, it is intake's judge: it adds Authentication-Results, and no result refuses a message.
 package final class MailAuthenticationJudge: MessageJudge {
     /// Runs the checks, and cancels them after the given time. Cancelled checks return what they have.
+    ///
+    /// It returns nil if the resolver stayed overloaded. The message is then deferred.
     package typealias Limiter =
         @Sendable (Duration, @escaping @Sendable () async -> AuthenticationResults) async ->
-        AuthenticationResults
+        AuthenticationResults?
 
     package let name = "the SPF, DKIM and DMARC checks"
     package let examinesRelayClients = false
@@ -43,6 +45,11 @@ package final class MailAuthenticationJudge: MessageJudge {
             await self.check(message.octets, from: session, resolver: resolver, now: message.receivedAt)
         }
         var judgement = Judgement()
+        guard let results else {
+            judgement.refusal = Reply(
+                451, EnhancedStatus(4, 4, 3), "The DNS resolver is overloaded, try again later")
+            return judgement
+        }
         judgement.authentication = results
         judgement.tags = [results.field(serviceID: serverName)]
         judgement.sender.results = judgement.tags.first

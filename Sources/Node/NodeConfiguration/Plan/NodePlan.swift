@@ -337,7 +337,8 @@ extension Configuration {
         MailAuthenticationJudge(filter.authentication, hostname: hostname) { limit, checks in
             // Crafted signatures take milliseconds to check, which is too long for an event loop.
             await withTaskExecutorPreference(globalConcurrentExecutor) {
-                await DNSOverload.outlast { await Timeout.run(within: limit, checks) }.value
+                let results = await DNSOverload.outlast { await Timeout.run(within: limit, checks) }
+                return results.isOverloaded ? nil : results.value
             }
         }
     }

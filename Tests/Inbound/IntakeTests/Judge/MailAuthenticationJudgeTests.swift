@@ -75,6 +75,22 @@ struct MailAuthenticationJudgeTests {
         try await expect("spf=temperror", for: "\(Self.author)\r\n", at: fixture(hangs: true))
     }
 
+    @Test("if the resolver stays overloaded, mail is deferred")
+    func overload() async {
+        var settings = MailAuthenticationSettings()
+        settings.isEnabled = true
+        let intake = IntakeFixture {
+            $0.judge = MailAuthenticationJudge(settings, hostname: IntakeFixture.host) { _, _ in nil }
+            $0.resolver = ZoneResolver({ _ in })
+        }
+        let guest = intake.guest(from: IntakeFixture.foreign)
+        guest.hello()
+        guest.send("\(Self.author)\r\n", to: ["anna@example.test"])
+        await guest.workUntilAnswered()
+        #expect(intake.onlyContent == nil)
+        #expect(intake.events.lines.joined().contains("4.4.3 The DNS resolver is overloaded"))
+    }
+
     static let relayClients: [(IPAddress, String?)] = [
         (IntakeFixture.inside, nil), (IntakeFixture.cloud, nil),
         (IntakeFixture.foreign, "sender@example.test"),
