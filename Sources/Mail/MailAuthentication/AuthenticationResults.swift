@@ -41,13 +41,22 @@ package struct AuthenticationResults: Sendable, Equatable {
         let dns = Lookups(resolver: resolver)
         async let iprev = checkReverseName(of: session.client, dns)
         async let spf = SPFCheck.result(for: session, dns)
-        async let discovery = DMARCCheck(author: message.authorDomain, dns)
         let dkimCheck = DKIMCheck(message, now: now)
         let arcCheck = ARCCheck(message, trustedSealers: trustedSealers, now: now)
-        let hashes = await message.bodyHashes(Set(dkimCheck.bodyRequests + arcCheck.bodyRequests))
-        async let arc = arcCheck.result(message, hashes, dns)
-        let dkim = await dkimCheck.results(hashes, dns)
-        var dmarcCheck = await discovery
+        let requests = Set(dkimCheck.bodyRequests + arcCheck.bodyRequests)
+        let arc: ARCResult
+        let dkim: [DKIMResult]
+        var dmarcCheck: DMARCCheck
+        if requests.isEmpty {
+            // Without a signature to verify, only DMARC waits, so it needs no task.
+            dmarcCheck = await DMARCCheck(author: message.authorDomain, dns)
+            (dkim, arc) = await (dkimCheck.results([:], dns), arcCheck.result(message, [:], dns))
+        } else {
+            async let discovery = DMARCCheck(author: message.authorDomain, dns)
+            let hashes = await message.bodyHashes(requests)
+            async let chain = arcCheck.result(message, hashes, dns)
+            (dkim, arc, dmarcCheck) = await (dkimCheck.results(hashes, dns), chain, discovery)
+        }
         let dmarc = await dmarcCheck.result(spf: spf, dkim: dkim)
         return await AuthenticationResults(
             client: session.client, iprev: iprev.0, clientName: iprev.name, spf: spf, dkim: dkim,
