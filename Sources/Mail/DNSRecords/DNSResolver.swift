@@ -69,11 +69,16 @@ package protocol DNSResolver: AnyObject, Sendable {
     /// Looks up many names in DNS lists without a task for each. True means that the name has no A record.
     ///
     /// It may return at the first record or error. Where the result is false, call `addressesV4`.
-    func areUnlisted(_ names: [String]) async -> [Bool]
+    func areUnlisted(_ names: [String], within limit: Duration) async -> [Bool]
+    /// Starts to look up names in DNS lists for the cache. If the resolver is busy, it starts none and returns false.
+    func prefetch(listed names: [String]) -> Bool
 }
 
 extension DNSResolver {
-    package func areUnlisted(_ names: [String]) async -> [Bool] { names.map { _ in false } }
+    package func areUnlisted(_ names: [String], within limit: Duration) async -> [Bool] {
+        names.map { _ in false }
+    }
+    package func prefetch(listed names: [String]) -> Bool { false }
 }
 
 /// A resolver that does not validate has no use for the lookups of DANE.

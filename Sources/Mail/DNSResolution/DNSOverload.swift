@@ -5,7 +5,7 @@ import Timers
 package final class DNSOverload: Sendable {
     /// How long the checks of a message are repeated.
     package static let patience = Duration.seconds(60)
-    static let roundShortest = Duration.seconds(1)
+    private static let roundShortest = Duration.seconds(1)
 
     @TaskLocal private static var current: DNSOverload?
     private let wasMet = Atomic(false)
@@ -16,9 +16,9 @@ package final class DNSOverload: Sendable {
     package static func outlast<Value>(
         atMost limit: Duration = patience, _ check: () async -> Value
     ) async -> (value: Value, isOverloaded: Bool) {
-        let start = ContinuousClock.now
+        let start = LookupTime.now
         while true {  // ends: at the limit
-            let (round, begun) = (DNSOverload(), ContinuousClock.now)
+            let (round, begun) = (DNSOverload(), LookupTime.now)
             let value = await $current.withValue(round) { await check() }
             guard round.wasMet.load(ordering: .relaxed) else { return (value, false) }
             guard .now - start < limit else { return (value, true) }

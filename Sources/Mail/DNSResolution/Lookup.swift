@@ -3,8 +3,16 @@ import MailValues
 
 /// What is asked for: a normalised name and a type.
 struct LookupKey: Hashable, Sendable {
+    /// Computed once, outside of the resolver's lock.
+    let nameHash: Int
     let name: String
     let type: RecordType
+
+    init(name: String, type: RecordType) {
+        (nameHash, self.name, self.type) = (NameGroup.hash(of: name), name, type)
+    }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(nameHash ^ Int(type.rawValue)) }
 }
 
 /// The parsed records of one answer.
@@ -61,9 +69,14 @@ struct LookupOutcome: Sendable {
     var isFromOverload = false
 
     /// The places that it takes in the cache. An answer can have 64 KiB.
-    var weight: Int {
-        guard case .success(let records) = result else { return 1 }
-        return 1 + records.sizeOctets / ResolverLimits.answerOctets
+    func weight(name: String) -> Int {
+        let octets =
+            switch result {
+            case .success(let records): records.sizeOctets
+            case .failure(.temporary(let detail)), .failure(.bogus(let detail)): detail.utf8.count
+            case .failure: 0
+            }
+        return 1 + (octets + name.utf8.count + (canonicalName?.utf8.count ?? 0)) / ResolverLimits.answerOctets
     }
 
     /// The name does not exist, or has no record of this type.

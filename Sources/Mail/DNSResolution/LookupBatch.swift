@@ -6,9 +6,10 @@ final class LookupBatch: Sendable {
     private let latch = Latch()
     private let state: Mutex<(outcomes: [LookupOutcome?], missing: Int)>
 
-    init(count: Int) {
-        state = Mutex((Array(repeating: nil, count: count), count))
-        if count == 0 { latch.open() }
+    /// - Parameter asked: How many of the `count` outcomes will arrive.
+    init(count: Int, asked: Int) {
+        state = Mutex((Array(repeating: nil, count: count), asked))
+        if asked == 0 { latch.open() }
     }
 
     func finish(_ index: Int, with outcome: LookupOutcome) {
@@ -21,8 +22,10 @@ final class LookupBatch: Sendable {
     }
 
     /// Nil for the lookups that still run. They go on if the task is cancelled, and fill the cache.
-    func outcomes() async -> [LookupOutcome?] {
-        if !latch.isOpen { await latch.wait() }
+    func outcomes(within limit: Duration? = nil) async -> [LookupOutcome?] {
+        if !latch.isOpen {
+            if let limit { await latch.wait(atMost: limit) } else { await latch.wait() }
+        }
         return state.withLock { $0.outcomes }
     }
 }

@@ -35,6 +35,9 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// More lookups wait than can run, not counting those that wait behind dead names.
     var hasBacklog: Bool { provenWaiting.count + (hasManyDead ? 0 : unknownWaiting.count) > promptMost }
 
+    /// Lookups that no check needs yet must leave half of the places free.
+    var hasSpareRoom: Bool { promptCount + slowCount < promptMost / 2 }
+
     private var promptMost: Int { max(1, limits.promptLookups / throttle) }
 
     mutating func request(_ id: ID, history: History) -> Admission {

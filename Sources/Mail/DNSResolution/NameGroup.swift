@@ -1,5 +1,19 @@
 /// Groups names by their labels. It is a quick guess: a wrong group changes no answer.
 enum NameGroup {
+    static func hash(of name: String) -> Int {
+        var name = name
+        return name.withUTF8 { hash($0[...]) }
+    }
+
+    /// The hash of the name without its first label; nil if that is a top-level domain or the root.
+    static func parent(of name: String) -> Int? {
+        var name = name
+        return name.withUTF8 { octets in
+            let parent = octets.drop { $0 != 0x2E }.dropFirst()
+            return parent.contains(0x2E) ? hash(parent) : nil
+        }
+    }
+
     /// The same number for `example.org` and all names below it, and likewise for `example.co.uk`.
     static func zone(of name: String) -> Int {
         var name = name

@@ -8,10 +8,10 @@ import Threads
 /// A running lookup is a *flight*, which all callers with the same query share. After a timeout the callers
 /// get an error, but the flight counts against the limits until libunbound finishes it.
 final class ResolverCore: Sendable {
-    typealias Instant = ContinuousClock.Instant
+    typealias Instant = LookupTime
 
     /// After a turn with work, the thread pauses this long. Queries and answers then share one wake-up.
-    private static let turnPause = Duration.milliseconds(1)
+    private static let turnPause = Duration.milliseconds(2)
 
     private typealias Waiter = (batch: LookupBatch, index: Int)
     private typealias Reply = (waiters: [Waiter], outcome: LookupOutcome)
@@ -38,16 +38,26 @@ final class ResolverCore: Sendable {
         let number: UInt64
     }
 
+    /// It stays in the cache after it expires, until it is replaced or pushed out.
+    private struct Entry: Sendable {
+        let outcome: LookupOutcome
+        let expires: Instant
+        /// The lookup failed while no queries were being lost, so its next failure is final.
+        var hasFailedAlone = false
+    }
+
     private struct State: Sendable {
         var flights: [LookupKey: Flight] = [:]
         var gate: LookupGate<LookupKey>
         var load: ResolverLoad
-        var cache: RecentMap<LookupKey, (outcome: LookupOutcome, expires: Instant)>
-        /// True: the name's last look-up was answered; false: it failed.
-        var answered: RecentMap<String, Bool>
+        var cache: RecentMap<LookupKey, Entry>
+        /// By the hash of a name: whether its last lookup was answered.
+        var answered: RecentMap<Int, Bool>
         /// In order of time, because each queue adds the same span to the clock.
         var patience = FIFO<Timer>()
         var timeouts = FIFO<Timer>()
+        /// When the places of refused lookups become free.
+        var resting = FIFO<Instant>()
         var flightNumber: UInt64 = 0
         /// Flights that the thread passes to libunbound in its next turn.
         var starting: [LookupKey] = []
@@ -88,33 +98,31 @@ final class ResolverCore: Sendable {
     }
 
     var hasBacklog: Bool { state.withLock { $0.gate.hasBacklog && $0.load.isUp(now: .now) } }
+    var hasSpareRoom: Bool { state.withLock { $0.gate.hasSpareRoom } }
 
     // MARK: Asking
 
     /// The answer that is at hand, with the time that it may still be kept.
     func cached(_ key: LookupKey) -> LookupOutcome? {
-        state.withLock { Self.cached(key, in: &$0, now: .now) }
+        let now = Instant.now
+        return state.withLock { Self.cached(key, in: &$0, now: now) }
     }
 
     private static func cached(_ key: LookupKey, in state: inout State, now: Instant) -> LookupOutcome? {
-        guard let entry = state.cache.value(key) else { return nil }
-        guard entry.expires > now else {
-            state.cache.remove(key)
-            return nil
-        }
+        guard let entry = state.cache.value(key), entry.expires > now else { return nil }
         state.statistics.cacheHits += 1
         var outcome = entry.outcome
-        outcome.timeToLive = now.duration(to: entry.expires)
+        outcome.timeToLive = entry.expires - now
         return outcome
     }
 
-    /// Starts the lookups that are neither cached nor running.
-    func ask(_ keys: [(index: Int, key: LookupKey)], for batch: LookupBatch, isOfList: Bool) {
+    /// Starts the lookups that are neither cached nor running. Without a batch, they only fill the cache.
+    func ask(_ keys: [(index: Int, key: LookupKey)], for batch: LookupBatch?, isOfList: Bool) {
         let mustWake = state.withLock { state in
             let (now, lastNumber) = (Instant.now, state.flightNumber)
             for (index, key) in keys {
-                let outcome = admit(key, (batch, index), isOfList: isOfList, in: &state, now: now)
-                if let outcome { batch.finish(index, with: outcome) }
+                let outcome = admit(key, batch.map { ($0, index) }, isOfList: isOfList, in: &state, now: now)
+                if let outcome { batch?.finish(index, with: outcome) }
             }
             return state.flightNumber != lastNumber && exchange(&state.needsWakeUp, with: false)
         }
@@ -135,35 +143,36 @@ final class ResolverCore: Sendable {
     }
 
     /// Whether overload can be the reason why the flight has no answer.
+    ///
+    /// - Parameter end: How it has ended, if it has.
     private func isHeldUp(
-        _ flight: Flight, _ load: ResolverLoad, hasEnded: Bool = false, now: Instant
+        _ flight: Flight, _ load: ResolverLoad, end: ResolverLoad.Lookup.Stage? = nil, now: Instant
     ) -> Bool {
         let stage: ResolverLoad.Lookup.Stage =
             switch flight.phase {
             case .waiting: flight.history == .failing ? .failed : .queued
-            case .running(.prompt): hasEnded ? .refused : .young
-            case .running: hasEnded ? .failed : .slow(since: flight.deadline - limits.timeout)
+            case .running: end ?? .running(for: now + limits.timeout - flight.deadline)
             }
         return load.explains(.init(zone: flight.zone, isOfList: flight.isOfList, stage: stage), now: now)
     }
 
     /// Returns nil if the waiter gets the outcome later.
     private func admit(
-        _ key: LookupKey, _ waiter: Waiter, isOfList: Bool, in state: inout State, now: Instant
+        _ key: LookupKey, _ waiter: Waiter?, isOfList: Bool, in state: inout State, now: Instant
     ) -> LookupOutcome? {
         if state.isStopping { return .temporary("the resolver is closed") }
         if let outcome = Self.cached(key, in: &state, now: now) { return outcome }
         if let index = state.flights.index(forKey: key) {
             if let outcome = state.flights.values[index].overdue { return outcome }
             state.statistics.joined += 1
-            state.flights.values[index].waiters.append(waiter)
+            if let waiter { state.flights.values[index].waiters.append(waiter) }
             return nil
         }
-        let history = isOfList ? .proven : Self.history(of: key.name, in: state)
+        let history = isOfList ? .proven : Self.history(of: key, in: state)
         state.flightNumber += 1
         var flight = Flight(
             number: state.flightNumber, history: history, deadline: now + limits.timeout, isOfList: isOfList,
-            zone: NameGroup.zone(of: key.name), phase: .waiting, waiters: [waiter])
+            zone: NameGroup.zone(of: key.name), phase: .waiting, waiters: waiter.map { [$0] } ?? [])
         let admission = state.gate.request(key, history: history)
         state.load.asked(mustWait: history != .failing && admission != .run(.prompt), now: now)
         switch admission {
@@ -179,17 +188,12 @@ final class ResolverCore: Sendable {
     }
 
     /// A name counts as proven if it or the name above it has answered: `mx1.example.org` by `example.org`.
-    private static func history(of name: String, in state: State) -> LookupGate<LookupKey>.History {
-        if let answered = state.answered.value(name) { return answered ? .proven : .failing }
-        if let parent = parent(of: name), state.answered.value(parent) == true { return .proven }
+    private static func history(of key: LookupKey, in state: State) -> LookupGate<LookupKey>.History {
+        if let answered = state.answered.value(key.nameHash) { return answered ? .proven : .failing }
+        if let parent = NameGroup.parent(of: key.name), state.answered.value(parent) == true {
+            return .proven
+        }
         return .unknown
-    }
-
-    /// The name without its first label; nil for one that stands right below the root.
-    private static func parent(of name: String) -> String? {
-        guard let dot = name.utf8.firstIndex(of: 0x2E) else { return nil }
-        let parent = name[name.utf8.index(after: dot)...]
-        return parent.utf8.contains(0x2E) ? String(parent) : nil
     }
 
     // MARK: Running
@@ -213,18 +217,20 @@ final class ResolverCore: Sendable {
         else {
             preconditionFailure("a running lookup is missing from the table")
         }
-        state.gate.finished(place)
         var outcome = outcome
+        var rests = false
         if case .failure(.temporary) = outcome.result {
             if place == .prompt { state.load.stalled(zone: flight.zone, now: now) }
-            var flight = flight
-            // A name gets one more try. Those of lists stay in the prompt tier, also after a failure.
-            if state.answered.value(key.name) == false { flight.phase = .running(.failing) }
+            let mayRetry = place == .prompt && state.cache.value(key)?.hasFailedAlone != true
             outcome.isFromOverload =
-                flight.overdue?.isFromOverload ?? isHeldUp(flight, state.load, hasEnded: true, now: now)
+                flight.overdue?.isFromOverload
+                ?? isHeldUp(flight, state.load, end: mayRetry ? .refused : .failed, now: now)
+            // A refusal takes no time. If it freed its place at once, all waiting lookups would be refused too.
+            rests = place == .prompt && outcome.isFromOverload && state.load.losesQueries(now: now)
         } else {
             state.load.answered(zone: flight.zone, isPrompt: place == .prompt, now: now)
         }
+        if rests { state.resting.append(now + limits.patience) } else { state.gate.finished(place) }
         file(key, outcome, remembers: !flight.isOfList, in: &state, now: now)
         return (flight.waiters, outcome)
     }
@@ -233,16 +239,17 @@ final class ResolverCore: Sendable {
         _ key: LookupKey, _ outcome: LookupOutcome, remembers: Bool, in state: inout State, now: Instant
     ) {
         let kept: Duration
+        var hasFailedAlone = false
         // A check that is repeated must find its earlier answers, or it may never have all at once.
         let lifetime = max(
             outcome.timeToLive, state.load.isOverloaded(now: now) ? ResolverLoad.memory : .zero)
         switch outcome.result {
         case .success(let records):
             kept = min(lifetime, records.isEmpty ? limits.negativeLongest : limits.cacheLongest)
-            remember(key.name, answered: true, in: &state)
+            remember(key, answered: true, in: &state)
         case .failure(.noSuchName):
             kept = min(lifetime, limits.negativeLongest)
-            if remembers { remember(key.name, answered: true, in: &state) }
+            if remembers { remember(key, answered: true, in: &state) }
         case .failure(.bogus(let detail)):
             kept = limits.failureHold
             if DNSError.bogus(detail: detail).isForWantOfSignatures {
@@ -251,20 +258,23 @@ final class ResolverCore: Sendable {
             state.statistics.bogus += 1
         case .failure(.temporary), .failure(.badName):
             kept = min(
-                limits.failureHold, outcome.isFromOverload ? DNSOverload.roundShortest : limits.failureHold)
+                limits.failureHold, outcome.isFromOverload ? UnboundContext.failureHold : limits.failureHold)
             state.statistics.failures += 1
-            remember(key.name, answered: false, in: &state)
+            hasFailedAlone = !state.load.losesQueries(now: now)
+            if !outcome.isFromOverload { remember(key, answered: false, in: &state) }
         }
         if outcome.isSecure {
             state.statistics.secure += 1
             state.statistics.signatures = .init(areMissing: false, at: now)
         }
-        if kept > .zero { state.cache.set(key, (outcome, now + kept), weight: outcome.weight) }
+        guard kept > .zero else { return state.cache.remove(key) }
+        let entry = Entry(outcome: outcome, expires: now + kept, hasFailedAlone: hasFailedAlone)
+        state.cache.set(key, entry, weight: outcome.weight(name: key.name))
     }
 
-    private func remember(_ name: String, answered: Bool, in state: inout State) {
-        state.answered.set(name, answered)
-        if answered, let parent = Self.parent(of: name) { state.answered.set(parent, true) }
+    private func remember(_ key: LookupKey, answered: Bool, in state: inout State) {
+        state.answered.set(key.nameHash, answered)
+        if answered, let parent = NameGroup.parent(of: key.name) { state.answered.set(parent, true) }
     }
 
     private func beginNext(in state: inout State, now: Instant) {
@@ -283,6 +293,10 @@ final class ResolverCore: Sendable {
     /// Handles the timers that are due. It drops those of finished flights early, so that they wake nothing.
     private func tick(in state: inout State, now: Instant) -> [Reply] {
         var replies: [Reply] = []
+        while let due = state.resting.first, due <= now {
+            _ = state.resting.popFirst()
+            state.gate.finished(.prompt)
+        }
         while let timer = state.patience.first {
             if let flight = state.flights[timer.key], flight.number == timer.number,
                 case .running(let place) = flight.phase
@@ -307,7 +321,7 @@ final class ResolverCore: Sendable {
 
     private func expire(_ key: LookupKey, _ flight: Flight, in state: inout State, now: Instant) -> Reply {
         state.statistics.timeouts += 1
-        let isFromOverload = isHeldUp(flight, state.load, hasEnded: true, now: now)
+        let isFromOverload = isHeldUp(flight, state.load, end: .failed, now: now)
         switch flight.phase {
         case .waiting:
             // Our own crowd, no fault of the name: nothing is remembered.
@@ -319,8 +333,9 @@ final class ResolverCore: Sendable {
                 "DNS lookup of \(key.name) timed out", isFromOverload: isFromOverload)
             state.flights[key]?.overdue = outcome
             guard !isFromOverload else { break }
-            remember(key.name, answered: false, in: &state)
-            state.cache.set(key, (outcome, now + limits.failureHold))
+            remember(key, answered: false, in: &state)
+            let entry = Entry(outcome: outcome, expires: now + limits.failureHold, hasFailedAlone: true)
+            state.cache.set(key, entry, weight: outcome.weight(name: key.name))
         }
         return (flight.waiters, .temporary("the DNS lookup timed out", isFromOverload: isFromOverload))
     }
@@ -347,8 +362,8 @@ final class ResolverCore: Sendable {
             guard !state.isStopping else { return nil }
             guard state.starting.isEmpty else { return (exchange(&state.starting, with: []), .zero) }
             state.needsWakeUp = true
-            let due = [state.patience.first, state.timeouts.first].compactMap { $0?.due }.min()
-            return ([], due.map { max(.zero, $0 - .now) })
+            let due = [state.patience.first?.due, state.timeouts.first?.due, state.resting.first]
+            return ([], due.lazy.compactMap { $0 }.min().map { max(.zero, $0 - .now) })
         }
     }
 

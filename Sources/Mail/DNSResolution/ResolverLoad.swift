@@ -4,16 +4,15 @@ import Synchronization
 ///
 /// A dead zone fails alone and stays silent. An overloaded resolver loses queries of many zones that have just answered.
 struct ResolverLoad: Sendable {
-    typealias Instant = ContinuousClock.Instant
+    typealias Instant = LookupTime
 
     /// What is known of a lookup that has no answer.
     struct Lookup {
         enum Stage {
             case queued
-            /// It has run for less than `patience`.
-            case young
-            case slow(since: Instant)
-            /// It failed within `patience`, and the name had not failed before.
+            /// Its caller has stopped waiting.
+            case running(for: Duration)
+            /// It failed within `patience`, and has not had its second try.
             case refused
             case failed
         }
@@ -98,16 +97,14 @@ struct ResolverLoad: Sendable {
         let works =
             isRecent(answeredAt, firstLoss ?? now) && isRecent(answeredAt, now, within: Self.silenceLongest)
         if losesQueries(now: now), !lookup.isOfList || works { return true }
+        let isBusy = isRecent(lastBurst, now)
         switch lookup.stage {
         case .queued: return true
-        case .young: return isOverloaded(now: now)
-        case .slow(let since):
-            if now - since < Self.interval, isOverloaded(now: now) { return true }
-            return lookup.isOfList && isRecent(lastBurst, now)
-                && isRecent(answeredAt, now, within: min(now - since, Self.interval))
-        case .refused:
-            return isRecent(lastBurst, now)
-                && (!lookup.isOfList || isRecent(answeredAt, now, within: Self.interval))
+        case .running(let time):
+            // It may have spent its caller's time in the queue.
+            if time < Self.interval, isOverloaded(now: now) { return true }
+            return lookup.isOfList && isBusy && isRecent(answeredAt, now, within: min(time, Self.interval))
+        case .refused: return isBusy && (!lookup.isOfList || isRecent(answeredAt, now))
         case .failed: return false
         }
     }

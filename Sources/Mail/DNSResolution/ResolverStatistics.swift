@@ -2,7 +2,7 @@
 package struct ResolverStatistics: Sendable, Equatable {
     struct Signatures: Equatable {
         let areMissing: Bool
-        let at: ContinuousClock.Instant
+        let at: LookupTime
     }
 
     /// Answered from our own cache, failures that were held among them.

@@ -15,6 +15,9 @@ final class UnboundContext: @unchecked Sendable {
         init(_ context: UnboundContext, _ key: LookupKey) { (self.context, self.key) = (context, key) }
     }
 
+    /// The library repeats a SERVFAIL without a query for 5 seconds (`NORR_TTL`), on a clock of whole seconds.
+    static let failureHold = Duration.seconds(6)
+
     private let raw: OpaquePointer
     private let base: OpaquePointer
     private let wakeDescriptor: CInt
@@ -119,9 +122,11 @@ final class UnboundContext: @unchecked Sendable {
         try set("num-queries-per-thread:", "\(limits.socketCount)")
         try set("outgoing-num-tcp:", "64")
         // In a library context these have one mebibyte each.
-        try set("msg-cache-size:", "\(limits.libraryCacheOctets / 7 * 2)")
         try set("rrset-cache-size:", "\(limits.libraryCacheOctets / 7 * 4)")
         try set("key-cache-size:", "\(limits.libraryCacheOctets / 7)")
+        // With a forwarder, the message cache would only hold a third copy of each answer.
+        try set(
+            "msg-cache-size:", "\(limits.libraryCacheOctets / 28 * (settings.mode == .recursive ? 8 : 1))")
         try set("infra-cache-numhosts:", "\(limits.rememberedServers)")
         // It asks a DNS list once for each label of a name, and the list counts each query against its limit.
         try set("qname-minimisation:", "no")

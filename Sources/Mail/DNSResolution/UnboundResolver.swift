@@ -116,24 +116,33 @@ package final class UnboundResolver: DNSResolver {
         try await answer(name, .tlsa) { if case .tlsa(let values) = $0 { values } else { [] } }
     }
 
-    package func areUnlisted(_ names: [String]) async -> [Bool] {
-        let keys = names.map { name in
-            DNSName.queried(name).flatMap {
-                hosts.addresses(of: $0) == nil ? LookupKey(name: $0, type: .a) : nil
-            }
+    package func areUnlisted(_ names: [String], within limit: Duration) async -> [Bool] {
+        let shares = shares(ofListed: names)
+        let batch = LookupBatch(count: names.count, asked: shares.reduce(0) { $0 + $1.keys.count })
+        for (core, keys) in shares { core.ask(keys, for: batch, isOfList: true) }
+        return await batch.outcomes(within: limit).map { $0?.isNegative == true }
+    }
+
+    package func prefetch(listed names: [String]) -> Bool {
+        let shares = shares(ofListed: names)
+        guard shares.allSatisfy({ $0.core.hasSpareRoom }) else { return false }
+        for (core, keys) in shares { core.ask(keys, for: nil, isOfList: true) }
+        return true
+    }
+
+    private typealias Share = (core: ResolverCore, keys: [(index: Int, key: LookupKey)])
+
+    /// Divides the names among the threads. It leaves out invalid names and those of the hosts file.
+    private func shares(ofListed names: [String]) -> [Share] {
+        var shares: [Share] = cores.map { ($0, []) }
+        for (index, name) in names.enumerated() {
+            guard let name = DNSName.queried(name), hosts.addresses(of: name) == nil else { continue }
+            let thread = NameGroup.thread(of: name, among: cores.count)
+            shares[thread].keys.reserveCapacity(names.count)
+            shares[thread].keys.append((index, LookupKey(name: name, type: .a)))
         }
-        var shares = [[(index: Int, key: LookupKey)]](repeating: [], count: cores.count)
-        var count = 0
-        for case let key? in keys {
-            shares[NameGroup.thread(of: key.name, among: cores.count)].append((count, key))
-            count += 1
-        }
-        let batch = LookupBatch(count: count)
-        for (core, share) in zip(cores, shares) where !share.isEmpty {
-            core.ask(share, for: batch, isOfList: true)
-        }
-        var outcomes = await batch.outcomes().makeIterator()
-        return keys.map { $0 != nil && outcomes.next()??.isNegative == true }
+        shares.removeAll { $0.keys.isEmpty }
+        return shares
     }
 
     private func addresses(
@@ -170,7 +179,7 @@ package final class UnboundResolver: DNSResolver {
     private func outcome(of key: LookupKey) async -> LookupOutcome {
         let core = cores[NameGroup.thread(of: key.name, among: cores.count)]
         if let outcome = core.cached(key) { return outcome }
-        let batch = LookupBatch(count: 1)
+        let batch = LookupBatch(count: 1, asked: 1)
         core.ask([(0, key)], for: batch, isOfList: false)
         return await batch.outcomes()[0] ?? core.abandoned(key)
     }

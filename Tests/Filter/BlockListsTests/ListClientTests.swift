@@ -19,7 +19,8 @@ private final class ListServer: DNSResolver {
             values: text.split(separator: " ").compactMap { IPAddress($0) }, isSecure: false,
             timeToLive: .seconds(900))
     }
-    func areUnlisted(_ names: [String]) -> [Bool] {
+    func prefetch(listed names: [String]) -> Bool { names.count == 1 }
+    func areUnlisted(_ names: [String], within limit: Duration) -> [Bool] {
         names.map { name in answer.withLock { $0(name).isEmpty } }
     }
     func mx(_ name: String) throws(DNSError) -> DNSAnswer<MXRecord> { throw .badName }
@@ -63,6 +64,16 @@ struct ListClientTests {
         return tested
     }
 
+    @Test("a prefetch counts as one query with the later lookup, and as none if the resolver is busy")
+    func prefetch() async throws {
+        let client = client()
+        ListClient.prefetch([(client, .host(.v4(1))), (client, .host(.v4(2)))])
+        ListClient.prefetch([(client, .host(.v4(3)))])
+        #expect(client.row.queriesToday == 1)
+        _ = try await client.hits(for: .host(.v4(3)))
+        #expect(client.row.queriesToday == 1)
+    }
+
     private func lookup(_ client: ListClient, _ host: UInt32 = 0xC633_6407) async -> String {
         do {
             return try await client.hits(for: .host(.v4(host))).map(\.listing.name).joined(separator: " ")
@@ -88,7 +99,8 @@ struct ListClientTests {
     func batch() async {
         let client = client()
         let hosts: [UInt32] = [0xC633_6407, 0x7F00_0002, 0xC633_6407, 0xC633_6408]
-        let misses = await ListClient.misses(among: hosts.map { (client, .host(.v4($0))) })
+        let misses = await ListClient.misses(
+            among: hosts.map { (client, .host(.v4($0))) }, within: .seconds(1))
         #expect(misses.map { try? $0?.get().count } == [0, nil, 0, 0])
         #expect(await lookup(client) == "")
         #expect(client.state.withLock { $0.queries.own } == 2)

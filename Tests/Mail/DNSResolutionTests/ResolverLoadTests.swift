@@ -3,7 +3,7 @@ import Testing
 @testable import DNSResolution
 
 @Suite("Resolver load") struct ResolverLoadTests {
-    private let start = ContinuousClock.now
+    private let start = LookupTime.now
 
     /// Zones from 0 on have answered at the start, and some of them stall a second later.
     private func load(lookups: Int = 200, zones: Int = 20, stalled: [Int] = []) -> ResolverLoad {
@@ -16,7 +16,7 @@ import Testing
         return load
     }
 
-    private func at(_ seconds: Int) -> ContinuousClock.Instant { start + .seconds(seconds) }
+    private func at(_ seconds: Int) -> LookupTime { start + .seconds(seconds) }
 
     @Test("queries count as lost only if several working zones stall in a burst")
     func loss() {
@@ -45,7 +45,7 @@ import Testing
     @Test("nobody waits for a dead list, also during an overload")
     func lists() {
         func slow(_ zone: Int) -> ResolverLoad.Lookup {
-            .init(zone: zone, isOfList: true, stage: .slow(since: start))
+            .init(zone: zone, isOfList: true, stage: .running(for: .seconds(2)))
         }
         #expect(load(stalled: [1, 2, 3]).explains(slow(1), now: at(2)))
         #expect(!load(stalled: [1, 2, 3]).explains(slow(99), now: at(2)))
@@ -57,10 +57,11 @@ import Testing
 
     @Test("a sender's dead server is no overload, but a lookup that never started is, unless DNS is down")
     func senders() {
-        func explains(_ stage: ResolverLoad.Lookup.Stage, at time: ContinuousClock.Instant) -> Bool {
+        func explains(_ stage: ResolverLoad.Lookup.Stage, at time: LookupTime) -> Bool {
             load(stalled: [99]).explains(.init(zone: 99, isOfList: false, stage: stage), now: time)
         }
-        #expect(![.young, .slow(since: start), .failed].contains { explains($0, at: at(2)) })
+        #expect(
+            ![.running(for: .zero), .running(for: .seconds(2)), .failed].contains { explains($0, at: at(2)) })
         #expect(explains(.refused, at: at(2)) && !explains(.refused, at: at(20)))
         #expect(explains(.queued, at: at(20)) && !explains(.queued, at: start + ResolverLoad.silenceLongest))
     }
@@ -97,9 +98,11 @@ import Testing
         let (whole, part) = (ResolverLimits(), ResolverLimits().divided(by: 8))
         #expect(part.libraryCacheOctets * 8 == whole.libraryCacheOctets)
         let large = LookupOutcome(result: .success(.texts([Array(repeating: 0x61, count: 60_000)])))
+        let name = String(repeating: "a", count: 250)
+        #expect(LookupOutcome.temporary(name).weight(name: name) == 2)
         var cache = RecentMap<Int, LookupOutcome>(capacity: part.cachedAnswers)
         for key in 0..<200 {
-            cache.set(key, large, weight: large.weight)
+            cache.set(key, large, weight: large.weight(name: "a.example"))
             #expect(8 * cache.count * 60_000 <= 16 << 20 && cache.value(key) != nil)
         }
     }

@@ -174,14 +174,77 @@ private func expectEqual<Value: Equatable>(
         } asking: { resolver, server in
             fill(server)
             server.setAll(below: "dead.example", .silence)
-            expectEqual(await resolver.areUnlisted([]), [])
+            expectEqual(await resolver.areUnlisted([], within: .seconds(600)), [])
             let names = ["a..b", "absent.example", "own.example", "site.example", "absent.example"]
-            expectEqual(await resolver.areUnlisted(names), [false, true, false, true, true])
             expectEqual(
-                await resolver.areUnlisted(["a.dead.example", "mx1.site.example", "absent.example"]),
+                await resolver.areUnlisted(names, within: .seconds(600)), [false, true, false, true, true])
+            expectEqual(
+                await resolver.areUnlisted(
+                    ["a.dead.example", "mx1.site.example", "absent.example"], within: .seconds(600)),
                 [false, false, true])
             expectEqual(try await resolver.addressesV4("mx1.site.example").values.count, 2)
             #expect(resolver.statistics.lookups == 4 && resolver.statistics.failures == 0)
+        }
+    }
+
+    @Test("a prefetch fills the cache and leaves places free, and a batch ends at its time limit")
+    func prefetch() async throws {
+        try await withResolver {
+            $0.limits.promptLookups = 16
+            $0.limits.timeout = .seconds(600)
+        } asking: { resolver, server in
+            server.setAll(below: "dead.example", .silence)
+            #expect(resolver.prefetch(listed: ["a.list.example"]))
+            await server.asked(1, below: "list.example")
+            expectEqual(await resolver.areUnlisted(["a.list.example"], within: .seconds(600)), [true])
+            #expect(resolver.statistics.lookups == 1)
+            expectEqual(
+                await resolver.areUnlisted(["a.list.example", "a.dead.example"], within: .zero),
+                [true, false])
+            #expect(resolver.prefetch(listed: (0..<8).map { "\($0).dead.example" }))
+            #expect(!resolver.prefetch(listed: ["b.list.example"]))
+        }
+    }
+
+    @Test("on a busy node, each refused query is sent again, and only its second failure is final")
+    func secondTry() async throws {
+        try await withResolver {
+            $0.limits.burstLookups = 1
+            ($0.limits.patience, $0.limits.timeout) = (.seconds(600), .seconds(600))
+        } asking: { resolver, server in
+            _ = try? await resolver.mx("absent.example")
+            for type in [RecordType.mx, .txt] { server.set("site.example", type, .failure(5)) }
+            server.set("sick.example", .mx, .failure(2))
+            let (answered, isOverloaded) = await DNSOverload.outlast(atMost: .seconds(600)) {
+                defer { fill(server) }
+                let hosts = try? await resolver.mx("site.example")
+                let texts = try? await resolver.txt("site.example")
+                let sick = try? await resolver.mx("sick.example")
+                return [hosts != nil, texts != nil, sick != nil]
+            }
+            #expect(answered == [true, true, false] && !isOverloaded)
+            #expect(resolver.statistics.failures >= 4 && resolver.statistics.prompt == 0)
+        }
+    }
+
+    @Test(
+        "if working zones are refused in a burst, the lookups keep their places; those of dead zones do not",
+        arguments: [true, false])
+    func refusals(haveAnswered: Bool) async throws {
+        try await withResolver {
+            $0.limits.burstLookups = 1
+            ($0.limits.patience, $0.limits.timeout) = (.seconds(600), .seconds(600))
+        } asking: { resolver, server in
+            await withTaskGroup(of: Void.self) { group in
+                for zone in (0..<20).map({ "zone\($0).example" }) {
+                    server.setAll(below: zone, .failure(5))
+                    group.addTask {
+                        _ = try? await resolver.mx(haveAnswered ? zone : "absent.example")
+                        _ = try? await resolver.mx("a.\(zone)")
+                    }
+                }
+            }
+            #expect((resolver.statistics.prompt > 0) == haveAnswered)
         }
     }
 

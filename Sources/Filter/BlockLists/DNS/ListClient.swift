@@ -86,13 +86,20 @@ package final class ListClient: Sendable {
 
     /// Queries lists that share a resolver in one batch. Where the result is nil, call `hits(for:)`.
     package static func misses(
-        among questions: [(client: ListClient, subject: ListSubject)]
+        among questions: [(client: ListClient, subject: ListSubject)], within limit: Duration
     ) async -> [Result<[ListHit], ListFault>?] {
         guard let first = questions.first?.client else { return [] }
         let areUnlisted = await first.resolver.areUnlisted(
-            questions.map { $0.client.list.queryName($0.subject) })
+            questions.map { $0.client.list.queryName($0.subject) }, within: limit)
         let now = first.clock()
         return zip(questions, areUnlisted).map { $1 ? $0.client.countMiss(of: $0.subject, now: now) : nil }
+    }
+
+    /// Fills the cache of the lists' resolver, without a task. The queries count against the daily limits.
+    package static func prefetch(_ questions: [(client: ListClient, subject: ListSubject)]) {
+        let names = questions.map { $0.client.list.queryName($0.subject) }
+        guard questions.first?.client.resolver.prefetch(listed: names) == true else { return }
+        for (client, subject) in questions { _ = client.beginLookup(of: subject) }
     }
 
     private func countMiss(of subject: ListSubject, now: Timestamp) -> Result<[ListHit], ListFault> {

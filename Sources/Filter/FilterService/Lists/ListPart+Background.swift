@@ -28,11 +28,6 @@ extension ListPart {
             group.addTask { await self.watchHealth() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.watchFiles() }
             group.addTask(executorPreference: DiskExecutor.shared) { await self.watchDownloads() }
-            await connections.run { host in
-                _ = await DNSOverload.outlast(atMost: .zero) {
-                    await self.answers(to: self.questions(about: [.host(host)], isDoubtful: false))
-                }
-            }
         }
     }
 

@@ -35,7 +35,6 @@ package final class ListPart: FilterPart {
     typealias Question = (client: ListClient, subject: ListSubject)
 
     let environment: FilterEnvironment
-    let connections = LookupQueue<IPAddress>()
     /// No background work runs until a list is first used.
     let reloads = Wakeup()
     private let current = Mutex(Plan())
@@ -99,7 +98,8 @@ package final class ListPart: FilterPart {
 
     /// The answers reach the resolver's cache while the client sends its message.
     package func clientConnected(_ address: IPAddress) {
-        if address.isPubliclyDialable, current.withLock({ !$0.clients.isEmpty }) { connections.add(address) }
+        guard address.isPubliclyDialable else { return }
+        ListClient.prefetch(questions(about: [.host(address)], isDoubtful: false))
     }
 
     package func query(for message: ExaminedMessage) -> Query? {
@@ -120,7 +120,7 @@ package final class ListPart: FilterPart {
             var result = CheckResult()
             let questions =
                 questions(about: subjects, isDoubtful: isDoubtful)
-                + questions(about: hostNames, isDoubtful: isDoubtful).filter(\.client.list.hasHostNames)
+                + questions(about: hostNames, isDoubtful: isDoubtful).filter { $0.client.list.hasHostNames }
             let answers = await DNSOverload.outlast { await self.answers(to: questions) }.value
             for (question, answer) in zip(questions, answers) {
                 switch answer {
@@ -204,20 +204,26 @@ package final class ListPart: FilterPart {
     // MARK: Lookups
 
     func questions(about subjects: [ListSubject], isDoubtful: Bool) -> [Question] {
-        plan.clients.filter { $0.obstacle(isDoubtful: isDoubtful) == nil }.flatMap { client in
-            subjects.filter(client.list.covers).map { (client, $0) }
+        var questions: [Question] = []
+        for client in current.withLock({ $0.clients })
+        where subjects.contains(where: { client.list.covers($0) })
+            && client.obstacle(isDoubtful: isDoubtful) == nil
+        {
+            for subject in subjects where client.list.covers(subject) { questions.append((client, subject)) }
         }
+        return questions
     }
 
     /// Most subjects are in no list. Only the other questions get a task each.
     func answers(to questions: [Question]) async -> [Result<[ListHit], ListFault>] {
         let timeout = current.withLock { $0.settings.timeout }
-        return await Timeout.run(within: timeout) {
-            let misses = await ListClient.misses(among: questions)
-            let open = zip(questions, misses).compactMap { $1 == nil ? $0 : nil }
-            var others = await Timeout.map(open, within: timeout) { await Self.answer(to: $0) }[...]
-            return misses.map { $0 ?? others.removeFirst() }
-        }
+        let start = ContinuousClock.now
+        let misses = await ListClient.misses(among: questions, within: timeout)
+        let open = zip(questions, misses).compactMap { $1 == nil ? $0 : nil }
+        guard !open.isEmpty else { return misses.compactMap { $0 } }
+        let timeLeft = max(.zero, timeout - start.duration(to: .now))
+        var others = await Timeout.map(open, within: timeLeft) { await Self.answer(to: $0) }[...]
+        return misses.map { $0 ?? others.removeFirst() }
     }
 
     private static func answer(to question: Question) async -> Result<[ListHit], ListFault> {
