@@ -21,17 +21,20 @@ extension Agreement {
 
     /// Members that have only just joined must have the table before this node goes.
     package func handOver() async {
-        state.withLock { $0.unsettledSteps = Self.patienceSteps }
-        await step()
+        state.withLock { ($0.unsettledSteps, $0.yieldsUntilStep) = (Self.patienceSteps, 0) }
+        await step(mayYield: false)
     }
 
     /// One round of `run`.
-    package func step() async {
+    package func step() async { await step(mayYield: true) }
+
+    private func step(mayYield: Bool) async {
         if await isUnchanged() { return }
         let members = membership?.members ?? []
-        let isSettled = await settleDespiteRivals()
+        let isSettled = await settleDespiteRivals(mayYield: mayYield)
         state.withLock {
             $0.unsettledSteps = isSettled ? 0 : $0.unsettledSteps + 1
+            if isSettled { $0.yieldsUntilStep = 0 }
             $0.settledMembers = members
         }
     }
@@ -70,15 +73,27 @@ extension Agreement {
     }
 
     /// A join causes other decisions too, which must not delay the new member's vote.
-    private func settleDespiteRivals() async -> Bool {
+    private func settleDespiteRivals(mayYield: Bool) async -> Bool {
         for attempt in 0..<Self.attemptsMost where !Task.isCancelled {
             do { return try await settle() } catch {
                 let areVotersDue = !includesAllMembers || latest?.formerVoters.isEmpty == false
-                guard error as? Undecided == .contended, areVotersDue else { break }
+                guard error as? Undecided == .contended else { break }
+                if mayYield, case let rank = rank, rank > 0 {
+                    // Under load a ballot takes longer than the back-off, so the members would outbid each other.
+                    state.withLock { $0.yieldsUntilStep = $0.unsettledSteps + 1 + Self.patienceSteps * rank }
+                    break
+                }
+                guard areVotersDue else { break }
                 await seams.backOff(Self.backOffFirst * (1 << attempt))
             }
         }
         return false
+    }
+
+    /// The number of living members that can vote and have a lower id.
+    private var rank: Int {
+        guard let membership else { return 0 }
+        return membership.members.count { $0.isAlive && $0.id < membership.own && !isOlder($0.id) }
     }
 
     /// Returns whether nothing is left to do.
@@ -93,7 +108,7 @@ extension Agreement {
         {
             return !isAnyStarting
         }
-        guard
+        guard rank == 0 || state.withLock({ $0.unsettledSteps >= $0.yieldsUntilStep }),
             tally.answers.keys.min() == tally.membership.own
                 || state.withLock({ $0.unsettledSteps }) >= Self.patienceSteps
         else { return false }

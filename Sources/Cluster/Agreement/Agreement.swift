@@ -65,6 +65,8 @@ package final class Agreement: Service {
         var older: Set<NodeID> = []
         /// Steps in a row that have found work to do.
         var unsettledSteps = 0
+        /// After it has lost a ballot, this node leaves the work to others until `unsettledSteps` has reached this.
+        var yieldsUntilStep = 0
         /// The members at the last step that asked all of them.
         var settledMembers: [MemberIdentity] = []
         var watchers: [Wakeup] = []
