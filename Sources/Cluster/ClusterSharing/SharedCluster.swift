@@ -40,6 +40,8 @@ package final class SharedCluster: ClusterAccess {
         /// `admitted` with the witnesses.
         package var admittedVoters: Set<NodeID> { admitted.union(votingOnly.map(\.id)) }
 
+        fileprivate var sortedMembers: [MemberIdentity] { (others + [own]).sorted { $0.name < $1.name } }
+
         fileprivate func voter(_ id: NodeID) -> MemberIdentity? {
             others.first { $0.id == id } ?? votingOnly.first { $0.id == id }
         }
@@ -55,6 +57,8 @@ package final class SharedCluster: ClusterAccess {
     private let witnessCalls = Mutex<Set<String>>([])
     private let alone: Roster
     private let roster: Mutex<Roster>
+    /// The filter reads them for each message, so they are sorted only once.
+    private let sortedMembers: Mutex<[MemberIdentity]>
 
     /// Reads this node's stored values, and waits for the disk. `alone` applies outside a cluster.
     ///
@@ -65,6 +69,7 @@ package final class SharedCluster: ClusterAccess {
     ) {
         self.alone = alone
         roster = Mutex(alone)
+        sortedMembers = Mutex(alone.sortedMembers)
         tables = SharedTables(store: store, lane: lane, clock: clock)
         ordered = OrderedEntries(clock: orderClock ?? clock)
     }
@@ -72,7 +77,10 @@ package final class SharedCluster: ClusterAccess {
     // MARK: Members
 
     package func update(_ new: Roster) {
-        let old = roster.withLock { exchange(&$0, with: new) }
+        let old = roster.withLock { roster in
+            sortedMembers.withLock { $0 = new.sortedMembers }
+            return exchange(&roster, with: new)
+        }
         if (old.others, old.votingOnly, old.withoutAgreement, old.departed, old.place?.cluster) != (
             new.others, new.votingOnly, new.withoutAgreement, new.departed, new.place?.cluster
         ) {
@@ -95,9 +103,7 @@ package final class SharedCluster: ClusterAccess {
 
     package var currentRoster: Roster { roster.withLock { $0 } }
 
-    package var members: [MemberIdentity] {
-        roster.withLock { $0.others + [$0.own] }.sorted { $0.name < $1.name }
-    }
+    package var members: [MemberIdentity] { sortedMembers.withLock { $0 } }
 
     package var voters: [MemberIdentity] {
         roster.withLock { $0.others + $0.votingOnly + [$0.own] }.sorted { $0.name < $1.name }

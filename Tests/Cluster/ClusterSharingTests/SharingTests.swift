@@ -36,6 +36,48 @@ struct SharingTests {
         #expect(await broadcast.sendAndWait([[4]]) == ["node3"])
     }
 
+    @Test("a backup goes only to the next living member", arguments: [3, 8, 16])
+    func backup(count: Int) async {
+        let cluster = FakeCluster(members: count)
+        let arrivals = AsyncStream.makeStream(of: (member: Int, record: [UInt8]).self)
+        for member in 0..<count {
+            Broadcast("b", cluster: cluster[member]).receive {
+                for record in $0 { arrivals.continuation.yield((member, record)) }
+            }
+        }
+        cluster.setAlive(false, member: 0)
+        let broadcast = Broadcast("b", cluster: cluster[count - 1])
+        broadcast.backUp([[1]])
+        broadcast.send([[2]])
+        var receivers: [[UInt8]: [Int]] = [:]
+        for await (member, record) in arrivals.stream {
+            receivers[record, default: []].append(member)
+            if receivers[[2]]?.count == count - 2 { break }
+        }
+        #expect(receivers[[1]] == [1])
+    }
+
+    @Test("all members fetch the backups of a lost member from its successor", arguments: [true, false])
+    func lostMember(hasBackups: Bool) {
+        let all = FakeCluster(members: 16)[0].members.map(\.id)
+        var (schedule, others) = (ComparisonSchedule(hasBackups: hasBackups), Array(all[1...]))
+        let now = ContinuousClock.now
+        schedule.adopt(living: others, own: all[0])
+        for member in others { schedule.compared(with: member, interval: .seconds(60)) { now + $0 } }
+        others.removeAll { $0 == all[7] }
+        schedule.adopt(living: others, own: all[0])
+        let due = hasBackups ? [1, 8, 15] : [1, 15]
+        #expect(others.filter { schedule.isDue($0, now: now) } == due.map { all[$0] })
+    }
+
+    @Test(
+        "the use of a limit is sent more often as less of it is left",
+        arguments: [(48_000, 0), (480, 10), (50, 100), (-1, 100)])
+    func limits(rest: Int, pushes: Int) {
+        let table = table(0)
+        #expect((0..<100).count { _ in table.push(afterUsing: 1, ofLimit: 7, rest: rest) } == pushes)
+    }
+
     @Test("an answer to a request from before an interruption does not end the catch-up")
     func staleAnswer() async {
         let (own, other) = (table(0), table(1))

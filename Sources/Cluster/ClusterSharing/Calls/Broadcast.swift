@@ -5,7 +5,7 @@ import Synchronization
 
 /// A call that carries small records to all other members, at most once.
 package final class Broadcast: Sendable {
-    /// Adds a record to a batch.
+    /// Adds a record to a batch. Two batches in a row must form one batch.
     package typealias Framing = @Sendable (_ record: [UInt8], _ batch: inout [UInt8]) -> Void
 
     /// For each member. Further records are dropped until it has caught up.
@@ -17,7 +17,7 @@ package final class Broadcast: Sendable {
     private let timeout: Duration
     private let framing: Framing?
     /// A member has an entry while a task sends to it.
-    private let backlogs = Mutex<[NodeID: (records: [[UInt8]], octets: Int)]>([:])
+    private let backlogs = Mutex<[NodeID: (batches: [[UInt8]], octets: Int)]>([:])
 
     /// - Parameter framing: replaces the usual one. The owner then answers the call itself.
     package init(
@@ -36,13 +36,25 @@ package final class Broadcast: Sendable {
 
     /// Returns at once. A slow member does not delay the others.
     package func send(_ records: [[UInt8]]) {
-        guard !records.isEmpty else { return }
-        let octets = records.reduce(0) { $0 + $1.count }
-        for member in cluster.livingOthers {
+        if !records.isEmpty { send(records, to: cluster.livingOthers) }
+    }
+
+    /// Sends only to this node's successor, so that the records outlive this node until `send` gets them.
+    package func backUp(_ records: [[UInt8]]) {
+        guard !records.isEmpty, let member = cluster.ownMember.id.successor(among: cluster.livingOthers)
+        else { return }
+        send(records, to: [member])
+    }
+
+    private func send(_ records: [[UInt8]], to members: [NodeID]) {
+        guard !members.isEmpty else { return }
+        let batches = Self.batches(of: records, framing: framing)
+        let octets = batches.reduce(0) { $0 + $1.count }
+        for member in members {
             let isIdle = backlogs.withLock { backlogs in
                 let isIdle = backlogs[member] == nil
                 if backlogs[member, default: ([], 0)].octets < Self.backlogOctetsMost {
-                    backlogs[member, default: ([], 0)].records += records
+                    backlogs[member, default: ([], 0)].batches += batches
                     backlogs[member]?.octets += octets
                 }
                 return isIdle
@@ -63,8 +75,11 @@ package final class Broadcast: Sendable {
     }
 
     private func drain(to member: NodeID) async {
-        while let records = takeBacklog(of: member) {
-            for batch in Self.batches(of: records, framing: framing) {
+        while var rest = takeBacklog(of: member)?[...] {
+            while var batch = rest.popFirst() {
+                while let next = rest.first, batch.count + next.count <= Self.batchOctets {
+                    batch += rest.removeFirst()
+                }
                 _ = try? await cluster.call(name, on: member, batch, timeout: timeout)
             }
         }
@@ -72,11 +87,11 @@ package final class Broadcast: Sendable {
 
     private func takeBacklog(of member: NodeID) -> [[UInt8]]? {
         backlogs.withLock { backlogs in
-            guard let records = backlogs.removeValue(forKey: member)?.records, !records.isEmpty else {
+            guard let batches = backlogs.removeValue(forKey: member)?.batches, !batches.isEmpty else {
                 return nil
             }
             backlogs[member] = ([], 0)
-            return records
+            return batches
         }
     }
 

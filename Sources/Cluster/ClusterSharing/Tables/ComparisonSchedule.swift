@@ -17,6 +17,11 @@ struct ComparisonSchedule {
     private var neighbours: Set<NodeID> = []
     private var nearest: Set<NodeID> = []
 
+    private let hasBackups: Bool
+
+    /// - Parameter hasBackups: The successor of a member that has gone is due at once, because it has the last changes.
+    init(hasBackups: Bool = false) { self.hasBackups = hasBackups }
+
     var next: Instant? { due.values.min() }
 
     /// A member that has returned, or has become a neighbour or a nearer one, is due at once. So are the nearest ones
@@ -27,8 +32,10 @@ struct ComparisonSchedule {
         let inner = Set(ring.prefix(1)).union(ring.suffix(1))
         let kept = Set(others).subtracting(near.subtracting(neighbours)).subtracting(
             inner.subtracting(nearest))
-        let hasLostMember = !Set(due.keys).isSubset(of: others)
-        due = due.filter { kept.contains($0.key) && !(hasLostMember && inner.contains($0.key)) }
+        let lost = Set(due.keys).subtracting(others)
+        let successors = hasBackups ? lost.compactMap { $0.successor(among: others + [own]) } : []
+        let asked = lost.isEmpty ? [] : inner.union(successors)
+        due = due.filter { kept.contains($0.key) && !asked.contains($0.key) }
         (neighbours, nearest) = (near, inner)
     }
 

@@ -85,9 +85,10 @@ extension ClusterAccess {
     ///
     /// - Parameter isOn: must wait until the table is in use, so that no timer runs meanwhile.
     package func compareTables(
-        every interval: Duration, isOn: () async -> Bool = { true }, fetch: (NodeID) async throws -> Void
+        every interval: Duration, hasBackups: Bool = false, isOn: () async -> Bool = { true },
+        fetch: (NodeID) async throws -> Void
     ) async {
-        var schedule = ComparisonSchedule()
+        var schedule = ComparisonSchedule(hasBackups: hasBackups)
         let (changes, node) = (Wakeup(), self as? SharedCluster)
         node?.wakeForMembers(changes)
         changes.request()

@@ -17,10 +17,14 @@ package final class ReplicatedTable: Sendable {
     package typealias Check = @Sendable ([UInt8]) throws -> Void
 
     package static let valueOctetsLongest = 16 * 1024
+    /// The members together keep at most a sixteenth of the rest of a limit until the next round.
+    static let unsentUseDivisor = 16
 
     private struct Changes {
         var unstored: Set<UInt64> = []
         var unsent: Set<UInt64> = []
+        /// How much of each limit the unsent writes have used.
+        var unsentUse: [UInt64: Int] = [:]
         var watcher: Watcher?
     }
 
@@ -97,11 +101,16 @@ package final class ReplicatedTable: Sendable {
     ///
     /// - Parameter isUrgent: A write is stored and sent at once. Otherwise the writes of about a second go together,
     ///   because each round costs every member a call and a sync.
-    package func run(comparingEvery interval: Duration, isUrgent: Bool = false) async {
+    /// - Parameter hasBackups: The members call `backUp`.
+    package func run(
+        comparingEvery interval: Duration, isUrgent: Bool = false, hasBackups: Bool = false
+    ) async {
         if !isLoaded.load(ordering: .relaxed) { await load() }
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await self.cluster.compareTables(every: interval) { try await self.fetch(from: $0) }
+                await self.cluster.compareTables(every: interval, hasBackups: hasBackups) {
+                    try await self.fetch(from: $0)
+                }
             }
             if isUrgent {
                 await wakeup.run(pause: .milliseconds(50)) { await flush() }
@@ -115,10 +124,33 @@ package final class ReplicatedTable: Sendable {
     /// Starts to send this node's new writes to the living members.
     package func push() { broadcast.send(takeUnsent()) }
 
+    /// For writes that count against a limit of the whole cluster: the less is left of it, the sooner they are sent.
+    ///
+    /// - Returns: whether they are sent now.
+    @discardableResult
+    package func push(afterUsing amount: Int, ofLimit key: UInt64, rest: Int) -> Bool {
+        let share = rest / (Self.unsentUseDivisor * cluster.members.count)
+        let isDue = changes.withLock { changes in
+            changes.unsentUse[key, default: 0] += amount
+            return changes.unsentUse[key, default: 0] >= share
+        }
+        if isDue { push() }
+        return isDue
+    }
+
+    /// Starts to send these records to one member, unless all have got them. The others get them in the next round.
+    package func backUp(_ keys: Set<UInt64>) {
+        broadcast.backUp(changes.withLock { keys.intersection($0.unsent) }.compactMap { self[$0]?.octets })
+    }
+
     package func pushAndWait() async { _ = await broadcast.sendAndWait(takeUnsent()) }
 
     private func takeUnsent() -> [[UInt8]] {
-        changes.withLock { exchange(&$0.unsent, with: []) }.compactMap { self[$0]?.octets }
+        let keys = changes.withLock { changes in
+            changes.unsentUse = [:]
+            return exchange(&changes.unsent, with: [])
+        }
+        return keys.compactMap { self[$0]?.octets }
     }
 
     /// Returns when all earlier writes are on this node's disk, or with the reason why they are not.
