@@ -47,6 +47,11 @@ package enum InsideSender: Sendable, Hashable, LosslessStringConvertible {
             let name = clientName.utf8.dropFirst(8)
             guard (1...Self.nameOctetsLongest).contains(name.count) else { return nil }
             self = .account(String(decoding: name, as: UTF8.self))
+        } else if clientName.utf8.contains(0x20) {
+            return nil
+        } else if let address = IPAddress(clientName) {
+            // Each member reads the names of all active senders each second, and `Network` is slower.
+            self = .host(address)
         } else {
             guard let network = Network(clientName), network.prefixLength == network.address.bitWidth else {
                 return nil

@@ -17,7 +17,8 @@ extension HostWatch {
     /// So that the postmaster gets one notice a day.
     static let unusualFor = Duration.seconds(86_400)
     /// With this many recipients, a sender's counts do not wait for the next second.
-    static let unsentRecipientsMost = 50
+    /// For a large sender, less than a hundredth of its hour hardly changes a share.
+    static func unsentRecipientsMost(afterSending recipients: Int) -> Int { max(50, recipients / 100) }
 
     func add(
         _ activity: Activity, _ evidence: [Evidence], of sender: InsideSender, isOwn: Bool,
@@ -32,9 +33,11 @@ extension HostWatch {
             let decidedAt = state.standings[sender]?.decision?.at
             if isOwn { state.unsent[sender, default: Unsent()].add(activity, evidence) }
             let (current, slowRate) = (state.current(sender, now: now), state.plan.settings.slowPerMinute)
+            let unsentMost = Self.unsentRecipientsMost(
+                afterSending: state.profiles.values[index].recent.total.recipients)
             // Evidence of another member is urgent too: that member needs this node's good mail to weigh it.
             if !evidence.isEmpty || isOwn && current?.restriction ?? .none >= .slow
-                || isOwn && state.unsent[sender]?.activity.recipients ?? 0 >= Self.unsentRecipientsMost
+                || isOwn && state.unsent[sender]?.activity.recipients ?? 0 >= unsentMost
             {
                 alerting.request()
             }

@@ -145,7 +145,12 @@ extension HostWatch {
         payers.all.forEach(store)
         // Each member could admit the rest of the allowance before the next round.
         let own = payers.own.allowance
-        if mail.doubt > 0 || own.used * 4 > own.limit { book.table.push() }
+        if mail.doubt > 0 {
+            book.table.push()
+        } else if own.used * 4 > own.limit {
+            let rest = (own.limit - own.used) * StrangerMail.volumeOfStranger
+            book.table.push(afterUsing: payers.own.added.volume, ofLimit: payers.own.key, rest: rest)
+        }
     }
 
     private func store(_ account: StrangerPayers.Account) {

@@ -18,6 +18,11 @@ import Testing
 struct HostWatchTests {
     let client = HostWatchFixture.client
 
+    @Test("only a sender of more than 5,000 recipients an hour has larger batches of counts")
+    func batches() {
+        #expect([0, 5000, 1_000_000].map(HostWatch.unsentRecipientsMost) == [50, 50, 10_000])
+    }
+
     @Test("spam leads from slow to hold to isolate, for this sender only")
     func steps() throws {
         let world = try HostWatchFixture()
