@@ -86,13 +86,15 @@ package final class UsageService: Service, LedgerWatcher {
         var doubtful: [String: MonthUsage] = [:]
         /// The progress of each total that this run has stored, by its key in the table.
         var storedProgress: [UInt64: Int] = [:]
+        /// Since the last `sendFolded`: the keys of the changed totals, and the outgoing recipients of each tenant.
+        var folded: (keys: Set<UInt64>, sent: [String: Int]) = ([], [:])
     }
 
     /// For each run of a node, tenant and month with mail. Beyond it, the oldest months are dropped.
     static let recordsMost = 2_000_000
     /// Between two folds. A lost disk loses the counts of this time.
     private static let pauses = Duration.milliseconds(20)...Duration.seconds(5)
-    /// Each changed total goes to all members, so their rate needs a limit.
+    /// Each changed total is stored and sent, so their rate needs a limit.
     private static let pausePerTenant = Duration.milliseconds(5)
     /// How long a report or a stop waits for the other members.
     private static let membersWait = Duration.seconds(1)
@@ -164,14 +166,14 @@ package final class UsageService: Service, LedgerWatcher {
         await withDiscardingTaskGroup { group in
             group.addTask(executorPreference: DiskExecutor.shared) { [self] in
                 await fold()
-                await table.run(comparingEvery: .seconds(60))
+                await table.run(comparingEvery: .seconds(60), hasBackups: true)
             }
             await wakeup.run(pause: .zero) {
                 let tenants = Set(state.withLock { $0.journal }.lazy.map(\.tenant)).count
                 await fold()
                 let needsHurry =
                     !context.cluster.otherMembers.isEmpty && state.withLock { $0.doubtful.isEmpty }
-                table.push()
+                sendFolded()
                 try? await Task.sleep(
                     for: needsHurry ? Self.pause(afterTenants: tenants) : Self.pauses.upperBound)
             }
@@ -179,6 +181,18 @@ package final class UsageService: Service, LedgerWatcher {
         // The node may never start again. This task is cancelled, so the calls need another one.
         await Task { await share() }.value
         await table.flush()
+    }
+
+    /// One member gets the totals at once. The others need them before the table's next round only for a quota.
+    func sendFolded() {
+        let folded = state.withLock { exchange(&$0.folded, with: ([], [:])) }
+        guard context.cluster.members.count > 1 else { return }
+        for (tenant, sent) in folded.sent {
+            guard let quota = directory.dailyQuota(ofTenant: tenant) else { continue }
+            let rest = quota - sentToday(by: tenant)
+            if table.push(afterUsing: sent, ofLimit: TableRecord.key(for: tenant), rest: rest) { return }
+        }
+        table.backUp(folded.keys)
     }
 
     static func pause(afterTenants count: Int) -> Duration {
@@ -240,11 +254,13 @@ package final class UsageService: Service, LedgerWatcher {
             let (key, progress) = (published[name]?.key ?? total.key, total.progress)
             state.withLock { $0.storedProgress[key] = progress }
             publish(total, over: published[name])
+            state.withLock { _ = $0.folded.keys.insert(key) }
         }
         state.withLock { state in
             state.doubtful = [:]
             for line in lines where line.usage[.sentRecipients] > 0 {
                 state.unpublished[line.tenantDay]? -= line.usage[.sentRecipients]
+                state.folded.sent[line.tenant, default: 0] += line.usage[.sentRecipients]
             }
             state.unpublished = state.unpublished.filter { $0.value > 0 }
         }

@@ -282,6 +282,27 @@ struct CustomerEventsTests {
         #expect(service.report(of: "beta", from: "2000-01-01", to: "2100-01-01").rows.isEmpty)
     }
 
+    @Test("one member gets the usage at once, and the others only near the quota", .timeLimit(.minutes(10)))
+    func sharedUsage() async throws {
+        let cluster = FakeCluster(members: 3)
+        let nodes = (0..<3).map { member in
+            let context = ServiceContext(
+                store: member == 0 ? store : MemoryQueue(), cluster: cluster[member], events: EventCollector()
+            ) { cluster.clock.now }
+            return UsageService(context, site.directory)
+        }
+        for (count, quota) in zip(1..., [100_000, 100_000, 20]) {
+            #expect(sent(nodes[2]) == 0)
+            site.set(.tenant, "acme", ["maxRecipientsPerDay": .number(Int64(quota))])
+            try await record(nodes[0])
+            await nodes[0].fold()
+            nodes[0].sendFolded()
+            while sent(nodes[1]) != count, !Task.isCancelled { await Task.yield() }
+        }
+        while sent(nodes[2]) == 0, !Task.isCancelled { await Task.yield() }
+        #expect(sent(nodes[2]) == 3)
+    }
+
     @Test(
         "usage does not fall when a node returns from a snapshot, and nothing counts twice",
         arguments: [true, false])

@@ -110,12 +110,34 @@ struct FigureServiceTests {
         cluster.setAlive(false, member: 2)
         let (first, second, third) = (node(0), node(1), node(2))
         try await record(count: 5, on: first)
-        await first.countAndSend()
+        await first.countAndBackUp()
         cluster.setAlive(false, member: 0)
         while try await sent(second).isEmpty, !Task.isCancelled { await Task.yield() }
         cluster.setAlive(true, member: 2)
         try await third.fetch(from: cluster[1].ownMember.id)
         #expect(try await sent(third) == ["acme": 5])
+    }
+
+    @Test("one member gets each count at once, and the others get the sum in one call")
+    func batches() async throws {
+        let (first, second) = (node(0), node(1))
+        let calls = AsyncStream.makeStream(of: [UInt8].self)
+        cluster[2].answer("figures/push") { batch, _ in
+            calls.continuation.yield(batch)
+            return []
+        }
+        for count in 1...5 {
+            try await record(on: first)
+            await first.countAndBackUp()
+            while try await sent(second) != ["acme": count], !Task.isCancelled { await Task.yield() }
+        }
+        #expect(first.sendToAll() == 2)
+        let firstCall = try #require(await calls.stream.first { _ in true })
+        let third = node(2)
+        _ = try await cluster[0].call("figures/push", on: cluster[2].ownMember.id, firstCall, timeout: .zero)
+        #expect(try await sent(third) == ["acme": 5])
+        #expect(FigureService.pause(afterSheets: 2) < .seconds(2))
+        #expect(FigureService.pause(afterSheets: 2000) == .seconds(10))
     }
 
     @Test("each holder of copies gets the newest counts until one has confirmed them, within the limits")

@@ -48,8 +48,10 @@ package final class FigureService: Service, LedgerWatcher {
     static let openRowsMost = 50_000
     /// Reports whose repetition is recognized.
     static let reportsMost = 100_000
-    /// Between two broadcasts. For mail without a copy, a lost disk loses the counts of this time.
+    /// Between two backups. For mail without a copy, a lost disk loses the counts of this time.
     private static let countingPause = Duration.milliseconds(20)
+    /// Between two broadcasts. Each member reads each sheet in them, so many sheets lengthen the pause.
+    private static let (sendingPause, sendingPausePerSheet) = (Duration.seconds(1), Duration.milliseconds(20))
     private static let storingPause = Duration.seconds(10)
     private static let ageingInterval = Duration.seconds(900)
     static let comparingInterval = Duration.seconds(60)
@@ -71,7 +73,7 @@ package final class FigureService: Service, LedgerWatcher {
     private let unstored = Mutex(Unstored())
     let outgoing = Mutex(OutgoingRows())
     private let storedRound = Atomic(0)
-    private let (countingDue, storingDue) = (Wakeup(), Wakeup())
+    private let (countingDue, sendingDue, storingDue) = (Wakeup(), Wakeup(), Wakeup())
     private let (counting, storing) = (SerialTasks<Bool>(), SerialTasks<StoreError?>())
 
     /// Reads the journal on the caller's thread.
@@ -121,7 +123,13 @@ package final class FigureService: Service, LedgerWatcher {
         await withDiscardingTaskGroup { group in
             group.addTask { [self] in await reports.run(comparingEvery: Self.ageingInterval) }
             group.addTask { [self] in
-                await context.cluster.compareTables(every: Self.comparingInterval, fetch: fetch)
+                await context.cluster.compareTables(
+                    every: Self.comparingInterval, hasBackups: true, fetch: fetch)
+            }
+            group.addTask { [self] in
+                await sendingDue.run(pause: .zero) {
+                    await SharedTimer.pause(about: Self.pause(afterSheets: sendToAll()))
+                }
             }
             group.addTask { [self] in await storingDue.run(pause: Self.storingPause) { await store() } }
             group.addTask { [self] in
@@ -130,7 +138,7 @@ package final class FigureService: Service, LedgerWatcher {
                 }
             }
             await countingDue.run(pause: .zero) {
-                let needsHurry = await countAndSend() && !context.cluster.otherMembers.isEmpty
+                let needsHurry = await countAndBackUp() && !context.cluster.otherMembers.isEmpty
                 try? await Task.sleep(for: needsHurry ? Self.countingPause : .seconds(1))
             }
         }
@@ -143,11 +151,23 @@ package final class FigureService: Service, LedgerWatcher {
 
     // MARK: Counting
 
-    /// Also sends the changed rows to all members.
+    /// Also sends the changed rows to one member.
     @discardableResult
-    func countAndSend() async -> Bool {
-        defer { broadcast.send(outgoing.withLock { $0.takeUnsent() }) }
+    func countAndBackUp() async -> Bool {
+        defer { broadcast.backUp(outgoing.withLock { $0.takeBackup() }) }
         return await count()
+    }
+
+    /// Returns the number of sheets with changed rows.
+    @discardableResult
+    func sendToAll() -> Int {
+        let records = outgoing.withLock { $0.takeUnsent() }
+        broadcast.send(records)
+        return records.count
+    }
+
+    static func pause(afterSheets count: Int) -> Duration {
+        min(sendingPause + sendingPausePerSheet * count, storingPause)
     }
 
     /// Adds the new events to the open sheets. Returns false if the store cannot be read.
@@ -170,7 +190,10 @@ package final class FigureService: Service, LedgerWatcher {
                 unstored.round = round
             }
             storingDue.request()
-            if !context.cluster.otherMembers.isEmpty { outgoing.withLock { $0.add(parts, round: round) } }
+            if !context.cluster.otherMembers.isEmpty {
+                outgoing.withLock { $0.add(parts, round: round) }
+                sendingDue.request()
+            }
             guard !entries.isEmpty else { return true }
             uncounted.withLock { [entries] in $0.insert(contentsOf: entries, at: 0) }
             countingDue.request()
@@ -259,7 +282,8 @@ package final class FigureService: Service, LedgerWatcher {
     func store() async -> StoreError? {
         await storing.run(on: DiskExecutor.shared) { [self] in
             // A journal of an earlier run must be added before that run's rows from other members are stored.
-            guard await countAndSend() else { return .sick(detail: "the figures cannot be read") }
+            guard await count() else { return .sick(detail: "the figures cannot be read") }
+            sendToAll()
             let taken = unstored.withLock { unstored in
                 let next = Unstored(round: unstored.round)
                 return exchange(&unstored, with: next)

@@ -6,16 +6,26 @@ struct OutgoingRows {
     static let unconfirmedRoundsMost = 32
 
     private var unsent: [SheetKey: Sheet] = [:]
+    private var withoutBackup: [SheetKey: Sheet] = [:]
     private var unconfirmed: [(round: Int, parts: [(SheetKey, Sheet)])] = []
 
     mutating func add(_ parts: [(SheetKey, Sheet)], round: Int) {
-        for (key, part) in parts { unsent[key, default: Sheet()].raise(to: part) }
+        for (key, part) in parts {
+            unsent[key, default: Sheet()].raise(to: part)
+            withoutBackup[key, default: Sheet()].raise(to: part)
+        }
         if unconfirmed.count == Self.unconfirmedRoundsMost { unconfirmed.removeFirst() }
         unconfirmed.append((round, parts))
     }
 
     /// For the broadcast: one record for each sheet.
-    mutating func takeUnsent() -> [[UInt8]] { exchange(&unsent, with: [:]).map(Self.record) }
+    mutating func takeUnsent() -> [[UInt8]] {
+        withoutBackup = [:]
+        return exchange(&unsent, with: [:]).map(Self.record)
+    }
+
+    /// For the one member that gets the rows before the broadcast.
+    mutating func takeBackup() -> [[UInt8]] { exchange(&withoutBackup, with: [:]).map(Self.record) }
 
     /// For a holder of copies. If not all rows fit, the newest ones go.
     func unconfirmed(octetsMost: Int) -> (octets: [UInt8], round: Int) {
