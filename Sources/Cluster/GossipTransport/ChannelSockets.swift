@@ -19,6 +19,7 @@ final class ChannelSockets {
     let channel: Channel
     let limits: ChannelLimits
     private let timing: LinkTiming
+    private var threads: LinkThreads
     let inward: ZeroMQSocket
     let outward: ZeroMQSocket
     let inwardMonitor: SocketMonitor
@@ -48,6 +49,8 @@ final class ChannelSockets {
         // whose machine then vanished, stood for ever. So this side asks too, rarely, and without a demand on the other's patience.
         inward.set(ZMQ_HEARTBEAT_IVL, CInt(settings.timing.inwardHeartbeat.wholeMilliseconds))
         inward.set(ZMQ_HEARTBEAT_TTL, 0)
+        threads = LinkThreads(channel, of: settings.threads)
+        inward.set(ZMQ_AFFINITY, long: threads.inward)
         inward.set(ZMQ_RCVHWM, CInt(limits.receiveQueue))
         inward.set(ZMQ_CURVE_SERVER, 1)
         inward.set(ZMQ_ZAP_DOMAIN, octets: Array(Self.domain.utf8))
@@ -158,6 +161,7 @@ final class ChannelSockets {
         let patience = heartbeat + timing.heartbeatTimeout - timing.heartbeat
         outward.set(ZMQ_HEARTBEAT_IVL, CInt(heartbeat.wholeMilliseconds))
         outward.set(ZMQ_HEARTBEAT_TTL, CInt(patience.wholeMilliseconds))
+        outward.set(ZMQ_AFFINITY, long: threads.outward(to: connection.endpoint))
         try outward.connect(connection.endpoint)
     }
 }

@@ -51,7 +51,7 @@ final class TransportLoop {
         self.onEvent = onEvent
         pairs = [pair]
         admissions = Admissions(memberLimit: settings.memberLimit, keysPerMember: settings.keysPerMember)
-        context = try ZeroMQContext()
+        context = try ZeroMQContext(threads: settings.threads)
         authentication = try Authentication(in: context)
         control = try ChannelSockets(.control, settings, in: context)
         bulk = try ChannelSockets(.bulk, settings, in: context)

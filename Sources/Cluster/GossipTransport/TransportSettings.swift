@@ -12,6 +12,8 @@ package struct TransportSettings: Sendable {
     package var bulk = ChannelLimits.bulk
     package var joinPort = JoinPortLimits()
     package var timing = LinkTiming()
+    /// The library's threads, from 1 to 62. They encrypt, and each connection uses one of them.
+    package var threads = 1
     /// Admitted members with a link key; the first version is a mesh of at most 32.
     package var memberLimit = 64
     /// Keys of one member that are good at a time: the old one, the new one, and one given up halfway.
@@ -43,7 +45,7 @@ package struct ChannelLimits: Sendable {
         frameOctets: 1 << 20, mailboxFrames: 8192, mailboxOctets: 8 << 20, sendQueue: 256, receiveQueue: 256,
         ageLongest: .seconds(3), waitingOctets: 0, turn: 512)
     package static let bulk = ChannelLimits(
-        frameOctets: 1 << 20, mailboxFrames: 1024, mailboxOctets: 32 << 20, sendQueue: 64, receiveQueue: 64,
+        frameOctets: 1 << 20, mailboxFrames: 1024, mailboxOctets: 32 << 20, sendQueue: 160, receiveQueue: 64,
         ageLongest: .seconds(30), waitingOctets: 8 << 20, turn: 64)
 }
 

@@ -27,6 +27,8 @@ package struct Cores: Sendable, Equatable {
     package var resolverThreads: Int { min(quarter, 16) }
     /// For RocksDB, which needs one to flush and one to compact.
     package var storeThreads: Int { min(max(2, quarter), 16) }
+    /// For ZeroMQ, which encrypts the copies.
+    package var linkThreads: Int { min(quarter, 16) }
     /// Guessed passwords must leave most cores to the mail.
     package var passwordThreads: Int { quarter }
 

@@ -6,9 +6,10 @@ import Testing
 
 @Suite("Links", .timeLimit(.minutes(10)))
 struct LinkTests {
-    @Test("frames go both ways on both channels, under the name that the sender's key has")
-    func bothWays() async throws {
-        let (anna, bert) = try await TestNode.couple()
+    @Test(
+        "frames go both ways on both channels, under the name that the sender's key has", arguments: [1, 8])
+    func bothWays(threads: Int) async throws {
+        let (anna, bert) = try await TestNode.couple { $0.threads = threads }
         for channel in Channel.allCases {
             #expect(anna.transport.send([1, channel.rawValue], to: bert.id, on: channel))
             #expect(bert.transport.send([2, channel.rawValue], to: anna.id, on: channel))
@@ -28,6 +29,14 @@ struct LinkTests {
         #expect(anna.transport.statistics.bulk.framesReceived == 1)
         anna.transport.shutdown()
         bert.transport.shutdown()
+    }
+
+    @Test("bulk connections get different threads, keep them, and leave one to the probes")
+    func threads() {
+        var (bulk, single) = (LinkThreads(.bulk, of: 4), LinkThreads(.bulk, of: 1))
+        #expect(["a", "b", "a", "c", "d"].map { bulk.outward(to: $0) } == [8, 4, 8, 2, 8])
+        #expect(bulk.inward == 14 && LinkThreads(.control, of: 4).inward == 1)
+        #expect([single.inward, single.outward(to: "a")] == [1, 1])
     }
 
     @Test("frames of one member arrive in the order in which they were sent, and whole")

@@ -288,6 +288,7 @@ package actor ClusterService {
     ) throws(NodeError) -> ClusterDriver {
         var transport = TransportSettings(bindAddress: address)
         (transport.controlPort, transport.bulkPort) = (ports.control, ports.bulk)
+        transport.threads = Cores.usable.linkThreads
         var settings = ClusterDriver.Settings(
             cluster: content.book.cluster, key: identity, stored: content.incarnation, members: [],
             transport: transport)
