@@ -142,4 +142,6 @@ package enum CallLimits {
     package static let octetsLongest = 512 * 1024
     /// Clients wait for this call, so other calls cannot use up its room.
     package static let urgentName = "copies/write"
+    /// So many of them may be in flight to one member, beside the other calls.
+    package static let urgentMost = 16
 }

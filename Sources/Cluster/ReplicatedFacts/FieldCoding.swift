@@ -9,6 +9,11 @@ package struct FieldWriter: Sendable {
 
     package init() {}
 
+    package init(after prefix: [UInt8] = [], capacity: Int) {
+        octets.reserveCapacity(capacity)
+        octets += prefix
+    }
+
     package mutating func number(_ field: UInt8, _ value: UInt64) {
         guard value != 0 else { return }
         varint(UInt64(field) << 3)

@@ -8,7 +8,9 @@ package struct NumberedFields {
     private var numbers: [UInt8: UInt64] = [:]
     private var elements: [UInt8: [[UInt8]]] = [:]
 
-    package init?(_ octets: [UInt8]) {
+    package init?(_ octets: [UInt8]) { self.init(slice: octets[...]) }
+
+    package init?(slice octets: ArraySlice<UInt8>) {
         var reader = FieldReader(octets)
         while let (field, value) = reader.next() {
             switch value {

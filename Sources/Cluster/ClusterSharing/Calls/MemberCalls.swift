@@ -10,16 +10,29 @@ import Timers
 final class MemberCalls: Sendable {
     /// Per member and direction. The link's send queue has room for all of them beside a handover.
     static let concurrentMost = 16
-    /// Further calls of `CallLimits.urgentName`.
-    private static let urgentMost = 2
+    /// Room for urgent calls whose caller has timed out.
+    private static let urgentSpare = 2
     private static let failureLongest = 400
 
     private typealias Outcome = Result<[UInt8], CallFailure>
 
+    /// Urgent calls and the others are counted apart, so that neither kind uses up the room of the other.
+    private struct Share: Hashable {
+        let member: NodeID
+        let isUrgent: Bool
+
+        init(_ member: NodeID, _ name: String) {
+            (self.member, isUrgent) = (member, name == CallLimits.urgentName)
+        }
+
+        var room: Int { isUrgent ? CallLimits.urgentMost + urgentSpare : concurrentMost }
+    }
+
     private struct State {
         var handlers: [String: ClusterAccess.Handler] = [:]
         var waiting: [NodeID: [UInt64: AsyncStream<Outcome>.Continuation]] = [:]
-        var running: [NodeID: Int] = [:]
+        var calling: [Share: Int] = [:]
+        var running: [Share: Int] = [:]
     }
 
     private let state = Mutex(State())
@@ -36,12 +49,19 @@ final class MemberCalls: Sendable {
         var request = CallFrame(.request, number: .random(in: 1 ... .max), body: body)
         (request.name, request.timeoutMilliseconds) = (name, UInt32(clamping: timeout.wholeMilliseconds))
         let (outcomes, inbox) = AsyncStream.makeStream(of: Outcome.self, bufferingPolicy: .bufferingOldest(1))
+        let share = Share(member, name)
         let count = state.withLock {
             $0.waiting[member, default: [:]][request.number] = inbox
-            return $0.waiting[member]?.count ?? 0
+            $0.calling[share, default: 0] += 1
+            return $0.calling[share, default: 0]
         }
-        defer { state.withLock { $0.waiting[member]?[request.number] = nil } }
-        guard count <= Self.room(for: name), send(request) else { throw .busy }
+        defer {
+            state.withLock {
+                $0.waiting[member]?[request.number] = nil
+                $0.calling[share]? -= 1
+            }
+        }
+        guard count <= share.room, send(request) else { throw .busy }
         if let outcome = await Timeout.run(within: timeout, { await outcomes.first { _ in true } }) {
             return try outcome.get()
         }
@@ -78,9 +98,10 @@ final class MemberCalls: Sendable {
         guard let handler = state.withLock({ $0.handlers[request.name] }) else {
             return reply(request.failed(.unsupported))
         }
+        let share = Share(member.id, request.name)
         let hasRoom = state.withLock { state in
-            guard state.running[member.id, default: 0] < Self.room(for: request.name) else { return false }
-            state.running[member.id, default: 0] += 1
+            guard state.running[share, default: 0] < share.room else { return false }
+            state.running[share, default: 0] += 1
             return true
         }
         guard hasRoom else { return reply(request.failed(.busy)) }
@@ -91,13 +112,9 @@ final class MemberCalls: Sendable {
                 try Self.checkSize(of: answer, "answer")
                 result = CallFrame(.answer, number: request.number, body: answer)
             } catch { result = request.failed(error) }
-            state.withLock { $0.running[member.id]? -= 1 }
+            state.withLock { $0.running[share]? -= 1 }
             reply(result)
         }
-    }
-
-    private static func room(for name: String) -> Int {
-        concurrentMost + (name == CallLimits.urgentName ? urgentMost : 0)
     }
 
     private static func checkSize(of body: [UInt8], _ what: String) throws(CallFailure) {
