@@ -21,6 +21,8 @@ final class CallNetwork: Sendable {
     let members = Mutex<[NodeID: SharedCluster]>([:])
     /// For a sender and a receiver, the frames that pass before all others are lost. Without an entry, all pass.
     let framesLeft = Mutex<[[NodeID]: Int]>([:])
+    /// The last write of copies that did not arrive.
+    let lostWrite = Mutex<[UInt8]?>(nil)
     /// Writes to the table wait here, so that they can arrive late and in any order.
     let pushes = AsyncStream.makeStream(of: Push.self)
 
@@ -46,6 +48,7 @@ final class CallNetwork: Sendable {
             members.withLock { $0[to] }?.receive(octets, from: from, age: .zero)
             return true
         }
+        if frame.name == CallLimits.urgentName { lostWrite.withLock { $0 = frame.body } }
         // The call fails at once, because its timeout would take real time.
         let (caller, callee) = frame.kind == .request ? (from, to) : (to, from)
         let failure = CallFrame(.failure, number: frame.number, body: Array("no answer".utf8))

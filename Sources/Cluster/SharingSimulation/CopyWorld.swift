@@ -18,6 +18,8 @@ package final class CopyWorld {
         package var accepted = 0
         /// Each of them was delivered by a node whose holder had not heard of that yet.
         package var duplicates = 0
+        /// Calls that arrived before an earlier one.
+        package var reordered = 0
     }
 
     private static let stepCount = 250
@@ -45,7 +47,7 @@ package final class CopyWorld {
     private var excused: Set<QueueID> = []
     /// The node that accepted a message, until the message is delivered or taken over, or a disk is lost.
     private var firstOwners: [QueueID: NodeID] = [:]
-    private var (step, serial, duplicates) = (0, UInt64(0), 0)
+    private var (step, serial, duplicates, reordered) = (0, UInt64(0), 0, 0)
 
     private final class Acknowledged: Sendable {
         let ids = Mutex<Set<QueueID>>([])
@@ -78,7 +80,7 @@ package final class CopyWorld {
         try check(kept.allSatisfy { !$0.holds.isEmpty }, "a message is never delivered")
         let copies = members.reduce(0) { $0 + $1.service.counts.held }
         try check(copies == kept.count || members.count == 1, "\(kept.count) messages have \(copies) copies")
-        return Counts(accepted: accepted.count, duplicates: duplicates)
+        return Counts(accepted: accepted.count, duplicates: duplicates, reordered: reordered)
     }
 
     private func start(
@@ -115,6 +117,7 @@ package final class CopyWorld {
         case 55...64:
             member.cluster.update(network.roster(of: member.identity, among: identities, isCut: isCut))
         case 65...69: await member.stepMembers()
+        case 70...73: try await overlapCalls(at: member)
         default: await work(at: member, share: 2)
         }
     }
@@ -126,7 +129,39 @@ package final class CopyWorld {
         }
     }
 
-    private func accept(at member: CopyMember) async {
+    /// Mail arrives and leaves while batches are in flight. They arrive in any order, and a lost one after its successors.
+    private func overlapCalls(at member: CopyMember) async throws {
+        await accept(at: member, sends: false)
+        for holder in identities.map(\.id) {
+            var actions = 4
+            network.lostWrite.withLock { $0 = nil }
+            try await member.service.stepWithWindow(toHolder: holder) { count in
+                try checkRights()
+                try checkCopies()
+                guard actions > 0, pick(0..<4) > 0 else {
+                    let place = pick(0..<count)
+                    if place > 0 { reordered += 1 }
+                    return place
+                }
+                actions -= 1
+                network.now.withLock { $0 = $0 + .milliseconds(10) }
+                if pick(0..<2) == 0, let id = member.deliverable.last {
+                    try deliver(id, at: member)
+                } else {
+                    await accept(at: member, sends: false)
+                }
+                return nil
+            }
+            guard let late = network.lostWrite.withLock({ $0 }), !isCut(member.identity.id, holder) else {
+                continue
+            }
+            network.framesLeft.withLock { $0[[member.identity.id, holder]] = nil }
+            for _ in 0..<2 { _ = await member.service.step(toHolder: holder) }
+            _ = try? await member.cluster.call(CallLimits.urgentName, on: holder, late, timeout: .seconds(60))
+        }
+    }
+
+    private func accept(at member: CopyMember, sends: Bool = true) async {
         serial += 1
         let id = QueueID(high: 1, low: serial)
         firstOwners[id] = member.identity.id
@@ -146,7 +181,9 @@ package final class CopyWorld {
             acknowledged.ids.withLock { _ = $0.insert(id) }
             member?.schedule(envelope, content: [])
         }
-        if pick(0..<4) > 0 { for other in identities { _ = await member.service.step(toHolder: other.id) } }
+        if sends, pick(0..<4) > 0 {
+            for other in identities { _ = await member.service.step(toHolder: other.id) }
+        }
     }
 
     private func deliver(_ id: QueueID, at member: CopyMember) throws {

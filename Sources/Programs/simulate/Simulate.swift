@@ -62,13 +62,14 @@ struct Simulate: AsyncParsableCommand {
             return Self.say("sharing, \(nodes) nodes, \(seeds) seeds: no invariant violated")
         }
         if copies {
-            var (accepted, duplicates) = (0, 0)
+            var (accepted, duplicates, reordered) = (0, 0, 0)
             for seed in seed..<seed + seeds {
                 let counts = try await CopyWorld(nodeCount: nodes, seed: seed).run()
                 (accepted, duplicates) = (accepted + counts.accepted, duplicates + counts.duplicates)
+                reordered += counts.reordered
             }
             return Self.say(
-                "copies, \(nodes) nodes, \(seeds) seeds: \(accepted) messages, \(duplicates) repeated after a take-over, no invariant violated"
+                "copies, \(nodes) nodes, \(seeds) seeds: \(accepted) messages, \(reordered) calls out of order, \(duplicates) repeated after a take-over, no invariant violated"
             )
         }
         if customers {

@@ -19,6 +19,20 @@ extension CopyService {
         return await store.step(index)
     }
 
+    /// As `step(toHolder:)`, with several batches in flight. `next` gets their count, and chooses the one that arrives.
+    package func stepWithWindow(toHolder node: NodeID, next: (Int) async throws -> Int?) async rethrows {
+        guard let index = store.state.withLock({ $0.link(to: node) }) else { return }
+        var batches: [CallWindow.Batch] = []
+        store.openWindow(index)
+        repeat {
+            if !batches.isEmpty, let place = try await next(batches.count) {
+                await store.send(batches.remove(at: place), index)
+            }
+            while let batch = store.takeBatch(index) { batches.append(batch) }
+        } while !batches.isEmpty
+        _ = await store.closeWindow(index)
+    }
+
     package func step(aboutOwner node: NodeID) async -> Bool { await holder.step(node) }
 
     package func hasCopy(of id: QueueID) -> Bool {

@@ -16,6 +16,13 @@ package final class CopyService: Service {
     /// The ends of messages wait this long for new mail, so that both share a call. A crash in that time repeats them.
     private static let linger = Duration.milliseconds(5)
 
+    private final class Link: Sendable {
+        let wakeup = Wakeup()
+        let turn = Slots(1)
+        /// The tasks that need the turn besides `work`.
+        let rivals = Atomic(0)
+    }
+
     package let store: CopyingStore
     /// Request it when the members change.
     package let changes = Wakeup()
@@ -27,22 +34,20 @@ package final class CopyService: Service {
     let told = Mutex((revision: -1, copies: [NodeID: Int](), at: Timestamp.longAgo))
     /// The result of a slow comparison, and until when it stands for the next ones.
     let verified = Mutex<(doubled: Int?, until: ContinuousClock.Instant)?>(nil)
-    private let links = Mutex<[(wakeup: Wakeup, turn: Slots)]>([])
+    private let links = Mutex<[Link]>([])
     let claims = Wakeup()
     private let lingering = Wakeup()
-    private let waitingClients = Wakeup()
     private let isWithdrawn = Atomic(false)
     let failure = Mutex<StoreError?>(nil)
 
     package init(_ context: CopyContext, life: UInt64 = .random(in: 0 ... .max)) {
         self.context = context
-        store = CopyingStore(context)
+        store = CopyingStore(context, life: life)
         holder = CopyHolder(store, life: life)
         store.wake.set { [weak self] index in
             guard let self else { return }
             (index.flatMap { index in links.withLock { $0.dropFirst(index).first?.wakeup } } ?? lingering)
                 .request()
-            if index != nil { waitingClients.request() }
         }
         context.cluster.answer(CopyCall.park) { [weak self, store] _, caller in
             await self?.onEachLink(where: { $0.holder == caller.id && $0.term.isRunning }) {
@@ -105,7 +110,7 @@ package final class CopyService: Service {
     }
 
     /// Whether this node has never had another member.
-    var isAlone: Bool { store.state.withLock { $0.isLoaded && $0.links.isEmpty } }
+    var isAlone: Bool { store.isAlone.load(ordering: .relaxed) }
 
     /// Whether a queued message names a holder.
     package var hasCopies: Bool { store.state.withLock { !$0.entries.isEmpty } }
@@ -142,8 +147,8 @@ package final class CopyService: Service {
             group.addTask { await self.lingering.run(pause: .zero) { await self.wakeLinks() } }
             group.addTask { await self.holder.wakeup.run(pause: Self.tick) { await self.watchOwners() } }
             group.addTask { [self] in
-                await waitingClients.run(pause: Self.tick) {
-                    if store.answerOverdueClients() { waitingClients.request() }
+                await store.waitingClients.run(pause: Self.tick) {
+                    if store.answerOverdueClients() { store.waitingClients.request() }
                 }
             }
             changes.request()
@@ -156,10 +161,10 @@ package final class CopyService: Service {
                 while case let index = links.withLock({ $0.count }),
                     index < store.state.withLock({ $0.links.count })
                 {
-                    let link = (wakeup: Wakeup(), turn: Slots(1))
+                    let link = Link()
                     links.withLock { $0.append(link) }
                     group.addTask {
-                        await link.wakeup.run(pause: .zero) { await self.work(index, link.turn) }
+                        await link.wakeup.run(pause: .zero) { await self.work(index, link) }
                     }
                 }
                 if hasBegun {
@@ -173,12 +178,16 @@ package final class CopyService: Service {
         }
     }
 
-    private func work(_ index: Int, _ turn: Slots) async {
+    private func work(_ index: Int, _ link: Link) async {
         let step: @Sendable () async -> Bool = { [self] in
             defer { progress.changed() }
-            return isWithdrawn.load(ordering: .relaxed) ? false : await store.step(index)
+            guard !isWithdrawn.load(ordering: .relaxed) else { return false }
+            return await store.stepWithWindow(index, wakeup: link.wakeup) {
+                progress.changed()
+                return link.rivals.load(ordering: .relaxed) == 0 && !isWithdrawn.load(ordering: .relaxed)
+            }
         }
-        while !Task.isCancelled, (try? await turn.with(step)) == true {}
+        while !Task.isCancelled, (try? await link.turn.with(step)) == true {}
         changes.request()
     }
 
@@ -234,7 +243,11 @@ package final class CopyService: Service {
     ) async {
         await withDiscardingTaskGroup { group in
             for (index, link) in links.withLock({ $0 }).enumerated() where store.link(index, isMeant) {
-                group.addTask { _ = try? await link.turn.with { await body(index) } }
+                group.addTask {
+                    link.rivals.add(1, ordering: .relaxed)
+                    _ = try? await link.turn.with { await body(index) }
+                    link.rivals.subtract(1, ordering: .relaxed)
+                }
             }
         }
     }

@@ -98,17 +98,17 @@ struct CopyTests {
         }
     }
 
-    func accept(_ pieces: [[UInt8]] = [[1, 2, 3]]) async throws -> Answer {
+    func accept(_ pieces: [[UInt8]] = [[1, 2, 3]], id: QueueID = Self.id) async throws -> Answer {
         let recipients = ["anna", "bob"].map {
             Recipient(mailbox: Mailbox(localPart: $0, domain: Domain("example.org")))
         }
         var envelope = Envelope(
-            id: Self.id, acceptedAt: cluster.clock.now, reversePath: .null, recipients: recipients,
+            id: id, acceptedAt: cluster.clock.now, reversePath: .null, recipients: recipients,
             sizeOctets: pieces.joined().count, origin: Envelope.Origin(listener: "mx"))
         envelope.chunkCount = pieces.count > 1 ? UInt32(pieces.count) : 0
         for number in 0..<envelope.chunkCount {
             try await owner.disk.writeChunk(
-                Self.id, number: number, octets: number == 0 ? [] : [pieces[Int(number)]])
+                id, number: number, octets: number == 0 ? [] : [pieces[Int(number)]])
         }
         let answer = Answer()
         owner.service.store.commit(

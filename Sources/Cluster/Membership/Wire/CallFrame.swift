@@ -28,7 +28,7 @@ package struct CallFrame: Sendable, Equatable {
 
     package init?(octets: [UInt8]) {
         guard octets.count >= 2, octets[0] == Self.marker, let kind = Kind(rawValue: octets[1]),
-            let fields = NumberedFields(Array(octets[2...]))
+            let fields = NumberedFields(slice: octets[2...])
         else { return nil }
         self.init(kind, number: fields[1], body: fields.octets(4))
         name = String(decoding: fields.octets(2), as: UTF8.self)
@@ -36,11 +36,12 @@ package struct CallFrame: Sendable, Equatable {
     }
 
     package var octets: [UInt8] {
-        var writer = FieldWriter()
+        var writer = FieldWriter(
+            after: [Self.marker, kind.rawValue], capacity: 32 + name.utf8.count + body.count)
         writer.number(1, number)
         writer.bytes(2, name.utf8)
         writer.number(3, UInt64(timeoutMilliseconds))
         writer.bytes(4, body)
-        return [Self.marker, kind.rawValue] + writer.octets
+        return writer.octets
     }
 }

@@ -13,14 +13,18 @@ package protocol CopyFrame: Sendable, Equatable {
     static var requiredFields: [UInt8] { get }
     mutating func schema(_ coder: inout FieldCoder)
     var isValid: Bool { get }
+    /// The room that is reserved for writing it, so that content is copied once.
+    var octetsExpected: Int { get }
 }
 
 extension CopyFrame {
     package static var requiredFields: [UInt8] { [] }
     package var isValid: Bool { true }
+    package var octetsExpected: Int { 64 }
 
     package var octets: [UInt8] {
         var (frame, coder) = (self, FieldCoder())
+        coder.writer = FieldWriter(capacity: octetsExpected)
         frame.schema(&coder)
         return coder.writer.octets
     }

@@ -60,6 +60,7 @@ package struct CopyOperation: CopyFrame {
         coder.field(6, &number)
     }
 
+    package var octetsExpected: Int { 96 + envelope.count + content.count }
     package var isValid: Bool { !id.isSlot }
 }
 
@@ -100,6 +101,10 @@ package struct CopyRequest: CopyFrame {
     var callInterval: Duration?
     /// See `DeliveryCounts`.
     var counts: ArraySlice<UInt8> = []
+    /// It changes with each start of the owner.
+    var life: UInt64 = 0
+    /// Grows with each single call and each `CallWindow` of one life. Version 0.3.0 sends neither.
+    var round: UInt64 = 0
 
     package static let blank = Self(term: 0)
 
@@ -124,8 +129,13 @@ package struct CopyRequest: CopyFrame {
         coder.field(18, &hasObserver)
         coder.field(19, &callInterval)
         coder.field(20, &counts)
+        coder.field(21, &life)
+        coder.field(22, &round)
     }
 
+    package var octetsExpected: Int {
+        operations.reduce(160 + part.count + counts.count) { $0 + 4 + $1.count }
+    }
     package var isValid: Bool { (1...CopyCall.termHighest).contains(term) }
 }
 

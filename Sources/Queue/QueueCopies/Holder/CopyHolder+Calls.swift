@@ -8,9 +8,13 @@ import Timers
 /// Answers the calls of the owners.
 extension CopyHolder {
     func answerOwners() {
-        answer(CopyCall.open) { try await $0.open($1, from: $2) }
+        answer(CopyCall.open) { holder, request, owner in
+            try await holder.inTurn(of: owner) { try await holder.open(request, from: owner) }
+        }
         answer(CopyCall.write) { try await $0.write($1, from: $2) }
-        answer(CopyCall.list) { try await $0.list($1, from: $2) }
+        answer(CopyCall.list) { holder, request, owner in
+            try await holder.inTurn(of: owner) { try await holder.list(request, from: owner) }
+        }
     }
 
     private func answer(
@@ -23,7 +27,7 @@ extension CopyHolder {
             else { throw CallFailure("it is starting, or cannot read the request") }
             if !request.counts.isEmpty { own.deliveryCounts?.adopt(counts: request.counts) }
             do {
-                return try await inTurn(of: caller.id) { try await handle(self, request, caller.id) }.octets
+                return try await handle(self, request, caller.id).octets
             } catch { throw CallFailure("\(error)") }
         }
     }
@@ -31,6 +35,7 @@ extension CopyHolder {
     private func open(_ request: CopyRequest, from owner: NodeID) async throws -> CopyAnswer {
         let (term, hasCopies) = state.withLock { state in
             (state.gone[owner], state.releasedUntil[owner]) = (nil, nil)
+            state.rounds[owner] = (request.life, request.round)
             return (state.pairs[owner]?.term, state.count(of: owner) > 0)
         }
         switch term?.opening(request, identity, hasCopies: hasCopies) ?? .replace {
@@ -90,14 +95,46 @@ extension CopyHolder {
     }
 
     private func write(_ request: CopyRequest, from owner: NodeID) async throws -> CopyAnswer {
+        let own = try WaitingWrite(request)
+        writes.withLock { $0[owner, default: []].append(own) }
+        defer { writes.withLock { $0[owner]?.removeAll { $0 === own } } }
+        return try await inTurn(of: owner) {
+            while true {  // ends: each round answers the oldest write
+                if let result = own.result.withLock({ $0 }) { return try result.get() }
+                await answerOldestWrites(of: owner)
+            }
+        }
+    }
+
+    /// Each answer lists the refused copies of the whole group. The owner looks only for those of its call.
+    private func answerOldestWrites(of owner: NodeID) async {
+        let group = writes.withLock { writes in
+            let all = writes[owner] ?? []
+            let group = all.prefix { $0 === all[0] || $0.canShareCommit(with: all[0]) }
+            writes[owner] = Array(all[group.endIndex...])
+            return group
+        }
+        guard let request = group.first?.request else { return }
+        let result: Result<CopyAnswer, any Error>
+        do { result = .success(try await write(group.flatMap(\.operations), request, from: owner)) } catch {
+            result = .failure(error)
+        }
+        for write in group { write.result.withLock { $0 = result } }
+    }
+
+    private func write(
+        _ decoded: [CopyOperation], _ request: CopyRequest, from owner: NodeID
+    ) async throws -> CopyAnswer {
+        guard state.withLock({ $0.admit(request, from: owner) }) else {
+            throw CallFailure("a later request has arrived first")
+        }
         if let refusal = refusal(of: request, from: owner) { return refusal }
         guard !request.voids else {
             if request.withdraws { try await forget(owner) } else { try await endTerm(of: owner) }
             return CopyAnswer(state: .closed)
         }
         let encoded = try state.withLock { try $0.pairs[owner]?.copies.operations(in: request) } ?? []
-        let operations = encoded.compactMap(CopyOperation.init(slice:))
-        guard operations.count == encoded.count else { throw CallFailure("an operation cannot be read") }
+        let operations = try decoded + WaitingWrite.decode(Array(encoded.dropFirst(request.operations.count)))
         var (refused, yielded) = ([QueueID](), [QueueID]())
         var answer = try await renew(request, of: owner) { changes in
             for operation in operations {

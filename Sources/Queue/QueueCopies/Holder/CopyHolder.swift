@@ -13,6 +13,8 @@ final class CopyHolder: Sendable {
     let state: Mutex<HolderState>
     /// Is requested when there are copies, whose owner may fall silent.
     let wakeup = Wakeup()
+    /// By owner, in the order of their arrival.
+    let writes = Mutex<[NodeID: [WaitingWrite]]>([:])
     private let turns = Mutex<[NodeID: Slots]>([:])
 
     init(_ own: CopyingStore, life: UInt64) {

@@ -34,6 +34,8 @@ struct HolderState {
     var isHandingOver = false
     var takenOver = 0
     let life: UInt64
+    /// The newest request of each owner.
+    var rounds: [NodeID: (life: UInt64, round: UInt64)] = [:]
     private var slotCount: UInt64 = 0
 
     /// - Parameter life: Tells the slots of this process from those of earlier ones.
@@ -50,6 +52,13 @@ struct HolderState {
 
     func isReleased(_ owner: NodeID, now: Timestamp) -> Bool {
         gone[owner] == .evicted && now < releasedUntil[owner] ?? .longAgo
+    }
+
+    /// † A request that the owner has given up must not undo a later one.
+    mutating func admit(_ request: CopyRequest, from owner: NodeID) -> Bool {
+        if let last = rounds[owner], last.life == request.life, request.round < last.round { return false }
+        rounds[owner] = (request.life, request.round)
+        return true
     }
 
     mutating func newSlot() -> QueueID {

@@ -10,7 +10,7 @@ import Synchronization
 /// The steps of one link must not overlap.
 extension CopyingStore {
     /// A call has timed out, although the holder is running.
-    private struct SlowHolder: Error, CustomStringConvertible {
+    struct SlowHolder: Error, CustomStringConvertible {
         var description: String { "the holder is running, but has not answered in time" }
     }
 
@@ -76,7 +76,7 @@ extension CopyingStore {
 
     private func isGone(_ index: Int) -> Bool { context.member(link(index, \.holder)) == nil }
 
-    private func fail(_ index: Int, isSlow: Bool) async {
+    func fail(_ index: Int, isSlow: Bool) async {
         let now = context.uptime()
         var failure = OwnerTerm.Failure(
             holder: isGone(index) ? .gone : isSlow ? .slow : .silent, isTimed: terms.patience != nil,
@@ -116,30 +116,31 @@ extension CopyingStore {
         _ name: String, _ index: Int, patience more: Duration = .zero,
         _ fill: (inout CopyRequest) -> Void = { _ in }
     ) async throws -> CopyAnswer {
-        let (terms, hasObserver) = conditions
+        let window = state.withLock { state in
+            state.links[index].window?.unanswered += 1
+            return state.links[index].window.map { (round: $0.round, conditions: $0.conditions) }
+        }
+        let (terms, hasObserver) = window?.conditions ?? conditions
         try await handle(.calling(patience: terms.patience), index)
         let sentAt = context.uptime()
         var request = link(index) { $0.request(terms, now: sentAt) }
         request.terms.patience = terms.patience.map { $0 + more }
-        request.hasObserver = hasObserver
+        (request.hasObserver, request.life, request.round) = (hasObserver, life, window?.round ?? newRound())
         fill(&request)
         let octets = try await timedCall(name, request, index, sentAt: sentAt)
         guard let answer = CopyAnswer(octets: octets) else { throw CallFailure("its answer cannot be read") }
-        state.withLock { [stops = request.stops] in
-            $0.links[index].reported = .nothing
-            $0.links[index].knowsOfStop = stops
-            $0.links[index].takesPacked = answer.takesPacked
+        let now = context.uptime()
+        let actions = state.withLock { [request] in
+            $0.links[index].take(answer, to: request, sentAt: sentAt, patience: terms.patience, now: now)
         }
-        try await handle(
-            .answered(answer, sentAt: sentAt, patience: terms.patience, wasCurrent: request.isCurrent), index)
+        for action in actions { try await perform(action, index) }
         return answer
     }
 
     private func timedCall(
         _ name: String, _ request: CopyRequest, _ index: Int, sentAt: Timestamp
     ) async throws -> [UInt8] {
-        let (holder, isSlow) = link(index) { ($0.holder, $0.term.isSlow(at: sentAt)) }
-        let timeout = isSlow ? CopyCall.slowHolderTimeout : CopyCall.holderTimeout
+        let (holder, timeout) = link(index) { ($0.holder, $0.timeout(at: sentAt)) }
         defer { if context.uptime() - sentAt > CopyCall.clientWait { feed(.wasSlow, index) } }
         do { return try await context.cluster.call(name, on: holder, request.octets, timeout: timeout) } catch
         {

@@ -30,6 +30,7 @@ extension CopyingStore {
         state.withLock { [loaded] state in
             let old = exchange(&state, with: loaded)
             (state.drained, state.unclaimed) = (old.drained, old.unclaimed)
+            isAlone.store(state.links.isEmpty, ordering: .sequentiallyConsistent)
         }
     }
 
@@ -41,6 +42,7 @@ extension CopyingStore {
         return state.withLock { state in
             for holder in others where context.isOn && state.link(to: holder) == nil {
                 state.links.append(HolderLink(holder: holder, term: term))
+                isAlone.store(false, ordering: .sequentiallyConsistent)
             }
             let wasActive = exchange(&state.isActive, with: context.isOn && !others.isEmpty)
             if !state.isActive { state.bare = [] }

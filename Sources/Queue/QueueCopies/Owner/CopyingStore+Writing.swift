@@ -12,8 +12,7 @@ extension CopyingStore {
 
     func write(_ index: Int) async throws {
         let (now, terms) = (context.uptime(), terms)
-        // A slow write uses up most of its promise. An empty one needs no sync, so it brings a whole promise.
-        if link(index, { $0.term.isSlow(at: now) && $0.term.rightUntil < now + OwnerTerm.margin * 4 }) {
+        if link(index, { $0.term.needsWholePromise(at: now) }) {
             _ = try await send([], index)
         }
         let (strays, isDue) = link(index) {
@@ -24,23 +23,35 @@ extension CopyingStore {
         }
         var jobs = state.withLock { $0.links[index].takeJobs(atMost: Self.jobsPerBatch, now: now) }[...]
         defer {
+            giveBack(jobs)
             state.withLock { state in
                 state.links[index].sending = []
                 state.links[index].isSendingLater = false
-                for job in jobs { state.handle(.sendFailed, for: job.id) }
             }
-            for job in jobs { job.waiter?.done(isCopied: false) }
         }
         if !strays.isEmpty || jobs.isEmpty && isDue {
             _ = try await send(strays, index)
             state.withLock { $0.links[index].strays = [] }
         }
+        try await send(jobs: &jobs, index)
+        if jobs.isEmpty, let cursor = link(index, \.term.comparisonCursor) {
+            try await compare(from: cursor, index)
+        }
+    }
+
+    /// Leaves the jobs that it has not done.
+    func send(jobs: inout ArraySlice<HolderLink.Job>, _ index: Int) async throws {
         while !jobs.isEmpty {
             jobs = jobs.dropFirst(try await sendBatch(from: jobs, index))
             // A client must not wait behind old mail.
             if jobs.first?.waiter == nil, link(index, { !$0.urgent.isEmpty }) { return }
         }
-        if let cursor = link(index, \.term.comparisonCursor) { try await compare(from: cursor, index) }
+    }
+
+    func giveBack(_ jobs: ArraySlice<HolderLink.Job>) {
+        guard !jobs.isEmpty else { return }
+        state.withLock { for job in jobs { $0.handle(.sendFailed, for: job.id) } }
+        for job in jobs { job.waiter?.done(isCopied: false) }
     }
 
     /// Returns how many of the jobs are done.
@@ -75,7 +86,7 @@ extension CopyingStore {
             count += 1
             guard let operation else { continue }
             operations.append(operation)
-            octets += 64 + operation.envelope.count + operation.content.count
+            octets += operation.octetsExpected
         }
         return (operations, count)
     }

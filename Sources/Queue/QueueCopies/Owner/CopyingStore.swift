@@ -18,6 +18,13 @@ package final class CopyingStore: QueueStore {
     let state = Mutex(OwnerState())
     /// Is called with a link that a client waits for, or with nil if there is other work.
     let wake = Hook<Int?, Void> { _ in }
+    /// Is requested when a client begins to wait for a holder.
+    let waitingClients = Wakeup()
+    /// See `CopyRequest.life`.
+    let life: UInt64
+    /// Whether this node has never had another member. Each commit reads it, so it is outside of the lock.
+    let isAlone = Atomic(false)
+    private let round = Atomic<UInt64>(0)
     /// Set while the disk hangs. The node then acts as if its store could not write.
     package let isStalled = Atomic(false)
     private let cached = Mutex((terms: TakeOverTerms(), hasObserver: false, until: Timestamp.longAgo))
@@ -28,7 +35,9 @@ package final class CopyingStore: QueueStore {
         weak var counts: (any DeliveryCounts)?
     }
 
-    init(_ context: CopyContext) { self.context = context }
+    init(_ context: CopyContext, life: UInt64) { (self.context, self.life) = (context, life) }
+
+    func newRound() -> UInt64 { round.add(1, ordering: .relaxed).newValue }
 
     var host: (any CopyHost)? {
         get { attached.withLock { $0.host } }
@@ -76,7 +85,9 @@ package final class CopyingStore: QueueStore {
         guard let host else { return context.store.commit(changes, lane: lane, completion: completion) }
         var (effect, isFromClient) = (CommitEffect(), true)
         var (isRequired, sender) = (false, NodeID?.none)
-        let isUsed = state.withLock { $0.isActive || !$0.entries.isEmpty }
+        let isUsed =
+            !isAlone.load(ordering: .sequentiallyConsistent)
+            && state.withLock { $0.isActive || !$0.entries.isEmpty }
         for change in changes {
             switch change {
             case .accept(let message):
@@ -135,23 +146,26 @@ package final class CopyingStore: QueueStore {
                 markUnsure(ids, lane, completion)
             }
         }
-        let (link, names) = state.withLock { state -> (Int?, [QueueChange]) in
+        let jobs = ready.map { HolderLink.Job(id: $0.id, ready: $0, waiter: waiter) }
+        let choice = state.withLock { state -> (Int, HolderName, Bool)? in
             guard state.isActive,
                 let link = state.goodLink(to: sender, zone: context.zone ?? "", now: now)
                     ?? state.chooseLink(zone: context.zone ?? "", isStrict: isRequired, now: now)
             else {
                 if isRequired { state.refusedAt = now }
-                return (nil, [])
+                return nil
             }
             for id in ids { state.set(id, to: CopyEntry(link: link, .unsent(isSure: true))) }
-            state.links[link].urgent += ready.map { .init(id: $0.id, ready: $0, waiter: waiter) }
-            return (link, ids.map { state.name(of: $0) })
+            state.links[link].urgent += jobs
+            return (link, state.links[link].name(isSure: true), state.links[link].isBatchDue(at: now))
         }
-        guard let link else {
+        guard let (link, name, isDue) = choice else {
             guard !isRequired else { return lane.run { completion(.failure(Self.noHolder)) } }
             return follow(changes, CommitEffect(accepted: ids), lane, completion)
         }
-        if !ready.isEmpty { wake(link) }
+        if !ready.isEmpty, isDue { wake(link) }
+        waitingClients.request()
+        let names = ids.map { HolderName.change($0, to: name) }
         let large = ids.count == ready.count ? [] : ids.filter { id in !ready.contains { $0.id == id } }
         let local = (provisional?.marking(changes) ?? changes).map(\.impatient) + names
         context.store.commit(local, lane: StoreThreadLane()) { [self] result in

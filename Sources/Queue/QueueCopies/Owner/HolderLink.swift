@@ -9,6 +9,10 @@ struct HolderLink {
         /// The operation, if it needs no read.
         var ready: CopyOperation?
         var waiter: Countdown?
+
+        var octets: Int { ready?.octetsExpected ?? 0 }
+        /// It needs no read, and fits into one call.
+        var isSmallAndNew: Bool { (1...CopyCall.batchOctets).contains(octets) }
     }
 
     struct Tally: Equatable {
@@ -48,6 +52,8 @@ struct HolderLink {
     var urgent: [Job] = []
     /// The waiters of the urgent jobs that are being sent.
     var sending: [Countdown] = []
+    /// Set during a step whose calls may overlap.
+    var window: CallWindow?
     var later: Deque<QueueID> = []
     /// A running write has taken jobs from `later`. They return if it fails.
     var isSendingLater = false
@@ -70,7 +76,14 @@ struct HolderLink {
     var hasCopies: Bool { tally.all > 0 }
     var hasWork: Bool { !urgent.isEmpty || !later.isEmpty || !strays.isEmpty || term.hasWork }
     var hasUnconfirmedChanges: Bool { !later.isEmpty || isSendingLater }
-    var lacksNoChange: Bool { term.state == .open && later.isEmpty }
+    var lacksNoChange: Bool { term.state == .open && later.isEmpty && window == nil }
+
+    var waiters: [Countdown] {
+        sending + ((window?.batches.flatMap(\.jobs) ?? []) + urgent).compactMap(\.waiter)
+    }
+
+    /// Without a promise, a message that is sent would lose its right for the time of the call.
+    func hasPromise(at now: Timestamp) -> Bool { now + OwnerTerm.margin * 2 < term.rightUntil }
 
     /// Whether all that the holder lacks is new mail on its way.
     var isSettled: Bool { term.state == .open && !term.isFailing && later.count < Self.backlogUsual }
@@ -78,6 +91,10 @@ struct HolderLink {
     /// Whether many messages are getting their first copy from a holder that keeps up.
     func isCopyingBacklog(at now: Timestamp) -> Bool {
         tally.unsure > Self.backlogUsual && term.takesCopies(at: now) && !term.isSlow(at: now)
+    }
+
+    func name(isSure: Bool) -> HolderName {
+        HolderName(holder: holder, term: term.record.term, isSure: isSure)
     }
 
     func request(_ terms: TakeOverTerms, now: Timestamp) -> CopyRequest {
@@ -88,18 +105,40 @@ struct HolderLink {
             currentAt: isCurrent ? UInt64(clamping: now.milliseconds) : 0, callInterval: terms.callInterval)
     }
 
+    /// A call behind another one may wait for two syncs.
+    func timeout(at now: Timestamp) -> Duration {
+        term.isSlow(at: now)
+            ? CopyCall.slowHolderTimeout : CopyCall.holderTimeout * min(window?.unanswered ?? 1, 2)
+    }
+
+    mutating func take(
+        _ answer: CopyAnswer, to request: CopyRequest, sentAt: Timestamp, patience: Duration?, now: Timestamp
+    ) -> [OwnerTerm.Action] {
+        (reported, knowsOfStop) = (.nothing, request.stops)
+        window?.unanswered -= 1
+        let event: OwnerTerm.Event =
+            if let window {
+                .answeredInWindow(answer, sentAt: sentAt, patience: patience, isLast: window.unanswered == 0)
+            } else {
+                .answered(answer, sentAt: sentAt, patience: patience, wasCurrent: request.isCurrent)
+            }
+        return term.handle(event, now: now)
+    }
+
     /// The jobs of the next write, the urgent ones first.
     mutating func takeJobs(atMost limit: Int, now: Timestamp) -> [Job] {
-        // Without a promise, a message that is sent would lose its right for the time of the call.
-        let count = now + OwnerTerm.margin * 2 < term.rightUntil ? min(later.count, limit) : 0
+        let count = hasPromise(at: now) ? min(later.count, limit) : 0
         defer { later.removeFirst(count) }
         isSendingLater = count > 0
         sending = urgent.compactMap(\.waiter)
         return exchange(&urgent, with: []) + later.prefix(count).map { Job(id: $0) }
     }
 
-    /// The urgent jobs that need no read.
+    /// The urgent jobs that need no read, unless other batches carry them.
     mutating func takeReadyJobs() -> [Job] {
+        guard window.map({ !$0.isOpen && $0.failure == nil && $0.batches.count == 1 }) ?? true else {
+            return []
+        }
         let ready = urgent.filter { $0.ready != nil }
         urgent.removeAll { $0.ready != nil }
         sending += ready.compactMap(\.waiter)

@@ -96,7 +96,7 @@ extension OwnerState {
     mutating func overdueClients(now: Timestamp) -> (overdue: [Countdown], isWaiting: Bool) {
         var (overdue, isWaiting) = ([Countdown](), false)
         for index in links.indices {
-            for waiter in links[index].sending + links[index].urgent.compactMap(\.waiter) {
+            for waiter in links[index].waiters {
                 guard let deadline = waiter.deadline, waiter.isWaitingForCopies else { continue }
                 isWaiting = isWaiting || deadline > now
                 guard deadline <= now else { continue }

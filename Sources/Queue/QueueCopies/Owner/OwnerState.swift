@@ -104,11 +104,7 @@ struct OwnerState {
     mutating func addBare(_ id: QueueID) { if bare.insert(id).inserted { bareRevision += 1 } }
 
     func name(of id: QueueID) -> QueueChange {
-        let name = entries[id].map {
-            HolderName(
-                holder: links[$0.link].holder, term: links[$0.link].term.record.term, isSure: $0.isSure)
-        }
-        return HolderName.change(id, to: name)
+        HolderName.change(id, to: entries[id].map { links[$0.link].name(isSure: $0.isSure) })
     }
 
     mutating func takeUnwritten() -> [QueueChange] { exchange(&unwritten, with: []).map { name(of: $0) } }

@@ -48,6 +48,8 @@ struct OwnerTerm: Sendable, Equatable {
         /// A call with this patience is about to be made.
         case calling(patience: Duration?)
         case answered(CopyAnswer, sentAt: Timestamp, patience: Duration?, wasCurrent: Bool)
+        /// The answer to a call of a `CallWindow`. `isLast`: no other call waits for one.
+        case answeredInWindow(CopyAnswer, sentAt: Timestamp, patience: Duration?, isLast: Bool)
         case failed(Failure)
         case stored(LinkRecord)
         case opened(zone: String)
@@ -107,7 +109,9 @@ struct OwnerTerm: Sendable, Equatable {
     /// The first call since the last answer.
     private var calledAt = Timestamp.forever
     /// How long the recent calls took.
-    private var callTime = Duration.zero
+    private(set) var callTime = Duration.zero
+    /// An answer in a window has reported a change, which a single call must confirm.
+    private var needsSingleCall = false
     private var parkedUntil = Timestamp.longAgo
     private var slowUntil = Timestamp.longAgo
     private var avoidedUntil = Timestamp.longAgo
@@ -130,11 +134,13 @@ struct OwnerTerm: Sendable, Equatable {
         case .step: return [nextCall]
         case .calling(let patience): return prepareCall(patience, now)
         case .answered(let answer, let sentAt, let patience, let wasCurrent):
-            contact = .answered(at: now)
+            (contact, needsSingleCall) = (.answered(at: now), false)
             (calledAt, callTime) = (.forever, max(now - sentAt, callTime / 2))
             isHolderBehind = answer.isBehind || isHolderBehind && !wasCurrent
             isHolderHandingOver = answer.isHandingOver
             return noticeRestart(answer) + take(answer, sentAt, patience)
+        case .answeredInWindow(let answer, let sentAt, let patience, let isLast):
+            return takeUnordered(answer, sentAt, patience, isLast: isLast, now)
         case .failed(let failure): return fail(failure, now)
         case .stored(let stored): (record, isStored) = (stored, true)
         case .opened(let zone):
@@ -198,6 +204,21 @@ struct OwnerTerm: Sendable, Equatable {
         case (.takenOver, _): (state, rightUntil) = (.takenOver(term: answer.term, cursor: []), .longAgo)
         }
         return []
+    }
+
+    /// † The answer may be older than one that came before it. So it can only renew the promise, or end the term.
+    private mutating func takeUnordered(
+        _ answer: CopyAnswer, _ sentAt: Timestamp, _ patience: Duration?, isLast: Bool, _ now: Timestamp
+    ) -> [Action] {
+        let isUnchanged =
+            answer.life == holderLife && answer.parkedFor == .zero && !answer.wantsEnd
+            && answer.isHandingOver == isHolderHandingOver
+        guard state == .open, answer.state != .holding || isUnchanged && !needsSingleCall else {
+            needsSingleCall = true
+            return []
+        }
+        defer { if !isLast { calledAt = now } }
+        return handle(.answered(answer, sentAt: sentAt, patience: patience, wasCurrent: false), now: now)
     }
 
     /// † A holder may have started from a snapshot that no member has noticed, and lack the newer copies.
@@ -264,7 +285,7 @@ extension OwnerTerm {
     var isTakenOver: Bool { if case .takenOver = state { true } else { false } }
     var isFailing: Bool { if case .failing = contact { true } else { false } }
     var comparisonCursor: [UInt8]? { if case .comparing(let cursor) = state { cursor } else { nil } }
-    var hasWork: Bool { isHolderBehind || state != .open && state != .closed }
+    var hasWork: Bool { isHolderBehind || needsSingleCall || state != .open && state != .closed }
 
     func isParked(at now: Timestamp) -> Bool { parkedUntil > now }
 
@@ -285,13 +306,24 @@ extension OwnerTerm {
     /// A slow holder gets more time for each call, and new copies only if no other one can take them.
     func isSlow(at now: Timestamp) -> Bool { slowUntil > now }
 
+    /// Version 0.3.0 has no `life`. It syncs each call alone, and does not refuse a late one.
+    func allowsOverlap(at now: Timestamp) -> Bool {
+        state == .open && holderLife != 0 && !needsSingleCall && !isFailing && !isParked(at: now)
+            && callTime < CopyCall.clientWait && !needsWholePromise(at: now)
+    }
+
+    /// A slow write uses up most of its promise. An empty one needs no sync, so it brings a whole promise.
+    func needsWholePromise(at now: Timestamp) -> Bool {
+        isSlow(at: now) && rightUntil < now + Self.margin * 4
+    }
+
     func takesCopies(at now: Timestamp) -> Bool {
         isRunning && !isFailing && avoidedUntil <= now && !isParked(at: now)
     }
 
     /// Whether a call is due although there is nothing to send.
     func needsCall(hasCopies: Bool, terms: TakeOverTerms, now: Timestamp) -> Bool {
-        guard case .answered(let at) = contact, !isHolderBehind else { return true }
+        guard case .answered(let at) = contact, !isHolderBehind, !needsSingleCall else { return true }
         return hasCopies && at + terms.callInterval <= now
             || isAwaitingChange(at: now) && at + .seconds(1) <= now
     }
