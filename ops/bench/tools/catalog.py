@@ -51,6 +51,7 @@ TRIALS = [
     Trial("copies.two", "--nodes 2", root=True),
     Trial("copies.faults", "--faults 20", small="--faults 1", root=True, commands="etcd"),
     Trial("copy-figures.cost", "cost", small="--rounds 1 --messages 300", root=True),
+    Trial("copy-figures.distance", "distance", small="--rounds 1 --sessions 40 --seconds 0.3", root=True),
     Trial("copy-figures.take-over", "take-over", small="--rounds 1 --messages 500", root=True, commands="etcd"),
     Trial("copy-figures.spread", "spread", small="--members 4 --messages 1200", root=True),
     Trial("counts", small="--jobs relay", root=True, release=True, commands="cc valgrind strace qrencode", modules="dkim reportlab", busy=True),

@@ -12,6 +12,8 @@ import spaces
 
 # packet(7): with this option, a frame keeps the checksum and the segmentation that are still to be done.
 SOL_PACKET, PACKET_VNET_HDR, HEADER_OCTETS = 263, 15, 10
+# socket(7). With the usual buffer, a burst loses frames.
+SO_RCVBUFFORCE, BUFFER_OCTETS = 33, 32 << 20
 
 
 def switch(wires: list[socket.socket], seconds: float) -> None:
@@ -37,6 +39,7 @@ def delayed_links(numbers: list[int], seconds: float) -> Iterator[None]:
     for number in numbers:
         wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
         wire.setsockopt(SOL_PACKET, PACKET_VNET_HDR, 1)
+        wire.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, BUFFER_OCTETS)
         spaces.run("ip", "link", "set", f"links{number}", "nomaster")
         wire.bind((f"links{number}", 3))
         wires.append(wire)
