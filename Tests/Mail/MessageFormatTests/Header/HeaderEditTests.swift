@@ -228,7 +228,8 @@ struct HeaderEditTests {
         arguments: [
             ("<a.b@c.example>", "a.b@c.example"), ("\r\n <a@b>", "a@b"), ("a@b", "a@b"),
             (" <a@b> (copy)", "a@b"),
-            ("<>", nil), ("", nil), ("<\u{E4}@b>", "??@b"),
+            ("<>", nil), ("", nil), ("<\u{E4}@b>", "??@b"), ("< a\tb >", "a?b"), ("< >", nil),
+            (String(repeating: "a", count: 251), String(repeating: "a", count: 250)),
         ] as [(String, String?)])
     func readsMessageID(_ value: String, _ expected: String?) {
         let edit = HeaderEdit([Array("Message-ID: \(value)\r\n\r\n".utf8)], rules: Self.rules)
