@@ -23,6 +23,8 @@ package final class RuleSet: Sendable {
     let rules: [Rule]
     let steps: [Step]
     let conditions: [Condition]
+    /// A rule with searches fails until enough of them are found.
+    let initialOutcomes: [Evaluation.Outcome]
     let searchCount: Int
     let brands: Brands
     private let schedule: Schedule
@@ -40,6 +42,7 @@ package final class RuleSet: Sendable {
         self.brands = brands
         let links = try Self.link(definitions, rules)
         (steps, conditions) = (links.steps, links.parser.nodes)
+        initialOutcomes = links.steps.map { $0.matchesLeast > 0 ? .fails : .unknown }
         searchCount = definitions.reduce(0) { $0 + $1.searches.count }
         var scanners: [(input: RuleInput, scanner: InputScanner)] = []
         for input in definitions.flatMap(\.inputs) where !scanners.contains(where: { $0.input == input }) {

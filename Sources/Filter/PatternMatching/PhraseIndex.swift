@@ -3,21 +3,30 @@
 /// Hyperscan tests every position and knows nothing of words. With a thousand English phrases it takes several times
 /// as long as this index, which tests one bit for each word and follows a trie only if that bit is set.
 package final class PhraseIndex: Sendable {
-    /// The trie is a hash table. The key of a node is made of its parent's slot and its octet; 0 marks a free slot.
+    /// The nodes that a phrase adds to the trie follow each other, so a match reads few cache lines.
     private struct Node {
-        var key = 0
+        /// The octet that leads to the next node of the array.
+        var next: UInt8?
+        var hasBranches = false
         var endsPhrase = false
     }
 
+    /// Any other edge, in a hash table. Its key is made of its parent and its octet; 0 marks a free slot.
+    private struct Branch {
+        var key = 0
+        var child = 0
+    }
+
     private static let headOctets = 3
-    private static let root = -1
+    private static let root = 0
 
     /// By the hash of the first `headOctets`: how many octets, up to 8, all phrases with that head have.
     private let startLengths: [UInt8]
     /// One bit for the hash of that many octets of each phrase.
     private let startBits: [UInt64]
     private let nodes: [Node]
-    private let numbersBySlot: [Int: [Int]]
+    private let branches: [Branch]
+    private let numbersByNode: [Int: [Int]]
 
     package static func accepts(_ phrase: [UInt8]) -> Bool {
         (headOctets...Pattern.sizeLargest).contains(phrase.count) && alphanumerics(in: UInt64(phrase[0])) != 0
@@ -31,22 +40,35 @@ package final class PhraseIndex: Sendable {
             lengths[Self.head(block)] = min(lengths[Self.head(block)], UInt8(clamping: phrase.octets.count))
         }
         var bits = [UInt64](repeating: 0, count: 1 << 10)
-        let slotsLeast = phrases.reduce(1) { $0 + $1.octets.count } * 3 / 2
-        var nodes = Array(repeating: Node(), count: 1 << (Int.bitWidth - slotsLeast.leadingZeroBitCount))
+        // A phrase adds at most one branch.
+        let slotsLeast = phrases.count * 3 / 2
+        var branches = Array(repeating: Branch(), count: 1 << (Int.bitWidth - slotsLeast.leadingZeroBitCount))
+        var nodes = [Node()]
         var numbers: [Int: [Int]] = [:]
         for (phrase, block) in zip(phrases, blocks) {
             let hash = Self.hash(block, octets: Int(lengths[Self.head(block)]))
             bits[hash >> 6] |= 1 &<< UInt64(hash)
-            var slot = Self.root
-            for octet in phrase.octets {
-                let key = Self.key(parent: slot, octet)
-                slot = Self.slot(for: key, in: nodes)
-                nodes[slot].key = key
+            var node = Self.root
+            for octet in phrase.octets.map(Self.lowered) {
+                if let child = Self.child(of: node, octet, nodes, branches) {
+                    node = child
+                    continue
+                }
+                if node == nodes.count - 1 {
+                    nodes[node].next = octet
+                } else {
+                    let key = Self.key(parent: node, octet)
+                    branches[Self.slot(for: key, in: branches)] = Branch(key: key, child: nodes.count)
+                    nodes[node].hasBranches = true
+                }
+                node = nodes.count
+                nodes.append(Node())
             }
-            nodes[slot].endsPhrase = true
-            numbers[slot, default: []].append(phrase.number)
+            nodes[node].endsPhrase = true
+            numbers[node, default: []].append(phrase.number)
         }
-        (startLengths, startBits, self.nodes, numbersBySlot) = (lengths, bits, nodes, numbers)
+        (startLengths, startBits) = (lengths, bits)
+        (self.nodes, self.branches, numbersByNode) = (nodes, branches, numbers)
     }
 
     /// Appends every occurrence that does not follow an ASCII letter or digit.
@@ -72,22 +94,31 @@ package final class PhraseIndex: Sendable {
 
     @inline(never)
     private func follow(_ text: UnsafeRawBufferPointer, from start: Int, into matches: inout [PatternMatch]) {
-        var slot = Self.root
+        var node = Self.root
         for index in start..<text.count {
-            slot = Self.slot(for: Self.key(parent: slot, text[index]), in: nodes)
-            guard nodes[slot].key != 0 else { return }
-            guard nodes[slot].endsPhrase else { continue }
-            for number in numbersBySlot[slot] ?? [] { matches.append((number, index + 1)) }
+            guard let child = Self.child(of: node, Self.lowered(text[index]), nodes, branches) else { return }
+            node = child
+            guard nodes[node].endsPhrase else { continue }
+            for number in numbersByNode[node] ?? [] { matches.append((number, index + 1)) }
         }
     }
 
-    private static func key(parent: Int, _ octet: UInt8) -> Int {
-        (parent + 2) << 8 | Int(octet &- 0x41 < 26 ? octet | 0x20 : octet)
+    @inline(__always)
+    private static func child(of node: Int, _ octet: UInt8, _ nodes: [Node], _ branches: [Branch]) -> Int? {
+        if nodes[node].next == octet { return node + 1 }
+        guard nodes[node].hasBranches else { return nil }
+        let branch = branches[slot(for: key(parent: node, octet), in: branches)]
+        return branch.key == 0 ? nil : branch.child
     }
 
-    private static func slot(for key: Int, in nodes: [Node]) -> Int {
-        var slot = (key &* 0x1E37_79B9_7F4A_7C15) >> 32 & (nodes.count - 1)
-        while nodes[slot].key != key, nodes[slot].key != 0 { slot = (slot + 1) & (nodes.count - 1) }
+    private static func lowered(_ octet: UInt8) -> UInt8 { octet &- 0x41 < 26 ? octet | 0x20 : octet }
+
+    private static func key(parent: Int, _ octet: UInt8) -> Int { (parent + 1) << 8 | Int(octet) }
+
+    private static func slot(for key: Int, in branches: [Branch]) -> Int {
+        let mask = branches.count - 1
+        var slot = (key &* 0x1E37_79B9_7F4A_7C15) >> 32 & mask
+        while branches[slot].key != key, branches[slot].key != 0 { slot = (slot + 1) & mask }
         return slot
     }
 

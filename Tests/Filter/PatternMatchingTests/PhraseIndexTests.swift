@@ -30,4 +30,15 @@ struct PhraseIndexTests {
         let joining = (UInt8.min...UInt8.max).filter { found(in: [$0] + phrases[0], by: index).isEmpty }
         #expect(joining == Array("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz".utf8))
     }
+
+    @Test("phrases with common starts are found in whichever order they were added", arguments: [1, 7, 59])
+    func commonStarts(step: Int) {
+        let words = (0..<60).map { Array(String(4 + $0 * step % 60, radix: 2).utf8) }
+        let known = Array(words.prefix(40))
+        let index = PhraseIndex(known.enumerated().map { ($0, $1) })
+        for word in words {
+            let expected = known.indices.filter { word.starts(with: known[$0]) }
+            #expect(found(in: word, by: index).map { $0[0] }.sorted() == expected)
+        }
+    }
 }

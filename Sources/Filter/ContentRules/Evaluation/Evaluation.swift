@@ -7,7 +7,7 @@ struct Evaluation {
     /// The most pieces of evidence in one finding.
     static let quotesMost = 4
 
-    private enum Outcome: UInt8 { case unknown, matches, fails }
+    enum Outcome: UInt8 { case unknown, matches, fails }
 
     private let set: RuleSet
     private let schedule: Schedule
@@ -28,7 +28,7 @@ struct Evaluation {
     init(_ set: RuleSet, _ schedule: Schedule, _ message: RuleMessage, scratch: PatternSet.Scratch?) {
         (self.set, self.schedule, self.message, self.scratch) = (set, schedule, message, scratch)
         matchCounts = Array(repeating: 0, count: set.steps.count)
-        outcomes = Array(repeating: .unknown, count: set.steps.count)
+        outcomes = set.initialOutcomes
         hasHeader = Array(repeating: false, count: schedule.headers.count)
         isFound = Array(repeating: false, count: set.searchCount)
         occurrences.reserveCapacity(16)
@@ -68,6 +68,9 @@ struct Evaluation {
             isFound[search] = true
             triggers |= Schedule.trigger(target.rule)
             matchCounts[target.rule] += 1
+            if Int(matchCounts[target.rule]) == set.steps[target.rule].matchesLeast {
+                outcomes[target.rule] = .unknown
+            }
             if matchCounts[target.rule] <= Self.quotesMost {
                 matched.append((target.rule, text, target.kind == .domains ? text.indices : range))
             }
@@ -77,8 +80,7 @@ struct Evaluation {
 
     @inline(__always)
     private mutating func matches(_ rule: Int) -> Bool {
-        guard Int(matchCounts[rule]) >= set.steps[rule].matchesLeast else { return false }
-        return outcomes[rule] == .unknown ? evaluate(rule) : outcomes[rule] == .matches
+        outcomes[rule] == .unknown ? evaluate(rule) : outcomes[rule] == .matches
     }
 
     @inline(never)

@@ -56,7 +56,9 @@ extension RuleInput.Area {
             for part in message.view.parts where !part.isEnclosed {
                 scanText("\(part.type); \(part.encoding ?? "7bit"); \(part.fileName ?? "")")
             }
-        case .headers: scanText(message.view.rawHeader.text)
+        case .headers:
+            let header = message.view.rawHeader
+            if header.reduce(0, |) < 0x80 { scan(header[...]) } else { scanText(header.text) }
         case .defect: for name in message.view.defects.map(\.rawValue).sorted() { scanText(name) }
         case .helo: scanText(message.context.helloName)
         case .reverseName: scanText(message.reverseName?.name)

@@ -43,13 +43,17 @@ final class RuleMessage {
         replyTo = view.replyTo.first
         date = view.date
         reverseName = if case .confirmed(let name) = context.reverseName { HostName(name) } else { nil }
-        let bodies = view.texts.filter { !$0.isAttached }
-        body = bodies.first { $0.html != nil } ?? bodies.first
+        body = view.texts.first { !$0.isAttached && $0.html != nil } ?? view.texts.first { !$0.isAttached }
         html = body?.html
         fileLinks = Self.fileLinks(of: view)
         links = view.links.filter { $0.source != .image && $0.source != .resource && $0.isWeb } + fileLinks
         var names: Set<String> = []
-        linkHosts = links.compactMap(\.host).filter { names.insert($0.name).inserted }
+        var hosts: [HostName] = []
+        for link in links {
+            guard let host = link.host, host.name != hosts.last?.name else { continue }
+            if names.insert(host.name).inserted { hosts.append(host) }
+        }
+        linkHosts = hosts
         fileCount = view.parts.count(where: \.isFile)
         imageFileCount = view.parts.count { $0.isFile && $0.type.hasPrefix("image/") }
         text.reserveCapacity(view.texts.reduce(256) { $0 + $1.visible.count })
