@@ -54,8 +54,8 @@ package struct FraudModel: Sendable, Equatable {
     private func likeliest(_ features: FraudFeatures) -> (kind: Kind, sum: Double) {
         var best = (kind: Kind.request, sum: -Double.infinity)
         for (index, kind) in Kind.allCases.enumerated() {
-            // All kinds share one table, and each has its own keys in it.
-            let shift = UInt32(index) * 0x3C_6EF3
+            // All kinds share one table, and each has its own keys in it. ops/model/fraud.py has the same distance.
+            let shift = UInt32(index) * WeightTable.neighbourDistance
             let sum = features.keys.reduce(biases[index]) { sum, keys in
                 let steps = keys.reduce(0) { $0 + weights[($1 + shift) & 0xFF_FFFF] }
                 return sum + unit * Double(steps) / Double(keys.count + 3).squareRoot()
