@@ -88,10 +88,27 @@ struct PictureDecoder {
         guard let pixels = loaded else { return nil }
         defer { isWebP ? webpFree(pixels) : stbFree(pixels) }
         // Grey and opacity, or red, green, blue and opacity.
-        let (size, shade, columns) = (isWebP ? 4 : 2, isWebP ? 1 : 0, Int(width))
-        return Bitmap(width: columns, height: Int(height)) { x, y in
-            let pixel = pixels + (y * columns + x) * size
-            return ~UInt8(truncatingIfNeeded: Int(~pixel[shade]) * Int(pixel[size - 1]) / 255)
+        var bitmap = Bitmap(width: Int(width), height: Int(height))
+        if isWebP {
+            Self.blend(pixels, size: 4, shade: 1, into: &bitmap.pixels)
+        } else {
+            Self.blend(pixels, size: 2, shade: 0, into: &bitmap.pixels)
+        }
+        return bitmap
+    }
+
+    /// With constant arguments and without overflow checks, the compiler can vectorise the loop.
+    @inline(__always)
+    private static func blend(_ pixels: Pixels, size: Int, shade: Int, into greys: inout [UInt8]) {
+        greys.withUnsafeMutableBufferPointer { buffer in
+            let greys = buffer
+            var index = 0
+            while index < greys.count {
+                let pixel = pixels + index &* size
+                greys[index] = ~UInt8(
+                    truncatingIfNeeded: UInt16(~pixel[shade]) &* UInt16(pixel[size - 1]) / 255)
+                index &+= 1
+            }
         }
     }
 
