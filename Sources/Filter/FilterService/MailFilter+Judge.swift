@@ -36,9 +36,11 @@ extension MailFilter: MessageJudge {
         context.tenant = message.tenant
         context.reversePath = message.reversePath
         context.address(to: message.paths)
-        // Even a small message can be crafted to take many milliseconds, so none is filtered on an event loop.
-        return await MessageExecutor.run { await judge(message.octets, context) }
+        return await judge(message.octets, context)
     }
+
+    /// Even a small message can be crafted to take many milliseconds, so none is filtered on an event loop.
+    package func makeExecutor() -> (any TaskExecutor)? { MessageExecutor() }
 
     package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {
         for part in parts { part.message(id, isStoredAs: ids) }

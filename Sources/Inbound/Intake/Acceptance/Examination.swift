@@ -50,11 +50,13 @@ final class Examination: Sendable {
         (self.milters, self.judge, self.signingKeys) = (milters, judge, signingKeys)
     }
 
-    /// Calls `finish` on the lane, after this has returned. A small message stays on the event loop; see decision 1.
+    /// Calls `finish` on the lane, after this has returned. A small message may stay on the event loop; see decision 1.
     func start(
         after judgement: Judgement, on lane: any Lane, finish: @escaping @Sendable (Outcome) -> Void
     ) -> Task<Void, Never> {
-        Task.detached(executorPreference: isQuick ? lane as? any TaskExecutor : nil) {
+        let executor = judge?.makeExecutor() ?? (isQuick ? lane as? any TaskExecutor : nil)
+        return Task.detached(executorPreference: executor) {
+            defer { withExtendedLifetime(executor) {} }
             let outcome = await self.run(after: judgement, on: lane)
             lane.run { finish(outcome) }
         }
@@ -67,7 +69,7 @@ final class Examination: Sendable {
             ? policy.changes : nil
     }
 
-    /// Responders read the store. The filter and signing leave the loop by themselves.
+    /// Responders read the store. Signing leaves the loop by itself.
     private var isQuick: Bool {
         transaction.responder == nil && milters == nil && stored.chunkCount == 1
             && (judge == nil && changes == nil

@@ -2,8 +2,8 @@ package import MailValues
 
 /// Examines a complete message before the node replies to the end of data.
 ///
-/// Intake calls it in a task of its own, and it may wait for seconds. It must not block, because for a small message the
-/// task runs on the event loop. It does not throw: if a scanner fails, the judge decides whether to accept, hold or refuse.
+/// Intake calls it in a task of its own, and it may wait for seconds. It must not block, because the
+/// task may run on the event loop. It does not throw: if a scanner fails, the judge decides whether to accept, hold or refuse.
 ///
 /// If the session ends or `SessionLimits.answerTimeout` passes, intake cancels the task and ignores its result. The
 /// message counts against the `OctetBudget` until the judge returns.
@@ -20,6 +20,9 @@ package protocol MessageJudge: AnyObject, Sendable {
     /// A client that may not relay has connected to an MX listener. Called on the event loop: it must not wait.
     func clientConnected(_ address: IPAddress)
 
+    /// Where the task of one message runs. If it is nil, a small message stays on the event loop.
+    func makeExecutor() -> (any TaskExecutor)?
+
     func judge(_ message: ReceivedMessage) async -> Judgement
 
     /// A judged message got other ids, because it was split or its body was changed.
@@ -29,6 +32,7 @@ package protocol MessageJudge: AnyObject, Sendable {
 extension MessageJudge {
     package var examinesRelayClients: Bool { true }
     package var recognisesSenders: Bool { false }
+    package func makeExecutor() -> (any TaskExecutor)? { nil }
     package func clientConnected(_ address: IPAddress) {}
     package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {}
 }

@@ -1,5 +1,6 @@
 import Campaigns
 import Cryptography
+import Dispatch
 import MailValues
 import MessageFormat
 import QueueEngine
@@ -14,15 +15,28 @@ import Testing
 final class ScriptedJudge: MessageJudge {
     let name = "the test scanner"
     private let script: @Sendable (ReceivedMessage, inout Judgement) async throws -> Void
+    private let executor: (any TaskExecutor)?
 
-    init(_ script: @escaping @Sendable (ReceivedMessage, inout Judgement) async throws -> Void) {
-        self.script = script
+    init(
+        on executor: (any TaskExecutor)? = nil,
+        _ script: @escaping @Sendable (ReceivedMessage, inout Judgement) async throws -> Void
+    ) {
+        (self.executor, self.script) = (executor, script)
     }
+
+    func makeExecutor() -> (any TaskExecutor)? { executor }
 
     func judge(_ message: ReceivedMessage) async -> Judgement {
         var judgement = Judgement()
         do { try await script(message, &judgement) } catch { Issue.record(error) }
         return judgement
+    }
+}
+
+private final class JudgeExecutor: TaskExecutor {
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        DispatchQueue.global().async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }
 
@@ -49,6 +63,25 @@ struct MessageJudgeTests {
         if let answer = guest.send(content.pieces(of: 64 * 1024)) { return answer }
         await guest.workUntilAnswered()
         return guest.lastAnswer
+    }
+
+    @Test("a judge that has an executor runs there, also for a small message")
+    func ownExecutor() async {
+        let executor = JudgeExecutor()
+        let fixture = IntakeFixture {
+            $0.judge = ScriptedJudge(on: executor) { _, judgement in
+                let isOwn = withUnsafeCurrentTask {
+                    $0?.unownedTaskExecutor == executor.asUnownedTaskExecutor()
+                }
+                judgement.tags = [AddedField("X-Own", "\(isOwn)")]
+            }
+        }
+        let guest = fixture.guest()
+        guest.runsTasks = true
+        guest.hello()
+        guest.send([Self.message(100)])
+        await guest.workUntilAnswered()
+        #expect(fixture.onlyContent?.hasPrefix("X-Own: true") == true && fixture.isClean)
     }
 
     @Test("the event loop runs the judge only for a small message", arguments: [-600, 600])
