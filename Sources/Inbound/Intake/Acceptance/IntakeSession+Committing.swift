@@ -104,9 +104,9 @@ extension IntakeSession {
         if !transaction.steps.isEmpty || !message.addressSteps.isEmpty {
             event.add("address_steps", .list(transaction.steps + message.addressSteps))
         }
-        let aliases = transaction.aliases(leadingTo: envelope.recipients).map(\.description).sorted()
+        let aliases = transaction.aliases(leadingTo: envelope.recipients)
         if !aliases.isEmpty, !envelope.hidesTargets {
-            event.add("aliases", .list(Envelope.searched(aliases)))
+            event.add("aliases", .list(Envelope.searched(aliases.map(\.description).sorted())))
         }
         event.add("sender_route", envelope.route)
         event.add("pool", envelope.pool)

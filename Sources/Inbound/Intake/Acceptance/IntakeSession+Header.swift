@@ -32,7 +32,9 @@ extension IntakeSession {
         if let reply = message.loop?.refusal(of: transaction.recipients) {
             return discard(message, .policy(reply))
         }
-        if let reply = readRequest(in: received, of: message) { return discard(message, .policy(reply)) }
+        if let reply = readRequest(in: received, of: message, transaction) {
+            return discard(message, .policy(reply))
+        }
         message.acting = actingSender(received, transaction)
         if let reply = routeRefusal(of: message.acting, transaction) {
             return discard(message, .policy(reply))
@@ -56,7 +58,7 @@ extension IntakeSession {
             if let reply = refusal(ofNewSender: .tenant(tenant)) { return discard(message, .policy(reply)) }
             transaction = self.transaction ?? transaction
         }
-        if let reply = joinStream(edit, of: message) { return discard(message, .policy(reply)) }
+        if let reply = joinStream(edit, of: message, transaction) { return discard(message, .policy(reply)) }
         if rewritten != nil || !message.signingKeys.isEmpty, let content = edit.contentWithLongLinesFolded() {
             let folded = HeaderEdit(content, rules: policy.headerRules)
             if !folded.isTooLong { edit = folded }

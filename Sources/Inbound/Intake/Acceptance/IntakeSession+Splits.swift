@@ -21,6 +21,7 @@ extension IntakeSession {
         let hasOtherOwners = splits.count > 1 && !whole.recipients.haveSameOwners
         let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
         var changes: [QueueChange] = []
+        changes.reserveCapacity(2 * splits.count)
         for split in splits {
             let tags = split.tags(after: judgement.tags)
             var new = NewMessage(
@@ -76,9 +77,8 @@ extension IntakeSession {
     }
 
     private func history(
-        of split: MessageSplit, _ envelope: Envelope, among splits: [MessageSplit], reception: Event
+        of split: MessageSplit, _ envelope: Envelope, among splits: [MessageSplit], reception: consuming Event
     ) -> [Event] {
-        var reception = reception
         for field in split.group.fields { reception.add(field.name, field.value) }
         if !split.steps.isEmpty { reception.add("changes", .list(split.steps)) }
         if split.id != splits[0].id {

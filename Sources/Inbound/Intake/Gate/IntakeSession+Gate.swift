@@ -105,7 +105,7 @@ extension IntakeSession {
 
     // MARK: Weighing
 
-    private func weigh(_ opinion: GateOpinion, about whom: String) -> Rating.Consequence {
+    private func weigh(_ opinion: GateOpinion, about whom: @autoclosure () -> String) -> Rating.Consequence {
         guard opinion.consequence != .none else { return .none }
         let consequence = rule.consequence(of: opinion)
         let action: String
@@ -124,7 +124,7 @@ extension IntakeSession {
         event.add("session", .number(Int64(facts.session)))
         event.add("listener", listener)
         event.add("client", facts.client.description)
-        event.add("about", whom)
+        event.add("about", whom())
         event.add("deed", action)
         event.add("cause", opinion.cause.rawValue)
         flow.events.write(event.encoded())

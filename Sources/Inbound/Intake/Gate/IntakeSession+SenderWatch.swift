@@ -29,8 +29,10 @@ package protocol SenderWatch: AnyObject, Sendable {
 }
 
 extension IntakeSession {
-    private func watch(over transaction: Transaction?) -> (any SenderWatch)? {
-        guard let watch = flow.senders, watch.restrictsAnybody, let transaction else { return nil }
+    private func watch(over transaction: @autoclosure () -> Transaction?) -> (any SenderWatch)? {
+        guard let watch = flow.senders, watch.restrictsAnybody, let transaction = transaction() else {
+            return nil
+        }
         return direction(of: transaction) == .incoming ? nil : watch
     }
 

@@ -33,21 +33,24 @@ extension IntakeSession {
     }
 
     /// Completes the terms from the header. Returns the refusal, if any.
-    func readRequest(in header: HeaderEdit, of message: IncomingMessage) -> Reply? {
-        guard var changed = transaction, direction(of: changed) != .incoming else { return nil }
+    func readRequest(in header: HeaderEdit, of message: IncomingMessage, _ current: Transaction) -> Reply? {
+        guard direction(of: current) != .incoming else { return nil }
+        var terms = current.terms
         // A stranger has written the header of a forwarded message.
         if let fields = ControlFields(in: header), !isForward(header) { message.controlFields = fields }
         do {
             let now = message.startedAt
-            if let fields = message.controlFields { try changed.terms.add(fields.request(), now: now) }
-            var usual = changed.accountRequest
-            if changed.terms.kind == nil, usual.kind == nil ? header.looksLikeBulk : header.isListMail {
+            if let fields = message.controlFields { try terms.add(fields.request(), now: now) }
+            var usual = current.accountRequest
+            if terms.kind == nil, usual.kind == nil ? header.looksLikeBulk : header.isListMail {
                 usual.kind = .bulk
             }
-            try changed.terms.add(usual, now: now)
+            try terms.add(usual, now: now)
         } catch { return Reply(550, EnhancedStatus(5, 6, 0), error.description) }
-        changed.mayBeTransactional = changed.terms.kind == .transactional
-        transaction = changed
-        return changed.needsTransactional && !changed.mayBeTransactional ? refusalOfPaths(of: changed) : nil
+        let isTransactional = terms.kind == .transactional
+        transaction?.terms = terms
+        transaction?.mayBeTransactional = isTransactional
+        guard current.needsTransactional, !isTransactional, let transaction else { return nil }
+        return refusalOfPaths(of: transaction)
     }
 }

@@ -9,8 +9,8 @@ extension IntakeSession {
     private static let authorOctetsLongest = 255  // RFC 5321 §4.5.3.1.2
 
     /// Notes the author's domain. Returns the refusal if the mailing is cancelled.
-    func joinStream(_ header: HeaderEdit, of message: IncomingMessage) -> Reply? {
-        guard let current = transaction, direction(of: current) != .incoming else { return nil }
+    func joinStream(_ header: HeaderEdit, of message: IncomingMessage, _ current: Transaction) -> Reply? {
+        guard direction(of: current) != .incoming else { return nil }
         let (tenant, provider) = (current.sender?.tenant, policy.relay.provider)
         // The shared return path does not show which of a tenant's domains a reply blames.
         if tenant != nil, provider.returnPath != nil,
@@ -21,6 +21,6 @@ extension IntakeSession {
         {
             transaction?.authorDomain = author
         }
-        return policy.relay.refusal(ofMailing: current.terms.label, tenant: tenant)
+        return policy.relay.refusal(ofMailing: transaction?.terms.label, tenant: tenant)
     }
 }
