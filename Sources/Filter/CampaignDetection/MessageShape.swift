@@ -73,11 +73,16 @@ package enum MessageShape {
 
     private static func links(_ view: MessageView, besides isIgnored: (HostName) -> Bool) -> Fingerprint? {
         var targets: Set<[UInt8]> = []
+        // Most links have the host of the link before, and add nothing.
+        var finishedHost: String?
         for link in view.links where link.isWeb && targets.count < linkHostsMost {
-            guard let host = link.host, !isIgnored(host),
+            guard let host = link.host, host.name != finishedHost else { continue }
+            finishedHost = host.name
+            guard !isIgnored(host),
                 !footerDomains.contains(host.registrableDomain)
             else { continue }
             let isShared = sharedDomains.contains(host.registrableDomain)
+            if isShared { finishedHost = nil }
             targets.insert(isShared ? link.url : Array(host.registrableDomain.utf8))
         }
         guard !targets.isEmpty else { return nil }

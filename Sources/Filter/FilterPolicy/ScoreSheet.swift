@@ -33,6 +33,17 @@ package struct ScoreSheet: Sendable, Equatable {
                 Circumstances.names.filter { by.contains($0.value) }.map(\.name).joined(separator: ", ")
             }
         }
+
+        fileprivate var record: String {
+            let evidence = ScoreSheet.cut(finding.evidence)
+            var text = ""
+            text.reserveCapacity(evidence.utf8.count + 96)
+            text += finding.name
+            text += " \(Points.text(points)): "
+            if let why = whyNotCounted { text += "[\(Points.text(finding.weight)) not counted: \(why)] " }
+            text += evidence
+            return text
+        }
     }
 
     /// Findings listed in `record`. The others are summed in one more entry.
@@ -49,15 +60,13 @@ package struct ScoreSheet: Sendable, Equatable {
 
     /// One entry per finding for the event log: `name points: evidence`. The points add up to the score.
     package var record: [String] {
-        let ordered = lines.filter { $0.state == .counted } + lines.filter { $0.state != .counted }
-        var entries = ordered.prefix(Self.recordedMost).map { line in
-            let finding = line.finding
-            let note = line.whyNotCounted.map { "[\(Points.text(finding.weight)) not counted: \($0)] " }
-            return "\(finding.name) \(Points.text(line.points)): \(note ?? "")\(Self.cut(finding.evidence))"
-        }
+        let ordered =
+            lines.indices.filter { lines[$0].state == .counted }
+            + lines.indices.filter { lines[$0].state != .counted }
+        var entries = ordered.prefix(Self.recordedMost).map { lines[$0].record }
         let rest = ordered.dropFirst(Self.recordedMost)
         if !rest.isEmpty {
-            let sum = rest.reduce(0) { $0 + $1.points }
+            let sum = rest.reduce(0) { $0 + lines[$1].points }
             entries.append("others \(Points.text(sum)): \(rest.count) more findings")
         }
         return entries

@@ -32,7 +32,7 @@ package struct Scoring: Sendable, Equatable {
     package func sheet(for result: CheckResult) -> ScoreSheet {
         var lines = result.findings.compactMap { line(for: $0, result.circumstances) }
         lines.sort { abs($0.finding.weight) > abs($1.finding.weight) }
-        var strongest: [String: String] = [:]
+        var strongest = [String: String](minimumCapacity: lines.count)
         for index in lines.indices where lines[index].state == .counted {
             let finding = lines[index].finding
             if let name = strongest[finding.cause] {

@@ -88,11 +88,12 @@ package struct Verdict: Sendable, Equatable {
         var status = "\(recipient.isSpam ? "Yes" : "No"), score=\(Points.shortText(sheet.score))"
         if let required = recipient.required { status += " required=\(Points.shortText(required))" }
         status += " tests="
-        let counted = sheet.lines.filter { $0.state == .counted }.prefix(ScoreSheet.recordedMost)
+        let counted = sheet.lines.compactMap { $0.state == .counted ? $0.finding.name : nil }.prefix(
+            ScoreSheet.recordedMost)
         if counted.isEmpty { status += "none" }
-        for (index, line) in counted.enumerated() {
+        for (index, name) in counted.enumerated() {
             if index > 0 { status += index % 3 == 1 ? ",\n" : "," }
-            status += line.finding.name
+            status += name
         }
         let stars = String(repeating: "*", count: min(max(Int(sheet.score), 0), Self.starsMost))
         let fields = [AddedField("X-Spam-Status", status), AddedField("X-Spam-Level", stars)]

@@ -136,7 +136,7 @@ extension MailFilter {
     /// Tells the provider's own notice from a lure that a script sends in its name.
     private static func leadsOnlyToAuthor(_ view: MessageView) -> Bool {
         let author = view.from.first?.host?.registrableDomain
-        let hosts: [HostName?] = view.allLinks.map(\.host) + view.addresses(in: "reply-to").map(\.host)
+        let hosts: [HostName?] = view.allLinks.map(\.host) + view.replyTo.map(\.host)
         return hosts.allSatisfy { $0?.registrableDomain == author }
     }
 

@@ -3,6 +3,11 @@ package struct Circumstances: OptionSet, Sendable, Hashable {
     package let rawValue: UInt16
     package init(rawValue: UInt16) { self.rawValue = rawValue }
 
+    /// The default of `SetAlgebra` is not specialised, and looks up type metadata for each literal.
+    package init(arrayLiteral elements: Circumstances...) {
+        rawValue = elements.reduce(0) { $0 | $1.rawValue }
+    }
+
     /// The message has a List-Id, and the list's own DKIM signature passes.
     package static let mailingList = Circumstances(rawValue: 1 << 0)
     /// The client is a configured forwarder, or a trusted sealer's ARC chain passes.

@@ -12,6 +12,7 @@ package struct MessageView: Sendable {
     package internal(set) var subject: String?
     /// The addresses in all From fields.
     package internal(set) var from: [NamedAddress] = []
+    package internal(set) var replyTo: [NamedAddress] = []
     /// The text that a mail program shows as the body, and attached plain text and HTML.
     package internal(set) var texts: [TextPart] = []
     /// The links of all texts. A link that is repeated with the same shown text is listed once.
@@ -41,7 +42,6 @@ package struct MessageView: Sendable {
     }
 
     // These parse their fields on each access.
-    package var replyTo: [NamedAddress] { addresses(in: "reply-to") }
     package var to: [NamedAddress] { addresses(in: "to") }
 
     package func addresses(in name: String) -> [NamedAddress] {

@@ -42,6 +42,7 @@ final class ViewBuilder: PartReader {
         view.links = links.links
         view.subject = view.field("subject")?.text
         view.from = view.addresses(in: "from")
+        view.replyTo = view.addresses(in: "reply-to")
         if progress.hasUnclosedMultipart { view.defects.insert(.unclosedMultipart) }
         if progress.exceedsLimits {
             skip(

@@ -95,10 +95,11 @@ final class CampaignPart: FilterPart {
         }
         let sighting = Sighting(counted, rating, source: assessment.source)
         let now = environment.clock()
+        let octets = sighting.octets
         let outcome = state.withLock { state in
             let outcome = state.counts.add(sighting, isOwn: true, now: now)
             if outcome != .ignored, state.unsent.count < Self.unsentMost {
-                state.unsent.append(sighting.octets)
+                state.unsent.append(octets)
             }
             return outcome
         }
@@ -146,7 +147,8 @@ extension ExaminedMessage {
     ) -> [Fingerprint] {
         MessageShape.fingerprints(of: view, wordHashes: features.wordHashes, provenDomain: provenDomain) {
             host in
-            [host.name, host.registrableDomain].contains { ownDomains.isOwn(Domain($0)) }
+            ownDomains.isOwn(Domain(host.name))
+                || host.registrableDomain != host.name && ownDomains.isOwn(Domain(host.registrableDomain))
         }
     }
 }

@@ -8,12 +8,24 @@ package final class ModelPart: FilterPart {
     /// The content rule that recognises a sender who writes from the domain of its name.
     private static let namedSender = "good.named-sender"
 
-    private let settings = Mutex(ModelConfiguration())
+    /// A class, so that a message retains one object instead of every table of the models.
+    private final class Settings: Sendable {
+        let model: Model
+        let fraud: FraudModel?
+        let mode: CheckMode
+
+        init?(_ configuration: ModelConfiguration) {
+            guard let loaded = configuration.loaded else { return nil }
+            (model, fraud, mode) = (loaded, configuration.fraud, configuration.mode)
+        }
+    }
+
+    private let settings = Mutex<Settings?>(nil)
 
     package init(_ environment: FilterEnvironment) {}
 
     package func adopt(_ configuration: Configuration) {
-        settings.withLock { $0 = configuration.filter.model }
+        settings.withLock { $0 = Settings(configuration.filter.model) }
     }
 
     package func examine(_ message: ExaminedMessage, result: inout CheckResult) {
@@ -23,12 +35,9 @@ package final class ModelPart: FilterPart {
     /// - Parameter isFromCustomer: Another owner's client writes from its own domain. It earns no bonus by its history,
     ///   so its orders and offers keep the reduced points of outgoing mail.
     func examine(_ message: ExaminedMessage, isFromCustomer: Bool, result: inout CheckResult) {
-        let settings = settings.withLock { $0 }
-        guard let model = settings.loaded else { return }
-        var context = message.context
-        if context.reverseName == .unknown { context.reverseName = result.reverseName }
-        let features = message.sharedFeatures ?? MessageFeatures(message.view, context: context)
-        let spam = model.finding(
+        guard let settings = settings.withLock({ $0 }) else { return }
+        let features = message.sharedFeatures ?? Self.features(of: message, reverseName: result.reverseName)
+        let spam = settings.model.finding(
             for: features, circumstances: result.circumstances.union(isFromCustomer ? .ownClient : []),
             isSenderNamed: result.findings.contains { $0.name == Self.namedSender && !$0.isWatched })
         let fraud = settings.fraud?.finding(
@@ -38,5 +47,11 @@ package final class ModelPart: FilterPart {
             finding.isWatched = settings.mode == .watch
             result.findings.append(finding)
         }
+    }
+
+    private static func features(of message: ExaminedMessage, reverseName: ReverseName) -> MessageFeatures {
+        var context = message.context
+        if context.reverseName == .unknown { context.reverseName = reverseName }
+        return MessageFeatures(message.view, context: context)
     }
 }

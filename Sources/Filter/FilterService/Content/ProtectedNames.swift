@@ -38,7 +38,7 @@ struct ProtectedNames: Sendable {
         // A domain of the same owner in From or in a link is no imitation.
         let view = message.view
         let hosts =
-            (view.from + view.addresses(in: "reply-to")).prefix(Self.linksMost).compactMap(\.host)
+            (view.from + view.replyTo).prefix(Self.linksMost).compactMap(\.host)
             + view.links.prefix(Self.linksMost).compactMap(\.host)
         let named = Set(Self.addressed(message.context) + hosts.map { Domain($0.registrableDomain) })
         return OwnNames.Domains(

@@ -65,9 +65,9 @@ final class OwnThreads: Sendable {
         guard !references.isEmpty || subject == "re:" || subject == "aw:" else { return .unknown }
         if references.contains(where: { table[TableRecord.key(for: "id " + $0)] != nil }) { return .ours }
         // Somebody who adds us to a conversation of others writes to them too.
-        let isForUsAlone = message.view.field("cc") == nil && message.view.to.count <= 1
-        return isForUsAlone && isComplete(for: message.context, Self.memoryShortest, now: now)
-            ? .neverOurs : .unknown
+        guard message.view.field("cc") == nil, isComplete(for: message.context, Self.memoryShortest, now: now)
+        else { return .unknown }
+        return message.view.to.count <= 1 ? .neverOurs : .unknown
     }
 
     /// The Message-ID that a bounce returns, if its recipient has not sent that message.
@@ -88,10 +88,10 @@ final class OwnThreads: Sendable {
 
     /// Whether the table has all that the only recipient has sent within this time.
     private func isComplete(for context: MailContext, _ time: Duration, now: Timestamp) -> Bool {
-        guard context.recipients.count == 1, !table.has(Self.gap, within: time, now: now),
+        guard context.recipients.count == 1,
             let first = table[Self.key(ofAuthor: context.recipients[0].addressText)]
         else { return false }
-        return now - first.writtenAt >= time
+        return now - first.writtenAt >= time && !table.has(Self.gap, within: time, now: now)
     }
 
     private static func key(ofAuthor address: String) -> UInt64 { TableRecord.key(for: "author " + address) }

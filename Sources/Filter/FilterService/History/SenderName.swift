@@ -61,6 +61,6 @@ struct SenderName {
     var lessonKey: UInt64? { isOwnMail ? key(isAuthenticated: true) : nil }
 
     static func isFreeMail(_ host: HostName) -> Bool {
-        freeMailers.contains(String(host.registrableDomain.prefix { $0 != "." }))
+        freeMailers.contains(String(Substring(host.registrableDomain.utf8.prefix { $0 != 0x2E })))
     }
 }

@@ -226,7 +226,7 @@ package final class LearningPart: FilterPart {
         let name = isIncoming ? SenderName(view) : nil
         let authors =
             isIncoming && isDelivered && settings.learnsFromAnswers
-            ? (view.from.prefix(1) + view.replyTo.prefix(1)).map(\.address) : []
+            ? [view.from.first?.address, view.replyTo.first?.address].compactMap { $0 } : []
         let entry = RecentMessages.Entry(
             id: id, features: LessonFeatures(message.features, view), score: score - result.learnedPoints,
             subject: String(
