@@ -11,7 +11,7 @@ final class Inbox: Sendable {
         var lane: any Lane
         var completion: StoreCompletion
         /// Until then it may wait for other commits. Nil if it may not.
-        let dueAt: ContinuousClock.Instant?
+        var dueAt: ContinuousClock.Instant?
 
         init(changes: [QueueChange], lane: any Lane, completion: @escaping StoreCompletion) {
             (self.changes, self.lane, self.completion) = (changes, lane, completion)
@@ -20,6 +20,19 @@ final class Inbox: Sendable {
             } else {
                 dueAt = nil
             }
+        }
+
+        /// Whether it only records that messages are finished.
+        var isRemoval: Bool {
+            var removes = false
+            for change in changes {
+                switch change {
+                case .remove: removes = true
+                case .ledger, .note: break
+                case .accept, .progress, .amend, .copyRecord, .copyContent, .removeCopyContent: return false
+                }
+            }
+            return removes
         }
 
         func accepts(_ id: QueueID) -> Bool {
@@ -44,9 +57,11 @@ final class Inbox: Sendable {
         var isClosing = false
         var isEmpty: Bool { commits.isEmpty && chunks.isEmpty && drops.isEmpty }
 
+        var hasRoom: Bool { chunks.isEmpty && drops.isEmpty && commits.count < BatchTarget.commitsMost }
+
         /// When the first commit's patience ends. Nil if something cannot wait, or the batch is large enough.
         var dueAt: ContinuousClock.Instant? {
-            guard chunks.isEmpty, drops.isEmpty, commits.count < BatchTarget.commitsMost else { return nil }
+            guard hasRoom else { return nil }
             var first: ContinuousClock.Instant?
             for index in commits.indices {
                 guard let end = commits[index].dueAt else { return nil }
@@ -64,11 +79,14 @@ final class Inbox: Sendable {
         var isClosing = false
         /// Set while the writer sleeps although commits wait, because all of them are patient.
         var lingerEnd: ContinuousClock.Instant?
+        /// When the patience of the latest patient message ends.
+        var messageDueAt: ContinuousClock.Instant?
 
         var isWorthWaking: Bool {
             guard isWriterAsleep else { return false }
             guard let lingerEnd else { return waiting.commits.count >= commitsWanted }
-            return waiting.dueAt.map { $0 < lingerEnd } ?? true
+            guard waiting.hasRoom, let end = waiting.commits.last?.dueAt else { return true }
+            return end < lingerEnd
         }
 
         /// Returns how long the writer must sleep, if at all.
@@ -84,12 +102,31 @@ final class Inbox: Sendable {
 
     private let state = Mutex(State())
     private let semaphore = Semaphore()
+    private let removalPatience: Duration
+
+    init(removalPatience: Duration = BatchTarget.waitLongest) { self.removalPatience = removalPatience }
+
+    /// While patient messages arrive, a removal waits too. Otherwise each delivery would end their wait.
+    func put(_ commit: Commit) -> Bool {
+        var commit = commit
+        let now: ContinuousClock.Instant? = commit.isRemoval ? .now : nil
+        return change { state in
+            if let end = commit.dueAt {
+                state.messageDueAt = end
+            } else if let now, let end = state.messageDueAt {
+                commit.dueAt = min(now, end) + removalPatience
+            }
+            state.waiting.commits.append(commit)
+        }
+    }
 
     /// False once the store is closing: nothing was taken.
-    func put(_ add: (inout Waiting) -> Void) -> Bool {
+    func put(_ add: (inout Waiting) -> Void) -> Bool { change { add(&$0.waiting) } }
+
+    private func change(_ add: (inout State) -> Void) -> Bool {
         let (taken, wake) = state.withLock { state -> (Bool, Bool) in
             guard !state.isClosing else { return (false, false) }
-            add(&state.waiting)
+            add(&state)
             guard state.isWorthWaking else { return (true, false) }
             state.isWriterAsleep = false
             return (true, true)

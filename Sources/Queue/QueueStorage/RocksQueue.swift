@@ -161,7 +161,7 @@ package final class RocksQueue: CopyStore {
     }
 
     func enqueue(_ commit: Inbox.Commit) {
-        guard !inbox.put({ $0.commits.append(commit) }) else { return }
+        guard !inbox.put(commit) else { return }
         commit.lane.run { commit.completion(.failure(.sick(detail: "the store is closed"))) }
     }
 

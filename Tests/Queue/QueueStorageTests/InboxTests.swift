@@ -17,7 +17,7 @@ struct InboxTests {
             sizeOctets: 1, origin: Envelope.Origin(listener: "mx"))
         let message = NewMessage(envelope: envelope, content: [[1]], patience: patience)
         let commit = Inbox.Commit(changes: [.accept(message)], lane: InlineLane()) { _ in }
-        #expect(inbox.put { $0.commits.append(commit) })
+        #expect(inbox.put(commit))
     }
 
     /// Puts one patient commit, and returns the commits that the writer gets while `meanwhile` runs.
@@ -44,6 +44,18 @@ struct InboxTests {
     @Test("a commit with less patience takes the others along", arguments: [0, 5])
     func lessPatient(milliseconds: Int) async {
         #expect(await Self.taken { Self.put(into: $0, patience: .milliseconds(milliseconds)) } == 2)
+    }
+
+    @Test("a removal waits only while patient messages arrive", arguments: [false, true])
+    func removal(isAfterMessage: Bool) {
+        let inbox = Inbox(removalPatience: Self.hour)
+        if isAfterMessage { Self.put(into: inbox, patience: Self.hour * 9) }
+        let removal = QueueChange.remove(Sample.id(1), chunkCount: 0, recipientCount: 1)
+        #expect(inbox.put(Inbox.Commit(changes: [removal], lane: InlineLane()) { _ in }))
+        var waiting = Inbox.Waiting()
+        inbox.take(into: &waiting, patience: .zero)
+        #expect((waiting.dueAt != nil) == isAfterMessage)
+        #expect(waiting.dueAt ?? .now <= .now + Self.hour)
     }
 
     @Test("a full batch does not wait")

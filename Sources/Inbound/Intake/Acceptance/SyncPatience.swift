@@ -3,22 +3,27 @@ import MailValues
 /// How long a session's message may wait for others, so that they share one sync.
 ///
 /// A sync costs as much CPU as a whole message. Most clients send one message per connection, and have spent many round
-/// trips on it, so a short wait hardly slows them. Later messages of a session never wait, because they limit its rate.
+/// trips on it, so a short wait hardly slows them. Later messages of a session wait less, because they limit its rate.
 struct SyncPatience {
     static let longest = Duration.milliseconds(20)
     /// The wait is this fraction of the time since the client has connected.
     static let divisor = 5
     /// With fewer open sessions, another commit is unlikely to come in time.
     static let sessionsLeast = 8
+    /// The same three for later messages, whose wait is a fraction of the time since the previous one.
+    static let later = (longest: Duration.milliseconds(5), divisor: 10, sessionsLeast: 16)
 
-    /// Nil after the first message.
-    private var connectedAt: Timestamp?
+    private var since: Timestamp
+    private var isFirst = true
 
-    init(connectedAt: Timestamp) { self.connectedAt = connectedAt }
+    init(connectedAt: Timestamp) { since = connectedAt }
 
     /// Call it once for each message.
-    mutating func take(now: @autoclosure () -> Timestamp, sessionCount: @autoclosure () -> Int) -> Duration {
-        guard let connectedAt = connectedAt.take(), sessionCount() >= Self.sessionsLeast else { return .zero }
-        return max(.zero, min((now() - connectedAt) / Self.divisor, Self.longest))
+    mutating func take(now: Timestamp, sessionCount: @autoclosure () -> Int) -> Duration {
+        let (longest, divisor, sessionsLeast) =
+            isFirst ? (Self.longest, Self.divisor, Self.sessionsLeast) : Self.later
+        let wait = (now - since).wholeMilliseconds * 1000 / Int64(divisor)
+        (since, isFirst) = (now, false)
+        return wait > 0 && sessionCount() >= sessionsLeast ? min(.microseconds(wait), longest) : .zero
     }
 }

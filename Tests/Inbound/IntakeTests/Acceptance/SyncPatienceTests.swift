@@ -16,11 +16,13 @@ struct SyncPatienceTests {
         #expect(wait == .milliseconds(milliseconds))
     }
 
-    @Test("later messages of a session never wait")
-    func later() {
+    @Test(
+        "a later message waits a tenth of the time since the previous one, if even more sessions are open",
+        arguments: [(30, 16, 3), (30, 15, 0), (60_000, 16, 5), (0, 100, 0)])
+    func later(gap: Int, sessionCount: Int, milliseconds: Int) {
         var patience = SyncPatience(connectedAt: start)
         _ = patience.take(now: start + .seconds(1), sessionCount: 1)
-        let wait = patience.take(now: start + .seconds(2), sessionCount: 100)
-        #expect(wait == .zero)
+        let wait = patience.take(now: start + .milliseconds(1000 + gap), sessionCount: sessionCount)
+        #expect(wait == .milliseconds(milliseconds))
     }
 }
