@@ -6,7 +6,7 @@ import SwiftProtobuf
 
 /// The store's format and epoch, kept in the column family `state`.
 struct StoredState: Equatable, Sendable {
-    /// The format of version 0.1.0.
+    /// The format of a new store, which the previous release reads too.
     static let firstFormat: UInt32 = 1
     /// Format 2 compresses the ledger with Zstandard.
     static let newestFormat: UInt32 = 2
@@ -14,7 +14,7 @@ struct StoredState: Equatable, Sendable {
     var format: UInt32
     var epoch: Epoch
     var isGuarded = false
-    /// True for a new store, and after `store upgrade`.
+    /// True after `store upgrade`.
     var packsContent = false
 
     /// Formats 3 and 4 are formats 1 and 2 with a `DowngradeGuard`.
@@ -45,7 +45,7 @@ struct StoredState: Equatable, Sendable {
         try sweepChunks(of: database)
         let format = try database.get(.state, Key.format) { UInt32(String(decoding: $0, as: UTF8.self)) }
         guard let format else {
-            let state = StoredState(format: firstFormat, epoch: Epoch(), packsContent: true)
+            let state = StoredState(format: firstFormat, epoch: Epoch())
             try state.save(to: database, isNew: true)
             return state
         }

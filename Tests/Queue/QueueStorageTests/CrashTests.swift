@@ -152,9 +152,9 @@ import Testing
         try put(.envelope, Sample.id(1).octets, [9, 1, 2])
         #expect(throws: StoreError.self) { try queue.envelope(Sample.id(1)) }
         #expect(throws: StoreError.self) { try queue.all() }
-        try put(.state, Key.format, Array("5".utf8))
+        try put(.state, Key.format, Array("9".utf8))
         queue.close()
-        #expect(throws: StoreOpenError.formatTooNew(found: 5, known: 4)) {
+        #expect(throws: StoreOpenError.formatTooNew(found: 9, known: 8)) {
             queue = try RocksQueue.openSample(scratch)
         }
     }
@@ -173,11 +173,15 @@ import Testing
         let (set, clear) = (DowngradeGuard.change(isSet: true), DowngradeGuard.change(isSet: false))
         #expect(try format(after: [set]) == "3")
         #expect(try format(after: [clear]) == "1")
-        #expect(try format(after: [set, .note(key: Key.upgradeNote, value: [])]) == "3")
+        #expect(try format(after: [set, .note(key: Key.ledgerUpgradeNote, value: [])]) == "3")
         #expect(try format(after: []) == "4")
         _ = try RocksQueue.repair(directory: scratch.store, now: Sample.start)
         #expect(try format(after: []) == "4")
         #expect(try format(after: [clear]) == "2")
+        #expect(try format(after: [.note(key: Key.upgradeNote, value: [])]) == "2")
+        #expect(try format(after: [set]) == "8")
+        _ = try RocksQueue.repair(directory: scratch.store, now: Sample.start)
+        #expect(try format(after: [clear]) == "6")
     }
 
     @Test("a folder without a store is not one, where none may be made")

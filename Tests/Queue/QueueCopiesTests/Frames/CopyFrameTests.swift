@@ -44,6 +44,14 @@ struct CopyFrameTests {
         expect(HistoryBatch(lines: [[1]], mayBeKnown: true), is: [0x0A, 1, 1, 0x10, 1])
     }
 
+    @Test("a packed put has a kind that version 0.3.0 refuses")
+    func packed() {
+        let put = CopyOperation(kind: .put, id: id, content: [7, 10, 10, 10, 9], isPacked: true)
+        expect(put, is: [8, 6, 0x12, 16], id.octets, [0x2A, 5], put.content)
+        #expect(put.contentParts.plain == [7, 10, 10] && put.contentParts.packed == [10, 9])
+        expect(CopyAnswer(state: .holding, takesPacked: true), is: [8, 1, 0x78, 1])
+    }
+
     @Test("records have the octets of version 0.3.0")
     func records() {
         expect(
