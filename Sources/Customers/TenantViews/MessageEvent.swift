@@ -25,8 +25,12 @@ package struct MessageEvent {
         func has(_ name: StaticString) -> Bool { EventLine.value(name, in: line) != nil }
         let kind = EventLine.kind(of: line)
         let inherited = Self.completeKinds.contains(kind) ? nil : reception?.paths
+        let isBounceOrder =
+            !Self.completeKinds.contains(kind) && kind != .reception
+            && EventLine.value("operation", in: line) == "bounce"
         let isDecoded =
-            inherited != nil || has("paths") || kind == .reception && (has("counts") || has("address_steps"))
+            inherited != nil || isBounceOrder || has("paths")
+            || kind == .reception && (has("counts") || has("address_steps"))
         let record = isDecoded ? try? JSONDecoder().decode(EventRecord.self, from: Data(line)) : nil
         let own = record?.list("paths")?.compactMap { EventPath($0) }
         let named = EventLine.value("tenant", in: line)
@@ -61,6 +65,8 @@ package struct MessageEvent {
             return SharedEvent(record, paths, keeper: keeper, for: name)?.view(outgoingCount: count)?.line
         }
         record.fields["counts"] = nil
+        // The bounce hides the provider's reason from the sender, so the sender's history does too.
+        if record.fields["operation"] == .text("bounce") { record.fields["reason"] = nil }
         record.set("address_steps", record.list("address_steps")?.filter { !$0.namesArchive })
         return record.line
     }

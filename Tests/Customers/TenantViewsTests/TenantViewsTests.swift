@@ -181,4 +181,11 @@ struct TenantViewsTests {
         #expect(MessageEvent(event.encoded()).tenants.count == Event.refusedPathsMost + 1)
         #expect(view(event, "t41")?.contains(#""rcpt_to":["a@t41"]"#) == true)
     }
+
+    @Test("the provider's reason for a bounce stays hidden")
+    func bounceOrder() throws {
+        let order = event(.amendment, ["tenant": "acme", "reason": "fraud", "operation": "bounce"])
+        let seen = try #require(view(order, "acme"))
+        #expect(seen.contains("bounce") && !seen.contains("fraud"))
+    }
 }
