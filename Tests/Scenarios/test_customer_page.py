@@ -10,7 +10,7 @@ from harness.page import SETTINGS, SITE, Page
 from test_customers import load
 
 SHOWN, DOMAIN = "bücher.example", "xn--bcher-kva.example"
-BOSS, CLERK, PASSWORD = "boss@acme.example", "clerk@acme.example", "a password for the scenario"
+BOSS, CLERK, PASSWORD = "boss@acme.example", f"clerk@{SHOWN}", "a password for the scenario"
 LOGO = '<svg xmlns="http://www.w3.org/2000/svg" width="40" height="20"><rect width="40" height="20" rx="6" fill="teal"/></svg>'
 
 
@@ -24,7 +24,7 @@ def test_a_customer_needs_no_manual(world):
         {"kind": "domain", "name": DOMAIN, "tenant": "acme", "route": [HOST], "recipients": ["anna"]},
         {"kind": "domain", "name": "beta.example", "tenant": "beta"},
         {"kind": "account", "name": BOSS, "tenant": "acme", "password": PASSWORD, "role": "administrator", "senders": ["*"]},
-        {"kind": "account", "name": CLERK, "tenant": "acme", "password": PASSWORD, "role": "view"},
+        {"kind": "account", "name": f"clerk@{DOMAIN}", "tenant": "acme", "password": PASSWORD, "role": "view"},
     ])
     page = Page(world, node)
     page.open(SITE)
@@ -176,8 +176,9 @@ def logins(page, node):
     page.log_in(CLERK, "my own password")
     page.ask("Set up second factor")
     page.look("second-factor")
-    key = re.fullmatch(r"otpauth://totp/Example%20Mail:clerk%40acme.example\?secret=(\w+)&issuer=Example%20Mail", page.scan())[1]
+    key = re.fullmatch(r"otpauth://totp/Example%20Mail:clerk%40[^?]+\?secret=(\w+)&issuer=Example%20Mail", page.scan())[1]
     assert "does not fit" in page.save(newCode="12345", password="my own password")
     assert not page.save(newCode=code(key))
     page.log_in(CLERK, "my own password", lambda: code(key))
-    assert node.get(f"accounts/{CLERK}")["role"] == "view"
+    assert node.json("account", "show", CLERK)["role"] == "view"
+    assert f"account clerk@{DOMAIN} is blocked" in node.must("host", "block", "account", CLERK, "--reason", "scenario")

@@ -15,6 +15,16 @@ extension CustomerDirectory: AccountDirectory {
 
     package func hasAccount(_ name: PreparedName) -> Bool { record(.account, name.text) != nil }
 
+    /// The name of the account that a person means, who may have written its domain in the other spelling.
+    package func accountName(_ text: String) -> String {
+        PreparedName(text).map { spelling(of: $0).text } ?? text
+    }
+
+    func name(of kind: ObjectKind, from text: String) throws(AdminProblem) -> String {
+        let name = try kind.name(from: text)
+        return kind == .account ? accountName(name) : name
+    }
+
     /// It also finds the account of a suspended tenant, which is refused after its password is checked.
     package func login(_ name: PreparedName) -> (account: Account, since: UInt64)? {
         guard let item = item(.init(.account, name.text, tenant: nil)),

@@ -22,7 +22,7 @@ extension CustomerDirectory {
         _ kind: ObjectKind, named text: String, for tenant: String?, from origin: OriginChoice
     ) throws(AdminProblem) -> ObjectRecord {
         if origin != .stored, let record = fileRecord(kind, named: text, for: tenant) { return record }
-        let name = try kind.name(from: text)
+        let name = try name(of: kind, from: text)
         guard origin != .file, let record = stored.record(kind, name, tenant: tenant),
             tenant ?? record.tenant == record.tenant
         else { throw AdminProblem(.notFound, "there is no \(kind.rawValue) \(name)") }
@@ -48,7 +48,7 @@ extension CustomerDirectory {
 
     /// The configuration allows some names that a stored object cannot have.
     private func fileRecord(_ kind: ObjectKind, named text: String, for tenant: String?) -> ObjectRecord? {
-        record(kind, (try? kind.name(from: text)) ?? text, tenant: tenant).flatMap {
+        record(kind, (try? name(of: kind, from: text)) ?? text, tenant: tenant).flatMap {
             $0.origin != nil && tenant ?? $0.tenant == $0.tenant ? $0 : nil
         }
     }

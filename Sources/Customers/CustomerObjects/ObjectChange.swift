@@ -79,7 +79,7 @@ package struct PreparedChange: Sendable {
         self.change = change
         try author.checkRight(to: change)
         try directory.checkIsWritable(change, by: author)
-        name = try change.kind.name(from: change.body.text("name") ?? "")
+        name = try directory.name(of: change.kind, from: change.body.text("name") ?? "")
         var body = change.body
         if author.tenant != nil { body.dropRepeatedProof(isByTenant: true) }
         fields = change.move == nil ? try change.kind.outline.fields(of: body) : [:]

@@ -168,4 +168,16 @@ struct ChangeDraftTests {
         site.configured.hasDomain = { $0.name == "file.example" }
         #expect(site.set(.domain, "file.example") == .refused)
     }
+
+    @Test("both spellings of a domain name one account", arguments: [0, 1])
+    func spellings(stored: Int) {
+        let (site, names) = (CustomerFixture(), ["anna@bücher.example", "anna@xn--bcher-kva.example"])
+        site.set(.domain, "bücher.example", ["tenant": "acme"])
+        for name in [names[stored], names[1 - stored]] {
+            #expect(site.set(.account, name, ["tenant": "acme", "password": "secret"]) == nil)
+            #expect(site.directory.accountName(name) == names[stored])
+        }
+        #expect(site.set(.token, "shop", ["tenant": "acme", "account": .text(names[1 - stored])]) == nil)
+        #expect(site.directory.record(.token, "shop", tenant: "acme")?.fields["account"] == [names[stored]])
+    }
 }

@@ -1,5 +1,5 @@
 // Tenants, domains, accounts and the other objects. The lists and the forms follow from the node's description of each kind.
-import {advice, badge, count, exact, h, table, text, time} from './dom.js';
+import {advice, badge, count, h, table, text, time} from './dom.js';
 import {action, choice, field, get, link, panel, plain, searchForm, send, tenantField, user, usualReason} from './page.js';
 import {changes} from './changes.js';
 import {resets} from './logins.js';
@@ -41,7 +41,7 @@ export function customers(given) {
 function list({outline, page, deliveries}, given) {
   const {kind} = outline, role = kind === 'entry' ? 'help-desk' : 'administrator', isFixed = user.tenant && kind === 'domain';
   const name = item => kind === 'tenant' ? h('a', {href: link('customers', {kind: 'domain', tenant: item.name})}, item.name)
-    : kind === 'domain' ? h('a', {href: link('domain', {name: item.name})}, text(item.name, 200)) : (kind === 'account' ? exact : text)(item.name, 200);
+    : kind === 'domain' ? h('a', {href: link('domain', {name: item.name})}, text(item.name, 200)) : text(item.name, 200);
   return [
     h('div', {class: 'row'}, !isFixed && editing(outline, role, {tenant: kind === 'tenant' ? undefined : given.tenant, ...kind === 'key' && {use: 'next', whenPublished: true}}), h('span', {class: 'soft'}, kind === 'domain' ? ['Open a domain for its DNS records, recipients and spam filter.', isFixed && ' To add a domain, ask your provider.'] : plain(outline.summary))),
     table([

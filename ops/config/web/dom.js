@@ -26,7 +26,7 @@ export function visible(value, longest = 160) {
 /** Text that may come from a message. */
 export const text = (value, longest) => exact(readable(String(value ?? '')), longest);
 
-/** The same, for a login name or a link, in which the spelling of a domain matters. */
+/** The same, for a link, in which the spelling of a domain matters. */
 export function exact(value, longest) {
   const shown = visible(value, longest);
   // Only a very long word may be broken to fit a column; otherwise tables would break every address.

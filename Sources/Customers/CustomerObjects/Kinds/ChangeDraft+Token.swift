@@ -10,7 +10,8 @@ extension ChangeDraft {
         guard twins.allSatisfy({ $0.record.key == change.key }), !indices.contains(terms.digest) else {
             throw AdminProblem(.refused, "this secret cannot be used", advice: "choose another")
         }
-        if let name = fields.text("account") {
+        if let name = fields.text("account").map(directory.accountName) {
+            fields["account"] = [name]
             guard let account = directory.record(.account, name), account.tenant == change.tenant else {
                 throw AdminProblem(.refused, "\(change.tenant ?? "the provider") has no account \(name)")
             }

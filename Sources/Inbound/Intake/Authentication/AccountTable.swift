@@ -33,6 +33,11 @@ package final class AccountTable: Sendable {
 
     package subscript(name: PreparedName) -> Account? { directory?.login(name)?.account }
 
+    /// The name that a client has given, as its account spells it.
+    func name(_ given: String) -> PreparedName? {
+        PreparedName(given).map { directory?.spelling(of: $0) ?? $0 }
+    }
+
     /// True also for a disabled account, which must not log in through LDAP or Dovecot instead.
     func contains(_ name: PreparedName) -> Bool { directory?.hasAccount(name) == true }
 
@@ -44,7 +49,7 @@ package final class AccountTable: Sendable {
     /// The account's verifier, or for a name that nobody has one that no password fits.
     func verifier(for name: PreparedName, secret: [UInt8]) -> ScramVerifier {
         self[name]?.verifier
-            ?? ScramVerifier(decoyFor: name.text, secret: secret, iterations: usualIterations)
+            ?? ScramVerifier(decoyFor: name.withASCIIDomain.text, secret: secret, iterations: usualIterations)
     }
 
     /// A token ends with its account.

@@ -15,7 +15,7 @@ extension Authenticator {
         _ message: PlainMessage, _ session: inout AuthenticationSession, _ facts: ConnectionFacts,
         _ now: Timestamp, _ later: Later
     ) -> Answer? {
-        let name = PreparedName(message.name)
+        let name = accounts.name(message.name)
         var counted = name
         if let source, let name, !accounts.contains(name) {
             session.external = ExternalLogin(source)
@@ -66,7 +66,7 @@ extension Authenticator {
     ) -> Answer? {
         guard let name, let password = OpaqueString(message.password),
             // RFC 4616 §2: nobody here acts for somebody else.
-            message.authorization.isEmpty || PreparedName(message.authorization) == name
+            message.authorization.isEmpty || accounts.name(message.authorization) == name
         else {
             let isBorne = memory.withLock { $0.failures.charge(attempt, now: now) != nil }
             return isBorne ? AuthenticationReplies.wrong : AuthenticationReplies.tooManyFailures

@@ -12,8 +12,8 @@ extension Authenticator {
         do throws(ScramError) {
             let first = try ScramClientFirst(parsing: octets)
             session.claim(first.name)
-            guard let name = PreparedName(first.name) else { throw .badName }
-            if let other = first.authorizationName, PreparedName(other) != name { throw .badName }
+            guard let name = accounts.name(first.name) else { throw .badName }
+            if let other = first.authorizationName, accounts.name(other) != name { throw .badName }
             let exporter = facts.tls.flatMap { $0.allowsChannelBinding ? $0.exporter : nil } ?? []
             var random = SecureRandom()
             let exchange = try ScramServer(

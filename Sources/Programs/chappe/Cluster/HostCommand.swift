@@ -2,6 +2,7 @@ import AdminClient
 import AdminProtocol
 import ArgumentParser
 import Cryptography
+import CustomerObjects
 import HostProfiles
 import HostWatch
 import MailValues
@@ -39,7 +40,7 @@ struct BlockSubjectOptions: ParsableArguments {
         return subjects
     }
 
-    static func subject(_ named: String) throws -> BlockSubject {
+    static func subject(_ named: String, _ client: AdminClient) throws -> BlockSubject {
         let text = Table.harmless(named)
         let words = named.split(separator: " ", maxSplits: 1).map(String.init)
         let subject: BlockSubject
@@ -47,7 +48,7 @@ struct BlockSubjectOptions: ParsableArguments {
             guard let name = PreparedName(words[1]) else {
                 throw Complaint("\"\(Table.harmless(words[1]))\" is not a valid account name", .usage)
             }
-            subject = .account(name.text)
+            subject = .account(client.spelling(ofAccount: name.text))
         } else {
             guard words.count == 1, let network = Network(words[0]) else {
                 throw Complaint("\"\(text)\" is not an IP address, a network or `account NAME`", .usage)
@@ -123,7 +124,7 @@ struct HostBlockCommand: ReportingCommand {
         let orders = try OrderSender(key, client, now: screen.now)
         let span = lifetime.map { " for \($0)" } ?? " until it is released"
         return try Several.order(who.subjects, form, on: screen) { text in
-            let subject = try BlockSubjectOptions.subject(text)
+            let subject = try BlockSubjectOptions.subject(text, client)
             let answer = try orders.block(subject, reason: reason, lifetime: lifetime)
             if case .account(let name) = subject {
                 client.warnIfUnknown(account: name, "was blocked", on: screen)
@@ -209,7 +210,7 @@ struct HostReleaseCommand: ReportingCommand {
     /// Our own host or account, if it is restricted, or if it was released before and is not blocked.
     private func ownSender(_ text: String, _ client: AdminClient) throws -> (InsideSender, isRepeated: Bool)?
     {
-        guard let subject = try? BlockSubjectOptions.subject(text),
+        guard let subject = try? BlockSubjectOptions.subject(text, client),
             let sender = InsideSender(subject.description)
         else {
             if drop { throw Complaint("--drop needs an IP address or `account NAME`", .usage) }
@@ -256,11 +257,11 @@ struct HostReleaseCommand: ReportingCommand {
     }
 
     private func unblock(_ subjects: [String], _ client: AdminClient, on screen: Screen) throws -> Outcome {
-        let named = subjects.compactMap { try? BlockSubjectOptions.subject($0) }
+        let named = subjects.compactMap { try? BlockSubjectOptions.subject($0, client) }
         warnIfNotBlocked(named, client, on: screen)
         let orders = try OrderSender(key, client, now: screen.now)
         return try Several.order(subjects, form, on: screen) { text in
-            let subject = try BlockSubjectOptions.subject(text)
+            let subject = try BlockSubjectOptions.subject(text, client)
             let blocked = try Self.blocks(inside: subject, besides: named, client)
             let answer = try orders.block(subject, isLifted: true, reason: reason, lifetime: lifetime)
             guard !blocked.isEmpty else {
@@ -331,6 +332,12 @@ enum OrderAuthor {
 }
 
 extension AdminClient {
+    /// The account may have its domain in Unicode or in ASCII, and an order must name it exactly.
+    fileprivate func spelling(ofAccount name: String) -> String {
+        guard name.contains("xn--") || !name.allSatisfy(\.isASCII) else { return name }
+        return (try? get(ObjectKind.account.reading, name, query: [("origin", "all")]))?.text("name") ?? name
+    }
+
     /// Only a warning, because the account may exist on another member. An older node cannot answer.
     func warnIfUnknown(account name: String, _ effect: String, on screen: Screen) {
         let answer = try? get(Routes.account, query: [("name", name)])

@@ -18,7 +18,7 @@ struct InsideSenderOptions: ParsableArguments {
         if let part = try Self.part(words, client) { return part }
         guard
             let sender = InsideSender(
-                try BlockSubjectOptions.subject(words.joined(separator: " ")).description)
+                try BlockSubjectOptions.subject(words.joined(separator: " "), client).description)
         else {
             throw Complaint("give one IP address or `account NAME`, not a network", .usage)
         }
