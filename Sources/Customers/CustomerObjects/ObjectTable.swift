@@ -39,7 +39,11 @@ extension ObjectRecord {
     var groups: [CustomerDirectory.Group] {
         let own = CustomerDirectory.Group.tenant(tenant, kind: key.kind)
         if awaitsConversion { return [own, .importedPasswords] }
-        return index.isEmpty || key.kind == ObjectKind.account.rawValue
-            ? [own] : [own, .index(index, kind: key.kind)]
+        var all = [own]
+        if !index.isEmpty, key.kind != ObjectKind.account.rawValue {
+            all.append(.index(index, kind: key.kind))
+        }
+        if !formerOwners.isEmpty { all.append(.movedDomains) }
+        return all
     }
 }

@@ -3,7 +3,7 @@ package import QueueEngine
 import RoutingPolicy
 
 /// The owner of a domain, as a queued message records it.
-struct Tenure: CustomStringConvertible {
+struct Tenure: Hashable, CustomStringConvertible {
     /// Empty for the provider.
     let tenant: Substring
     /// Tells tenants of the same name apart. It is only compared for equality, so no clock has to be right.
@@ -74,15 +74,14 @@ extension CustomerDirectory {
         }
     }
 
-    /// Whether the domain has left that tenant with `sameCustomer`, so that another owner gets its earlier mail.
-    package func hasMovedWithMail(_ domain: Domain, from tenant: String) -> Bool {
+    /// Whether the domain has left that owner with `sameCustomer`, so that another owner gets its earlier mail.
+    package func hasMovedWithMail(_ domain: Domain, from tenant: String?) -> Bool {
         item(of: domain)?.record.tenant != tenant && isSameCustomer(Tenure(tenant: tenant), of: domain)
     }
 
     /// Whether the domain was moved from that owner with `sameCustomer`.
     private func isSameCustomer(_ former: Tenure, of domain: Domain) -> Bool {
-        let fields = item(of: domain)?.record.fields { $0 == DomainMove.ownersField } ?? [:]
-        return fields.list(DomainMove.ownersField).contains { former.change(to: Tenure($0)) == nil }
+        item(of: domain)?.record.formerOwners.contains { former.change(to: $0) == nil } == true
     }
 
     private func tenure(of domain: Domain) -> Tenure? {

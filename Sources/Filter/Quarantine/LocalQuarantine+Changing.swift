@@ -24,9 +24,12 @@ extension LocalQuarantine {
         /// As in `QuarantineFilter`.
         var tenant: String?
         var owner: String?
+        var tenantSince: Moment?
 
         var filter: QuarantineFilter {
-            QuarantineFilter(recipient: change.recipient, reply: reply, tenant: tenant, owner: owner)
+            QuarantineFilter(
+                recipient: change.recipient, reply: reply, tenant: tenant, owner: owner,
+                tenantSince: tenantSince)
         }
     }
 
@@ -54,7 +57,10 @@ extension LocalQuarantine {
                 return
             }
             released.append(
-                (record, content(of: envelope), teacher(of: order, envelope, record), envelope.keeper.tenant))
+                (
+                    record, content(of: envelope), teacher(of: order, envelope, record),
+                    order.tenant ?? envelope.keeper.tenant
+                ))
         }
         for (record, content, teacher, tenant) in released {
             // One tenant must not change what the filter does for the others.
@@ -174,9 +180,11 @@ extension LocalQuarantine {
         _ order: Order, _ envelope: Envelope, scan: CheckResult?, mayDestroy: Bool,
         _ changes: inout [QueueChange]
     ) throws(StoreError) -> QuarantineChangeAnswer.Item? {
-        guard let record = envelope.quarantine, !isNewer(order.tenant, than: envelope) else { return nil }
+        guard let record = envelope.quarantine, let seen = view(of: envelope, for: order.filter) else {
+            return nil
+        }
         let now = clock()
-        let chosen = order.filter.recipients(of: envelope, record, now: now)
+        let chosen = order.filter.recipients(of: seen, record, now: now)
         guard !chosen.isEmpty else { return nil }
         var result = QuarantineChangeAnswer.Item(id: envelope.id.description)
         let remaining = envelope.recipients.count { $0.progress.state == .waiting } - chosen.count
@@ -220,7 +228,7 @@ extension LocalQuarantine {
         changes.append(end)
         changes.append(.ledger(LedgerLine(id: envelope.id, at: now, line: event.encoded())))
         result.recipients =
-            Set(chosen.map { order.filter.addresses(of: envelope.recipients[$0], in: envelope) }).count
+            Set(chosen.map { order.filter.addresses(of: seen.recipients[$0], in: seen) }).count
         return result
     }
 

@@ -1,3 +1,4 @@
+import AdminProtocol
 import CustomerObjects
 import MailValues
 import QueueEngine
@@ -5,9 +6,17 @@ import RoutingPolicy
 
 /// What the owners on a path mean for a release.
 extension LocalQuarantine {
+    /// The message as the filter's tenant has it. Nil if it belongs to an earlier tenant of the name.
+    func view(of envelope: Envelope, for filter: QuarantineFilter) -> Envelope? {
+        guard let tenant = filter.tenant else { return envelope }
+        if let moved = customers.part(of: envelope, movedTo: tenant) { return moved }
+        if let since = filter.tenantSince, envelope.id.time < since.timestamp { return nil }
+        return isNewer(tenant, than: envelope) ? nil : envelope
+    }
+
     /// Whether the tenant was added after a message that has got a new id since. Other mail shows that by its id.
-    func isNewer(_ tenant: String?, than envelope: Envelope) -> Bool {
-        guard let tenant, envelope.firstID != envelope.id else { return false }
+    private func isNewer(_ tenant: String, than envelope: Envelope) -> Bool {
+        guard envelope.firstID != envelope.id else { return false }
         return customers.start(ofTenant: tenant).map { $0 > envelope.firstID.time } ?? false
     }
 

@@ -13,7 +13,8 @@ extension LocalQuarantine {
         for id in ids {
             guard let envelope = try envelope(id), let record = envelope.quarantine,
                 !record.isAdministratorOnly || order.change.allowDangerous == true,
-                !order.filter.recipients(of: envelope, record, now: clock()).isEmpty
+                let seen = view(of: envelope, for: order.filter),
+                !order.filter.recipients(of: seen, record, now: clock()).isEmpty
             else { continue }
             envelopes.append(envelope)
         }

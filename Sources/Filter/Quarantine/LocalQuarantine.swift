@@ -119,9 +119,9 @@ package final class LocalQuarantine: Sendable {
     }
 
     private func entry(
-        of envelope: Envelope, _ filter: QuarantineFilter
+        of stored: Envelope, _ filter: QuarantineFilter
     ) -> QuarantineEntry? {
-        guard let record = envelope.quarantine, !isNewer(filter.tenant, than: envelope) else { return nil }
+        guard let record = stored.quarantine, let envelope = view(of: stored, for: filter) else { return nil }
         var (recipients, forwards, aliases) = ([String](), [String](), [String: [String]]())
         var seen: Set<String> = []
         var octets = 0

@@ -24,6 +24,8 @@ struct QuarantineFilter: Codable, Sendable {
     var tenant: String?
     /// Only what this address may see on its own page. Unlike `recipient`, it is no pattern.
     var owner: String?
+    /// The start of a tenant with moved domains. Only their mail may be older.
+    var tenantSince: Moment?
 
     /// The conditions that need no envelope.
     func matches(_ candidate: QueueID) -> Bool {

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import ClusterInterface
+import CustomerObjects
 import FilterValues
 import MailValues
 
@@ -17,7 +18,7 @@ extension QuarantineService {
             Routes.quarantineChange(.release).answerBody { try await self.change(.release, $0, by: $1) },
             Routes.quarantineChange(.delete).answerBody { try await self.change(.delete, $0, by: $1) },
             Routes.quarantineEntry.answer {
-                try await self.entry($0.required("id"), QuarantineFilter($0.caller.tenant))
+                try await self.entry($0.required("id"), self.scope(of: $0.caller.tenant))
             },
             Get<MessagePreview>(
                 "quarantine/:id/preview", role: .helpDesk, isForTenants: true, "Show a message as text."
@@ -50,7 +51,9 @@ extension QuarantineService {
             subject: request.parameter("subject"),
             before: moment(given.olderThan), after: moment(given.youngerThan))
         filter.tenant = try request.caller.tenant(naming: request.parameter("tenant"))
-        filter.after = [filter.after, request.caller.tenant?.since].compactMap { $0 }.max {
+        let scope = scope(of: request.caller.tenant)
+        filter.tenantSince = scope.tenantSince
+        filter.after = [filter.after, scope.after].compactMap { $0 }.max {
             $0.timestamp < $1.timestamp
         }
         return await page(
@@ -65,15 +68,27 @@ extension QuarantineService {
         guard change.ids.count <= action.idsMost, change.ids.allSatisfy({ QueueID($0) != nil }) else {
             throw AdminProblem(.badRequest, "`ids` must list at most \(action.idsMost) full ids")
         }
-        if let tenant = caller.tenant {
-            guard change.allowDangerous != true else {
-                throw AdminProblem(.forbidden, "only the provider can release dangerous mail")
-            }
-            change.ids.removeAll { QueueID($0).map { $0.time < tenant.since.timestamp } ?? true }
+        guard caller.tenant == nil || change.allowDangerous != true else {
+            throw AdminProblem(.forbidden, "only the provider can release dangerous mail")
+        }
+        let scope = scope(of: caller.tenant)
+        if let since = scope.after {
+            change.ids.removeAll { QueueID($0).map { $0.time < since.timestamp } ?? true }
         }
         return await perform(
             LocalQuarantine.Order(
-                action: action, change: change, by: caller.recordName, tenant: caller.tenant?.name))
+                action: action, change: change, by: caller.recordName, tenant: scope.tenant,
+                tenantSince: scope.tenantSince))
+    }
+
+    /// Everything that this tenant, or the provider, may see.
+    ///
+    /// Release 0.3.0 ignores `tenantSince`, but no domain moves while a member runs it.
+    private func scope(of tenant: Caller.Tenant?) -> QuarantineFilter {
+        guard let tenant, customers.hasMovedDomains(to: tenant.name) else {
+            return QuarantineFilter(after: tenant?.since, tenant: tenant?.name)
+        }
+        return QuarantineFilter(tenant: tenant.name, tenantSince: tenant.since)
     }
 
     func entry(_ id: String, _ scope: QuarantineFilter) async throws(AdminProblem) -> QuarantineEntry {
@@ -106,7 +121,7 @@ extension QuarantineService {
     func raw(
         _ id: String, by reader: String, tenant: Caller.Tenant? = nil
     ) async throws(AdminProblem) -> RawMessage {
-        let entry = try await entry(id, QuarantineFilter(tenant))
+        let entry = try await entry(id, scope(of: tenant))
         guard let member = cluster.members.first(where: { $0.name == entry.node }) else {
             throw AdminProblem(.unavailable, "\(entry.node) has left the cluster", advice: "try again")
         }
@@ -126,11 +141,6 @@ extension QuarantineService {
             return piece.isEmpty ? nil : piece
         }
     }
-}
-
-extension QuarantineFilter {
-    /// Everything that this tenant, or the provider, may see.
-    fileprivate init(_ tenant: Caller.Tenant?) { self.init(after: tenant?.since, tenant: tenant?.name) }
 }
 
 extension Routes {

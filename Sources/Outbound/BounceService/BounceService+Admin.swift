@@ -94,9 +94,22 @@ extension BounceService {
             $0.applies(at: context.expiry().now) && !isOfEarlierTenant(tenant, at: $0.changedAt)
         }
         guard let entry else {
+            try checkFormerOwners(of: Self.address(text).of(tenant))
             throw AdminProblem(.notFound, "\(text) is not on the suppression list")
         }
         return SuppressionRow(entry)
+    }
+
+    /// The former tenant may have other domains, so the new one can neither read nor change its list.
+    private func checkFormerOwners(of address: ListAddress) throws {
+        for owner in formerOwners((address.tenant, nil)) {
+            guard let tenant = owner.tenant,
+                try names(of: address).contains(where: { try stamp(of: $0, owner) != nil })
+            else { continue }
+            throw AdminProblem(
+                .refused, "\(address) is suppressed by the list of \(tenant), from which a domain has moved",
+                advice: "remove it there, or ask the provider")
+        }
     }
 
     private static func address(_ text: String) throws(AdminProblem) -> ListAddress {
@@ -154,6 +167,7 @@ extension BounceService {
                 .refused, "the suppression list is full at \(list.count) entries",
                 advice: "raise `bounces.entries` on all nodes, and repeat the command")
         }
+        if reason == .removed { try addresses.forEach(checkFormerOwners) }
         return answer
     }
 

@@ -20,7 +20,12 @@ extension BounceService: BounceHandler, BounceObserver {
         guard let settings, settings.suppresses, settings.covers(sender) else { return nil }
         var stamp: Suppression.Stamp?
         for name in names(of: ListAddress(recipient)) where stamp?.scope != .all {
-            do { stamp = try self.stamp(of: name, tenant: tenant) ?? stamp } catch { return error.reply }
+            do {
+                stamp = try self.stamp(of: name, tenant: tenant) ?? stamp
+                for owner in formerOwners((tenant, sender.mailbox?.domain)) where stamp?.scope != .all {
+                    stamp = try self.stamp(of: name, owner) ?? stamp
+                }
+            } catch { return error.reply }
         }
         guard let stamp else { return nil }
         return switch stamp.reason {
@@ -47,6 +52,12 @@ extension BounceService: BounceHandler, BounceObserver {
         }
         guard own?.scope != .all, tenant != nil, let common = try list.stamp(of: address) else { return own }
         return common.reason == .manual && common.applies(at: context.expiry().now) ? common : own
+    }
+
+    func stamp(of address: ListAddress, _ owner: FormerOwner) throws(StoreError) -> Suppression.Stamp? {
+        try list.stamp(of: address.of(owner.tenant)).flatMap {
+            $0.applies(at: context.expiry().now) && owner.period.contains($0.changedAt) ? $0 : nil
+        }
     }
 
     package func fields(

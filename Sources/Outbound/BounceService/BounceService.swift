@@ -40,11 +40,15 @@ package final class BounceService: Service {
         package let isComplaint: Bool
     }
 
+    package typealias FormerOwner = (tenant: String?, period: ClosedRange<Timestamp>)
+
     package let objected = Hook<Objection, Void> { _ in }
     /// The name under which the list keeps an erased address. Nil for other addresses.
     package let pseudonym = Hook<ListAddress, ListAddress?> { _ in nil }
     /// What the erasures leave of an entry.
     package let afterErasing = Hook<Suppression, Suppression?> { $0 }
+    /// The other lists that apply to an owner's mail after a domain has moved, with the time whose entries count.
+    package let formerOwners = Hook<(tenant: String?, sender: Domain?), [FormerOwner]> { _ in [] }
     let list: SuppressionList
     let context: ServiceContext
     let state = Mutex(State())

@@ -3,6 +3,7 @@ import Cryptography
 import CustomerObjects
 import CustomerSupport
 import MailValues
+import QueueEngine
 import RoutingPolicy
 import Testing
 
@@ -76,5 +77,39 @@ struct DomainMoveTests {
         site.set(.tenant, "small", ["maxDomains": 1])
         site.set(.token, "shop", ["tenant": "beta", "role": "view"])
         #expect(move(to: "small") == .refused && move() == .refused)
+    }
+
+    @Test("keeps the suppressions of the same customer, and those of the provider for the domain alone")
+    func suppressions() {
+        func lists(_ tenant: String?, _ sender: String) -> Set<String?> {
+            Set(site.directory.formerOwners(ofMailOf: tenant, from: Domain(sender)).map(\.tenant))
+        }
+        #expect(move(to: "", isSame: true) == nil)
+        #expect(lists(nil, "acme.example") == ["acme"] && lists(nil, "other.example").isEmpty)
+        #expect(move(isSame: true) == nil && lists("acme", "keep.example").isEmpty)
+        #expect(lists("beta", "acme.example") == ["acme", nil] && lists("beta", "beta.example") == ["acme"])
+        #expect(
+            move(to: "") == nil && lists(nil, "acme.example").isEmpty && lists("beta", "beta.example").isEmpty
+        )
+    }
+
+    @Test("gives the same customer its own part of earlier mail", arguments: [true, false])
+    func earlierMail(isSame: Bool) throws {
+        let time = try #require(site.directory.record(.domain, "keep.example")).stamp.createdAt
+        let recipients = ["keep.example", "acme.example"].map {
+            Recipient(
+                RecipientPath(
+                    sender: nil,
+                    written: .init(Mailbox(localPart: "a", domain: Domain($0)), owner: .tenant("acme"))))
+        }
+        var envelope = Envelope(
+            id: QueueID(at: time, entropyHigh: 0, entropyLow: 1), acceptedAt: time, reversePath: .null,
+            recipients: recipients, sizeOctets: 1, origin: .init(listener: "smtp"))
+        envelope.keeper = .tenant("acme")
+        #expect(move(isSame: isSame) == nil)
+        let part = site.directory.part(of: envelope, movedTo: "beta")
+        #expect(part?.recipients.map { $0.progress.state == .waiting } == (isSame ? [false, true] : nil))
+        envelope.keeper = .provider
+        #expect(site.directory.part(of: envelope, movedTo: "beta") == nil)
     }
 }

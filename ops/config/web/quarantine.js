@@ -73,6 +73,12 @@ const release = (entry, then) => entry.isAdministratorOnly
   ? !user.tenant && change('Release anyway', 'release', 'administrator', entry, {then, tone: 'danger', explanation: 'This message may harm the computer of its recipient.'})
   : change('Release', 'release', 'help-desk', entry, {then, explanation: 'Delivers the message unchanged. If learning is on, it also teaches the filter that such mail is good.'});
 
+/** The history of a moved domain's mail stays with the former tenant. */
+function withoutHistory(error) {
+  if (error.status !== 404) throw error;
+  return {events: []};
+}
+
 export function quarantined({id}) {
   const path = encodeURIComponent(id), then = link('quarantine');
   return [
@@ -86,7 +92,7 @@ export function quarantined({id}) {
         change('Delete', 'delete', 'administrator', entry, {then, tone: 'danger', explanation: 'Deletes the message and tells nobody. This cannot be undone, unless the message is on another node.'})),
     ]),
     may('help-desk') && panel('Content', () => get(`quarantine/${path}/preview`), preview),
-    panel(null, () => get(`explain/${path}`), ({events}) => events[0]?.score != null && scoreSheet(events[0])),
+    panel(null, () => get(`explain/${path}`).catch(withoutHistory), ({events}) => events[0]?.score != null && scoreSheet(events[0])),
   ];
 }
 

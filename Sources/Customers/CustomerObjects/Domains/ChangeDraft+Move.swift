@@ -45,15 +45,6 @@ extension ChangeDraft {
                 warnings.append(forwards)
             }
         }
-        if move.sameCustomer == true, let former = old.tenant, let domain = new.first {
-            let option = domain.tenant.map { " --tenant \($0)" } ?? ""
-            warnings += [
-                "suppressions and quarantined mail stay with \(former)",
-                "copy the suppressions with `chappe suppress ls --tenant \(former) --all -q"
-                    + " | chappe suppress add --file -\(option) --reason moved`",
-                "list the mail with `chappe quarantine ls --to @\(old.name)`, and release what is wanted",
-            ]
-        }
         return warnings.isEmpty ? nil : warnings.joined(separator: "; ")
     }
 

@@ -7,7 +7,7 @@ package struct DomainMove: Codable, Sendable {
 
     /// A tenant, or empty for the provider.
     let to: String
-    /// Earlier mail is delivered, and the former tenant's aliases still lead to the domain.
+    /// Earlier mail follows the domain, and the former owner's suppressions and aliases still apply.
     let sameCustomer: Bool?
 
     package init(to tenant: String, sameCustomer: Bool) { (to, self.sameCustomer) = (tenant, sameCustomer) }

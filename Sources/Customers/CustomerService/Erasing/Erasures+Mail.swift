@@ -76,10 +76,15 @@ extension Erasures {
         }
     }
 
-    /// An erased address stays suppressed, under its pseudonym. Nil for the entry of an erased tenant.
+    /// An erased address stays suppressed, under its pseudonym. Nil for the entry of an erased tenant, unless a
+    /// moved domain still needs it.
     package func rest(of entry: Suppression) -> Suppression? {
         let time = min(entry.changedAt, QueueID(entry.origin)?.time ?? entry.changedAt)
-        guard !covers(tenant: entry.address.tenant, at: time) else { return nil }
+        if let tenant = entry.address.tenant, covers(tenant: tenant, at: time),
+            directory?.hasMovedDomains(from: tenant) != true
+        {
+            return nil
+        }
         guard covers(entry.address, of: entry.address.tenant, at: time),
             let pseudonym = pseudonym(of: entry.address)
         else { return entry }

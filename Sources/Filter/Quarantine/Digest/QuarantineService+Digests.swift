@@ -161,6 +161,7 @@ extension QuarantineService {
 
     /// A member of release 0.3.0 also lists the mail of a domain's former owner.
     private func isOfFormerOwner(_ entry: QuarantineEntry, _ recipient: Mailbox) -> Bool {
+        guard !customers.hasMovedWithMail(recipient.domain, from: entry.tenant) else { return false }
         let time = QueueID(entry.id)?.time ?? entry.receivedAt.timestamp
         return customers.wasAdded(recipient.domain, after: time, forOtherThan: entry.tenant)
             || customers.hasNewerTenant(recipient.domain, than: time)

@@ -55,6 +55,9 @@ extension RelayNode {
         former.caughtUp.set { [dispatcher] in dispatcher.reviewOrders(of: $0) }
         services.add(former, stops: .afterDelivery)
         services.add(restriction: former)
+        bounces.formerOwners.set { [directory = customers.directory] tenant, domain in
+            directory.formerOwners(ofMailOf: tenant, from: domain)
+        }
         addErasureService(context, former)
         addCatchUpService()
         addKnowledgeGapService()

@@ -13,7 +13,9 @@ struct DomainMoveCommand: ReportingCommand {
     @OptionGroup var form: OutputOptions
     @Argument(help: "The domain.") var name: String
     @Option(name: .long, help: "The new tenant, or '' for the provider.") var to: String
-    @Flag(name: .long, help: "Deliver the mail that was accepted before, instead of holding it.")
+    @Flag(
+        name: .long,
+        help: "Deliver earlier mail instead of holding it, and keep quarantined mail and suppressions.")
     var sameCustomer = false
     @Option(name: .long, help: "Reason, recorded with the change.") var reason: String?
 
