@@ -9,6 +9,7 @@ from test_administration import PAGE, PASSWORD, Visitor
 from test_customers import load
 from test_filter import with_file
 from test_mail_orders import send
+from test_replacement import GTUBE
 from test_tenant_views import customer, usage
 
 PERSON, OTHER = "petra@remote.example", "other@remote.example"
@@ -111,6 +112,29 @@ def test_an_address_and_a_tenant_are_erased_also_on_a_member_that_was_down(world
     assert PERSON in first.must("explain", later[0].id) and usage(first, "gone")[1] == 1
 
 
+def test_a_member_that_cannot_fetch_an_erasure_delivers_only_new_mail(world):
+    first, second, third = nodes = world.cluster(3)
+    first.must("delegate", "--member", first.name)
+    load(first, customer("acme", recipients=["anna"])[:2])
+    wait_for(lambda: third.get("domains/acme.example"), "the customers")
+    world.remote.defer()
+    erased, kept = (send(third, "acme", each) for each in (PERSON, OTHER))
+    third.stop()
+    second.run("erase", "address", PERSON, "--reason", "scenario", "--yes")
+    wait_for(lambda: "erase address" in second.must("customers", "log"), "the erasure")
+    # Only a delegate hands out changes.
+    first.stop()
+    third.start(ready=False).await_problem("may have been erased")
+    world.remote.resume()
+    third.retry()
+    world.remote.wait(send(third, "acme"))
+    assert world.remote.missing([erased, kept]) == [erased, kept]
+    first.start()
+    wait_for(lambda: any(node.events(kind="deletion", id=erased.id) for node in nodes), "the deletion")
+    wait_for(lambda: third.retry() or not world.remote.missing([kept]), "the mail that was not erased")
+    assert world.remote.missing([erased])
+
+
 def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
     [node] = world.cluster(1, SETTINGS)
     load(node, customer("acme", recipients=["anna"]))
@@ -136,24 +160,36 @@ def test_mail_that_was_erased_by_mistake_is_recovered_only_on_purpose(world):
 
 
 def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_domain(world):
-    [node] = world.cluster(1, SETTINGS)
+    [node] = world.cluster(1, SETTINGS + "\nfilter: {mode: on, hard-reasons: {test: quarantine}}")
     boss = "boss@acme.example"
     account = {"kind": "account", "name": boss, "tenant": "acme", "password": PASSWORD, "role": "administrator"}
-    load(node, [*customer("acme", recipients=["anna"]), *customer("gone", recipients=["gus"]), account])
+    load(node, [*customer("gone", recipients=["gus"]), customer("stays", tenant="gone", recipients=["sue"])[1]])
     world.remote.defer()
     world.mailboxes.defer()
     moved = node.send_until_final("gus@gone.example")
     program = node.send_until_final("gus@gone.example", content=with_file("notes.exe", "application/octet-stream", PROGRAM))
     node.must("suppress", "add", OTHER, "--tenant", "gone", "--reason", "scenario")
-    warning = node.run("domain", "move", "gone.example", "--to", "acme", "--same-customer").stderr
-    export, add, quarantined = (command.split() for command in re.findall(r"chappe ([^`|]+)", warning))
-    node.must(*add, input=node.must(*export))
-    node.must("suppress", "show", OTHER, "--tenant", "acme")
-    node.must("tenant", "rm", "gone", "--all")
-    node.run("erase", "tenant", "gone", "--reason", "scenario", "--yes")
-
+    for recipients in ["gus@gone.example", "sue@stays.example"], "sue@stays.example":
+        assert node.send_until_final(recipients, body=GTUBE).accepted
+    load(node, [*customer("acme", recipients=["anna"]), account])
+    node.must("domain", "move", "gone.example", "--to", "acme", "--same-customer")
+    assert node.send_until_final(OTHER, "gus@gone.example", source=HOST).code == 550
     visitor = Visitor(node)
     visitor.log_in(boss)
+    spam, dangerous = entries = json.loads(visitor.request("GET", "/v1/quarantine")[1])["entries"]
+    assert [each["recipients"] for each in entries] == [["gus@gone.example"]] * 2
+    assert GTUBE in visitor.request("GET", f"/v1/quarantine/{spam['id']}/preview")[1]
+    everything = {"ids": node.must("quarantine", "ls", "-q").split(), "reason": "scenario"}
+    assert visitor.request("POST", "/v1/quarantine/release", everything)[1].count("queuedAs") == 1
+    assert len(node.must("quarantine", "ls", "--to", "sue@stays.example", "-q").split()) == 2
+    node.must("tenant", "rm", "gone", "--all")
+    node.run("erase", "tenant", "gone", "--reason", "scenario", "--yes")
+    wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasure")
+    assert "the list of gone" in node.run("suppress", "rm", OTHER, "--tenant", "acme", "--reason", "scenario").stderr
+    assert node.send_until_final(OTHER, "gus@gone.example", source=HOST).code == 550
+    node.must("suppress", "rm", OTHER, "--tenant", "gone", "--reason", "scenario")
+    send(node, "gone", OTHER)
+
     assert visitor.request("PATCH", "/v1/domains/acme.example", {"aliases": {"spy": PERSON}})[0] == 200
     assert node.send_until_final(PERSON, boss, port=587, login=(boss, PASSWORD)).accepted
     node.must("host", "isolate", "account", boss, "--reason", "scenario")
@@ -165,17 +201,17 @@ def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_
     assert [each["objects"] for each in changes[:2]] == [["erase address within acme"]] * 2
     assert {each["by"] for each in changes} == {f"web:{boss}"} and PERSON in json.dumps(changes[2])
 
-    [entry] = node.json("dropped", "ls")["entries"]
+    [entry] = node.json("dropped", "ls", "--tenant", "acme")["entries"]
     time = re.search(r"within acme at ([^,]+)", entry["reason"])[1]
     node.must("dropped", "recover", "--asked-by", "erasure", "--matching", time, "--reason", "scenario")
     assert entry["id"] in node.must("queue", "ls", "--held-by", "before-erasure", "-q")
 
     world.mailboxes.resume()
-    node.must("quarantine", "release", node.must(*quarantined, "-q").strip(), "--allow-dangerous", "--reason", "scenario")
+    node.must("quarantine", "release", dangerous["id"], "--allow-dangerous", "--reason", "scenario")
 
     def have_arrived():
         node.retry()
-        return len(world.mailboxes.messages) == 2
+        return len(world.mailboxes.messages) == 3
 
     assert moved.accepted and program.accepted
     wait_for(have_arrived, "the mail of the moved domain")

@@ -8,16 +8,24 @@ import Timers
 /// Delivery waits until a member answers and each step has fetched its part. If no member answers, new mail is delivered.
 /// Earlier mail waits longer, because the operator may have dropped or held it. The steps then run again at the first answer.
 /// A witness has nothing to fetch, but it ends that wait if it reaches no other member either.
+///
+/// Earlier mail also waits for `longStep`, without a time limit.
 package final class NodeCatchUp: Sendable {
     package typealias Step = @Sendable () async -> Void
 
     package struct Times: Sendable {
-        /// All mail waits this long for a member.
+        /// All mail waits this long for a member, and then again for `longStep`.
         package var allMail = Duration.seconds(2)
         /// Mail from before the return waits this much longer. The other members may be gone for good.
         package var earlierMail = Duration.seconds(30)
 
         package init() {}
+    }
+
+    /// The runs of `longStep`. One run serves all that were requested before it began.
+    private struct LongRuns {
+        var requested = 0
+        var served = 0
     }
 
     /// For a step, while a member is alive. A faulty member must not stop delivery for ever.
@@ -28,6 +36,8 @@ package final class NodeCatchUp: Sendable {
 
     /// They run at the same time, also if no member has answered.
     package let steps = Hook<Void, [Step]> { [] }
+    /// Runs beside the steps. It must return when no member is left to fetch from.
+    package let longStep = Hook<Void, Step?> { nil }
     /// Runs the work, and starts no delivery until it has returned.
     package let postponeDelivery = Hook<Step, Void> { _ in }
     package let times: Times
@@ -38,6 +48,10 @@ package final class NodeCatchUp: Sendable {
     private let aloneWakeup = Wakeup()
     /// Mail that was accepted before this millisecond waits.
     private let waitingBefore = Atomic(Int64.min)
+    /// The same, for `longStep`. It changes under the lock of `longRuns`.
+    private let behindBefore = Atomic(Int64.min)
+    private let longRuns = Mutex(LongRuns())
+    private let (longWakeup, longProgress) = (Wakeup(), Condition())
 
     package init(
         cluster: any ClusterAccess, times: Times = Times(), clock: @escaping @Sendable () -> Timestamp
@@ -52,10 +66,14 @@ package final class NodeCatchUp: Sendable {
     }
 
     package func mayDeliver(_ id: QueueID) -> Bool {
-        id.time.milliseconds >= waitingBefore.load(ordering: .acquiring)
+        id.time.milliseconds
+            >= max(waitingBefore.load(ordering: .acquiring), behindBefore.load(ordering: .acquiring))
     }
 
     package var delaysEarlierMail: Bool { waitingBefore.load(ordering: .acquiring) != .min }
+
+    /// Whether earlier mail waits for `longStep`.
+    package var isBehind: Bool { behindBefore.load(ordering: .acquiring) != .min }
 
     /// The node may have missed changes.
     package func begin() {
@@ -71,8 +89,15 @@ package final class NodeCatchUp: Sendable {
         }
     }
 
-    /// Waits for a member while the node is alone, until the task is cancelled.
+    /// Runs until the task is cancelled.
     package func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.longWakeup.run(pause: .zero) { await self.runLongStep() } }
+            await awaitMembersWhileAlone()
+        }
+    }
+
+    private func awaitMembersWhileAlone() async {
         await aloneWakeup.run(pause: .zero) {
             let witnesses = Task { await self.askWitnesses() }
             defer { witnesses.cancel() }
@@ -113,7 +138,33 @@ package final class NodeCatchUp: Sendable {
     }
 
     private func runSteps() async {
-        await withDiscardingTaskGroup { group in for step in steps(()) { group.addTask(operation: step) } }
+        await withDiscardingTaskGroup { group in
+            for step in steps(()) { group.addTask(operation: step) }
+            if longStep(()) != nil { await awaitLongStep() }
+        }
+    }
+
+    /// If the step takes long, only the mail from before this call waits for the rest of it.
+    private func awaitLongStep() async {
+        let start = clock().milliseconds
+        let number = longRuns.withLock {
+            $0.requested += 1
+            return $0.requested
+        }
+        longWakeup.request()
+        await longProgress.wait(atMost: times.allMail) { self.longRuns.withLock { $0.served >= number } }
+        longRuns.withLock { if $0.served < number { behindBefore.max(start, ordering: .releasing) } }
+    }
+
+    private func runLongStep() async {
+        let number = longRuns.withLock { $0.requested }
+        await longStep(())?()
+        guard !Task.isCancelled else { return }
+        longRuns.withLock {
+            $0.served = number
+            if $0.requested == number { behindBefore.store(.min, ordering: .releasing) }
+        }
+        longProgress.changed()
     }
 
     /// Also true if there is no other member.

@@ -88,4 +88,21 @@ import Timers
         run.cancel()
         await run.value
     }
+
+    @Test("earlier mail waits for the end of a long step, and new mail does not")
+    func longStep() async {
+        let (node, fetched) = (Node(allMail: .milliseconds(1), earlierMail: .seconds(1)), Latch())
+        node.catchUp.longStep.set { { await fetched.wait() } }
+        let run = Task { await node.catchUp.run() }
+        node.catchUp.begin()
+        #expect(
+            await NodeCatchUp.retry(within: .seconds(600)) { _ in
+                node.catchUp.isBehind && !node.catchUp.delaysEarlierMail
+            })
+        #expect(node.mayDeliver == [false, true])
+        fetched.open()
+        #expect(await node.deliversAll())
+        run.cancel()
+        await run.value
+    }
 }

@@ -82,6 +82,7 @@ package final class ErasureBook: Sendable {
     package let changed = Hook<Void, Void> {}
     let byName = Mutex<[String: Erasure]>([:])
     private let index = Mutex(Erasures([]))
+    private let hasAny = Atomic(false)
     private let directory: CustomerDirectory
 
     /// Call it before the log is read.
@@ -92,7 +93,9 @@ package final class ErasureBook: Sendable {
         }
     }
 
-    package var current: Erasures { index.withLock { $0 } }
+    /// It takes no lock, because each event of each message asks.
+    package var isEmpty: Bool { !hasAny.load(ordering: .acquiring) }
+    package var current: Erasures { isEmpty ? Erasures([]) : index.withLock { $0 } }
 
     private func apply(_ changes: [CustomerDirectory.Change]) {
         guard !changes.isEmpty else { return }
@@ -101,6 +104,7 @@ package final class ErasureBook: Sendable {
             return Erasures(Array(all.values), in: directory)
         }
         index.withLock { $0 = new }
+        hasAny.store(new.latest != nil, ordering: .releasing)
         changed(())
     }
 }

@@ -42,9 +42,8 @@ extension ErasureService {
     func answerCalls() {
         context.cluster.answer(Self.previewCall, to: Preview.self) { [self] preview in
             var member = ErasureReport.Member()
-            member.messages = try await withTaskExecutorPreference(DiskExecutor.shared) {
-                try messages(under: erasures(in: preview)).count
-            }
+            member.messages =
+                try await preview.author.tenant == nil ? count(preview) : countWithinShare(preview)
             return member
         }
         context.cluster.answer(Self.stateCall, to: LogPosition.self) { [self] position in
@@ -55,6 +54,24 @@ extension ErasureService {
             member.remaining = state.withLock { $0.remaining }
             return member
         }
+    }
+
+    private func count(_ preview: Preview) async throws -> Int {
+        try await withTaskExecutorPreference(DiskExecutor.shared) {
+            try messages(under: erasures(in: preview)).count
+        }
+    }
+
+    /// A dry run reads the whole queue, and no limit of a tenant counts it.
+    private func countWithinShare(_ preview: Preview) async throws -> Int {
+        try await previews.run { [self] in
+            let start = ContinuousClock.now
+            guard state.withLock({ $0.previewTime.rest(at: start) }) == .zero else {
+                return .failure(CallFailure("too many dry runs; try again later"))
+            }
+            defer { state.withLock { $0.previewTime.add(from: start, to: .now) } }
+            do { return .success(try await count(preview)) } catch { return .failure(error) }
+        }.get()
     }
 
     private func erasures(in preview: Preview) throws -> Erasures {
@@ -74,7 +91,9 @@ extension ErasureService {
                 subject, by: caller, reason: Reason.checked(request.reason ?? ""))
             answer = await report(Self.stateCall, position, for: caller)
         }
-        answer.objects = await withTaskExecutorPreference(DiskExecutor.shared) { objects(under: planned) }
+        answer.objects = await withTaskExecutorPreference(DiskExecutor.shared) {
+            objects(under: planned, of: caller.tenant?.name)
+        }
         let shared = "the mail and history that the tenant shares with another owner"
         if caller.tenant != nil {
             answer.warning = "the log of changes stays, as do \(shared); ask the provider to erase those"
@@ -98,9 +117,13 @@ extension ErasureService {
         return report
     }
 
-    private func objects(under erasures: Erasures) -> [String] {
+    private func objects(under erasures: Erasures, of tenant: String?) -> [String] {
         guard let time = erasures.latest else { return [] }
-        let naming = ObjectKind.allCases.flatMap { node.customers.directory.records(of: $0) }.filter {
+        let directory = node.customers.directory
+        let records = ObjectKind.allCases.flatMap {
+            tenant == nil ? directory.records(of: $0) : directory.records(of: $0, tenant: tenant)
+        }
+        let naming = records.filter {
             erasures.masking($0, at: time) != $0.octets
         }
         return Array(naming.map { "\($0.key.kind) \($0.name)" }.sorted().prefix(Self.objectsNamedMost))

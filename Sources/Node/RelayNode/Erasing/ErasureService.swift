@@ -16,12 +16,25 @@ import Timers
 /// Applies the erasures of the customers' log to this node's store (decision 55).
 ///
 /// Each step can be repeated. So a crash, a restore and data that arrives late need only another pass.
+///
+/// A pass serves all erasures. The queue has its own share of time, so that erased mail does not wait for the history's rest.
 final class ErasureService: Service, MailRestriction, LedgerWatcher {
+    struct Pass {
+        let checksum: UInt64
+        let at = ContinuousClock.now
+
+        func serves(_ erasures: Erasures) -> Bool {
+            checksum == erasures.checksum && .now < at + wholeInterval
+        }
+    }
+
     struct State {
         /// The checksum of the erasures that the last complete pass has applied.
         var done: UInt64 = 0
-        /// The last pass over the whole store in this run.
-        var searched: (checksum: UInt64, at: ContinuousClock.Instant)?
+        /// The last passes in this run, over the whole queue and over the rest of the store.
+        var queuePass: Pass?
+        var historyPass: Pass?
+        var (queueTime, historyTime, previewTime) = (TimeShare(), TimeShare(), TimeShare())
         /// Messages that were busy, or that arrived or got an event after the pass.
         var due: Set<QueueID> = []
         var remaining: [String: Int] = [:]
@@ -40,11 +53,13 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     let context: ServiceContext
     let state = Mutex(State())
     let progress = Condition()
+    let previews = SerialTasks<Result<Int, any Error>>()
+    private let book: ErasureBook
     private let wakeup = Wakeup()
 
     init(_ node: RelayNode, _ context: ServiceContext) {
-        (self.node, self.context) = (node, context)
-        node.customers.service.erasures.changed.set { [wakeup] in wakeup.request() }
+        (self.node, self.context, book) = (node, context, node.customers.service.erasures)
+        book.changed.set { [wakeup] in wakeup.request() }
         context.store.readRecords(under: Self.doneKey) { _, value in
             state.withLock { $0.done = value.words.first ?? 0 }
         }
@@ -52,7 +67,7 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         answerCalls()
     }
 
-    var erasures: Erasures { node.customers.service.erasures.current }
+    var erasures: Erasures { book.current }
     var isDone: Bool { erasures.latest == nil || erasures.checksum == state.withLock { $0.done } }
 
     var problems: [NodeStatus.Problem] {
@@ -61,22 +76,24 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     }
 
     func run() async {
-        func timeout() -> Duration? {
-            guard erasures.latest != nil else { return nil }
-            let isOpen = state.withLock { !$0.due.isEmpty || $0.failure != nil || $0.searched == nil }
-            let quiet = ContinuousClock.now - state.withLock { $0.lastChange.at }
-            return isOpen ? Self.retryPause : min(max(quiet / 2, Self.retryPause), Self.recordsInterval)
-        }
         wakeup.request()
-        await wakeup.run(pause: .zero, timeout: timeout) {
-            guard erasures.latest != nil, node.dispatcher.isRebuilt else { return }
-            let took = await ContinuousClock().measure {
-                await withTaskExecutorPreference(DiskExecutor.shared) { await round(erasures) }
-            }
+        await wakeup.run(pause: .zero, timeout: pauseLongest) {
+            guard !book.isEmpty, node.dispatcher.isRebuilt else { return }
+            await withTaskExecutorPreference(DiskExecutor.shared) { await round(erasures) }
             progress.changed()
-            // A stream of erasures must not keep the disk busy.
-            try? await Task.sleep(for: took)
+            try? await Task.sleep(for: state.withLock { $0.queueTime.rest(at: .now) })
         }
+    }
+
+    private func pauseLongest() -> Duration? {
+        guard !book.isEmpty else { return nil }
+        let state = state.withLock { $0 }
+        guard state.due.isEmpty, state.failure == nil else { return Self.retryPause }
+        var pause = min((.now - state.lastChange.at) / 2, Self.recordsInterval)
+        if state.historyPass?.serves(erasures) != true {
+            pause = min(pause, state.historyTime.rest(at: .now))
+        }
+        return max(pause, Self.retryPause)
     }
 
     private func round(_ erasures: Erasures) async {
@@ -88,39 +105,50 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
             return exchange(&state.due, with: [])
         }
         do {
-            let busy = try await pass(erasures, due: due)
+            let busy = try await eraseInQueue(erasures, due: due)
+            state.withLock { $0.due.formUnion(busy) }
+            // An earlier failure stays in the status while the history rests.
+            guard try await eraseInHistory(erasures) else { return }
             if busy.isEmpty, state.withLock({ $0.done }) != erasures.checksum {
                 try await context.store.commit([
                     .note(key: Self.doneKey, value: erasures.checksum.bigEndianOctets)
                 ])
                 state.withLock { $0.done = erasures.checksum }
             }
-            state.withLock { ($0.due, $0.failure) = ($0.due.union(busy), nil) }
+            state.withLock { $0.failure = nil }
         } catch {
             state.withLock { ($0.due, $0.failure) = ($0.due.union(due), "\(error)") }
         }
     }
 
     /// Returns the messages that could not be changed yet.
-    private func pass(_ erasures: Erasures, due: Set<QueueID>) async throws -> Set<QueueID> {
-        let searched = state.withLock { $0.searched }
-        let isRecent = searched.map { $0.checksum == erasures.checksum && .now < $0.at + Self.wholeInterval }
-        let edit: RocksQueue.HistoryEdit = { erasures.rest(ofHistory: $1, at: $0.time) }
+    private func eraseInQueue(_ erasures: Erasures, due: Set<QueueID>) async throws -> Set<QueueID> {
+        let start = ContinuousClock.now
+        defer { state.withLock { $0.queueTime.add(from: start, to: .now) } }
+        let isRecent = state.withLock { $0.queuePass }?.serves(erasures) == true
         // Mail that another member has taken over is dropped here under a new id.
         let since = context.clock() - Self.recordsInterval * 2
         let late = due.union(node.dispatcher.dropped.lazy.filter { $1 > since }.map(\.key))
-        let busy = try await eraseMessages(isRecent == true ? late : messages(under: erasures), erasures)
+        let busy = try await eraseMessages(isRecent ? late : messages(under: erasures), erasures)
         try await eraseRecords(erasures)
-        guard isRecent != true, let latest = erasures.latest else {
-            try await node.store.rewriteHistories(of: due, edit)
-            return busy
-        }
-        try await node.store.rewriteHistories(until: latest, edit)
+        try await node.store.rewriteHistories(of: due) { erasures.rest(ofHistory: $1, at: $0.time) }
+        if !isRecent { state.withLock { $0.queuePass = Pass(checksum: erasures.checksum) } }
+        return busy
+    }
+
+    /// Returns false if the pass has to wait for its share of time.
+    private func eraseInHistory(_ erasures: Erasures) async throws -> Bool {
+        let start = ContinuousClock.now
+        let (last, rest) = state.withLock { ($0.historyPass, $0.historyTime.rest(at: start)) }
+        guard last?.serves(erasures) != true, let latest = erasures.latest else { return true }
+        guard rest == .zero else { return false }
+        defer { state.withLock { $0.historyTime.add(from: start, to: .now) } }
+        try await node.store.rewriteHistories(until: latest) { erasures.rest(ofHistory: $1, at: $0.time) }
         try await eraseLargeRecords(erasures)
         let remaining = try remainingRecords(erasures)
         try Task.checkCancellation()
-        state.withLock { ($0.searched, $0.remaining) = ((erasures.checksum, .now), remaining) }
-        return busy
+        state.withLock { ($0.historyPass, $0.remaining) = (Pass(checksum: erasures.checksum), remaining) }
+        return true
     }
 
     // MARK: What arrives later
@@ -128,12 +156,16 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     func queueLoaded() { wakeup.request() }
 
     /// A member that was down must not deliver what was erased meanwhile.
-    func catchUp() async {
-        await node.fetchPauses()
-        guard !isDone else { return }
-        await NodeCatchUp.retry(within: NodeCatchUp.stepTimeLongest) { _ in node.dispatcher.isRebuilt }
-        await withTaskExecutorPreference(DiskExecutor.shared) {
-            try? await holdBack(messages(under: erasures))
+    var stepAfterReturn: NodeCatchUp.Step? {
+        guard context.cluster.members.count > 1 || !isDone else { return nil }
+        return { [self] in
+            await node.fetchMissedCustomers()
+            await NodeCatchUp.retry(within: nil) { _ in isDone || node.dispatcher.isRebuilt }
+            await withTaskExecutorPreference(DiskExecutor.shared) {
+                while !isDone, !Task.isCancelled, (try? await holdBack(messages(under: erasures))) == nil {
+                    try? await Task.sleep(for: Self.retryPause)
+                }
+            }
         }
     }
 
@@ -145,6 +177,7 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     func handedOver(_ envelope: Envelope) { if erasures.concerns(envelope) { addDue(envelope.id) } }
 
     func addition(for line: [UInt8]) -> Addition? {
+        guard !book.isEmpty else { return nil }
         let erasures = erasures
         guard let latest = erasures.latest, let id = EventLine.value("id", in: line).flatMap({ QueueID($0) }),
             id.time <= latest, erasures.mayConcern(line)

@@ -37,8 +37,6 @@ extension RelayNode {
     private static let standingCall = "node/standing"
     /// If no member answers in this time, the node goes on with what it has.
     private static let answerPatience = Duration.seconds(5)
-    /// Delivery waits this long for the changes of customers.
-    private static let pausePatience = Duration.seconds(2)
     /// An order that a member only claims must not stop the mail for ever.
     private static let orderPatience = Duration.seconds(30)
     /// Changes that are on their way anyway arrive in this time.
@@ -133,15 +131,18 @@ extension RelayNode {
         }
     }
 
-    /// A tenant or a mailing may have been paused while this node was away.
-    @Sendable func fetchPauses() async {
-        guard standing.delegation > 0 else { return }
-        _ = await Timeout.run(within: Self.pausePatience) { [self] in
+    /// Returns when no living member is ahead. Mail may have been paused or erased while this node was away.
+    func fetchMissedCustomers() async {
+        let log = customers.service.log
+        var lag = CustomerLag()
+        await NodeCatchUp.retry(within: nil) { waited in
+            let answers = await standings()
+            lag.note(answers)
             // The writer repeats a lost change only after some seconds, so this node fetches it.
-            let log = customers.service.log
-            for case (let id, let other?) in await standings() where !log.isLeading && other.head > log.head {
+            for case (let id, let other?) in answers where !log.isLeading && other.head > log.head {
                 try? await log.fetch(from: id)
             }
+            return !lag.isBehind(standing, isPatient: waited < Self.orderPatience, isDelegate: log.isDelegate)
         }
     }
 

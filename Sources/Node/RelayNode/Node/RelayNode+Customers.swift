@@ -1,5 +1,6 @@
 import BounceService
 import ClusterInterface
+import ClusterSharing
 import CustomerEvents
 import CustomerObjects
 import CustomerService
@@ -68,6 +69,7 @@ extension RelayNode {
         former.lastErasure.set { book.current.time(ofTenant: $0) }
         bounces.pseudonym.set { book.current.pseudonym(of: $0) }
         bounces.afterErasing.set { book.current.rest(of: $0) }
+        returning.longStep.set { [weak service] in service?.stepAfterReturn }
         store.add(service)
         services.add(service, stops: .first)
         services.add(restriction: service)

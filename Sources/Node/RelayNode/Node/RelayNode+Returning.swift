@@ -21,8 +21,16 @@ extension RelayNode {
             "has reached no member since its return: mail from before waits up to "
                 + "\(returning.times.earlierMail.components.seconds) s, because it may have been dropped or held",
             advice: "`chappe members`")
+        let behind = NodeStatus.Problem(
+            .degraded,
+            "has not applied the newest changes of the customers: mail from before its return waits, "
+                + "because it may have been erased",
+            advice: "if no delegate is running, start one or run `chappe delegate`")
         let job = NodeJob(work: returning.run) { [returning, dispatcher] in
-            returning.delaysEarlierMail && dispatcher.status.messages > 0 ? [alone] : []
+            guard returning.delaysEarlierMail || returning.isBehind, dispatcher.status.messages > 0 else {
+                return []
+            }
+            return [returning.delaysEarlierMail ? alone : behind]
         }
         services.add(job, stops: .first)
     }
@@ -38,7 +46,7 @@ extension RelayNode {
             for restriction in services.restrictions { restriction.ordersArrived() }
         }
         // Only intake waits for the configuration, and longer for the customers.
-        return [holders, orders, customers.catchingUp.request, fetchPauses]
+        return [holders, orders, customers.catchingUp.request]
             + services.restrictions.map { $0.catchUp }
     }
 }
