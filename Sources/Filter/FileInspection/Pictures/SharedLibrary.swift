@@ -10,11 +10,17 @@ struct SharedLibrary {
         var description: String { "\(name) cannot be loaded" }
     }
 
+    /// Has the package's copy of libzbar. A library of the system comes first, because it gets Debian's updates.
+    private static let privateFolder = "/usr/lib/chappe/"
+
     private let name: String
     private let handle: UnsafeMutableRawPointer
 
     init(_ name: String) throws(Missing) {
-        guard let handle = dlopen(name, RTLD_NOW | RTLD_LOCAL) else { throw Missing(name: name) }
+        let flags = RTLD_NOW | RTLD_LOCAL
+        guard let handle = dlopen(name, flags) ?? dlopen(Self.privateFolder + name, flags) else {
+            throw Missing(name: name)
+        }
         (self.name, self.handle) = (name, handle)
     }
 
