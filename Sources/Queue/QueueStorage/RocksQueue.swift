@@ -111,7 +111,9 @@ package final class RocksQueue: CopyStore {
             while true {
                 let database = try Database(
                     directory: directory.path, options: options, recovery: .tolerateCorruptedTail)
-                let state = try StoredState.load(from: database, marker: directory.marker, now: now)
+                let state = try StoredState.load(
+                    from: database, marker: directory.marker, createsNewest: options.createsNewestFormat,
+                    now: now)
                 options.packsContent = state.packsContent
                 if state.format <= options.format { return (database, state) }
                 // RocksDB's options depend on the format, so the store is opened again.

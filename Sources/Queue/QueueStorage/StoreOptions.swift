@@ -38,6 +38,8 @@ package struct StoreOptions: Sendable, Equatable {
     /// … in contents of so many octets at least, while no more than this is written in a second.
     package var quietOctetsPerSecond = 1 << 20
     package var shrinkOctetsLeast: Int { 2 * contentBufferOctets }
+    /// A new store gets the newest format, as after `store upgrade`.
+    package var createsNewestFormat = false
     /// Set from the store when it is opened.
     var format = StoredState.firstFormat
     var packsContent = false

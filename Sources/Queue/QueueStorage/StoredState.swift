@@ -6,7 +6,7 @@ import SwiftProtobuf
 
 /// The store's format and epoch, kept in the column family `state`.
 struct StoredState: Equatable, Sendable {
-    /// The format of a new store, which the previous release reads too.
+    /// The format of version 0.1.0.
     static let firstFormat: UInt32 = 1
     /// Format 2 compresses the ledger with Zstandard.
     static let newestFormat: UInt32 = 2
@@ -14,7 +14,6 @@ struct StoredState: Equatable, Sendable {
     var format: UInt32
     var epoch: Epoch
     var isGuarded = false
-    /// True after `store upgrade`.
     var packsContent = false
 
     /// Formats 3 and 4 are formats 1 and 2 with a `DowngradeGuard`.
@@ -40,12 +39,14 @@ struct StoredState: Equatable, Sendable {
     /// `marker` is what a backup or a repair left in the directory: then a new epoch begins, durably, before
     /// anybody reads.
     static func load(
-        from database: Database, marker: StoreMarker?, now: Timestamp
+        from database: Database, marker: StoreMarker?, createsNewest: Bool, now: Timestamp
     ) throws -> StoredState {
         try sweepChunks(of: database)
         let format = try database.get(.state, Key.format) { UInt32(String(decoding: $0, as: UTF8.self)) }
         guard let format else {
-            let state = StoredState(format: firstFormat, epoch: Epoch())
+            let state = StoredState(
+                format: createsNewest ? newestFormat : firstFormat, epoch: Epoch(),
+                packsContent: createsNewest)
             try state.save(to: database, isNew: true)
             return state
         }
