@@ -103,6 +103,7 @@ TRIALS = [
     Trial("openapi", commands="curl", modules="openapi_spec_validator"),
     Trial("orders", small="--seconds 5"),
     Trial("ordinary-mail"),
+    Trial("overload", small="--seconds 10 --messages 0", root=True, release=True, commands="cc", modules="dkim", busy=True),
     Trial("own-senders", commands="cc zip clamd"),
     Trial("pace", root=True),
     Trial("poison", small="--rounds 1", commands="protoc", modules=MEMBER),

@@ -1,12 +1,16 @@
 """The mail of `compare` in the format of traffic.c, and the DNS records of its senders in the format of slowdns.c."""
 
+import email.message
+import email.policy
 import email.utils
+import io
 import ipaddress
 import itertools
 import json
 import random
 import re
 import sys
+import zipfile
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
@@ -23,6 +27,8 @@ RELAY_DOMAIN, OWN_DOMAIN = RECIPIENT.partition("@")[2], "client.example"
 # Filters do not ask the lists about reserved addresses. These public ones are local addresses in the trial's namespace.
 CLIENTS = ipaddress.IPv4Network("11.0.0.0/8")
 HOSTS_PER_DOMAIN, PROVIDERS = 16, 50
+# traffic.c replaces NUMBER in each message of a flood.
+NUMBER, FLOOD_TEXTS, FLOOD_ARCHIVE_EVERY = "########", 499, 20
 TEST_ENTRIES = {
     "2.0.0.127.zen.spamhaus.org": "127.0.0.2", "dbltest.com.dbl.spamhaus.org": "127.0.1.2",
     "test.surbl.org.multi.surbl.org": "127.0.0.64", "test.uribl.com.multi.uribl.com": "127.0.0.2",
@@ -61,6 +67,20 @@ def from_new_domains() -> Iterator[bytes]:
                f"Date: {email.utils.formatdate()}\n\nThe papers for our meeting:\n{links}").encode()
 
 
+def flood_message(author: str, words: list[str], has_archive: bool) -> bytes:
+    text = "".join(" ".join(words[start:start + 10]) + "\n" for start in range(0, len(words), 10))
+    message = email.message.EmailMessage(email.policy.SMTP)
+    message["From"], message["To"], message["Subject"] = author, RECIPIENT, " ".join(words[:5])
+    message["Date"], message["Message-ID"] = email.utils.formatdate(), f"<{NUMBER}.{author}>"
+    message.set_content(f"{text}https://agenda{NUMBER}.com/\n", cte="7bit")
+    if has_archive:
+        packed = io.BytesIO()
+        with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
+            archive.writestr("minutes.txt", text)
+        message.add_attachment(packed.getvalue(), "application", "zip", filename="minutes.zip")
+    return message.as_bytes()
+
+
 class World:
     """Each author's domain signs its mail, and publishes what SPF, DKIM and DMARC need. The lists contain only test entries."""
 
@@ -75,6 +95,15 @@ class World:
         choice = random.Random(0)
         return b"".join(record(*self.host(author.partition("@")[2], choice.randrange(HOSTS_PER_DOMAIN)), author, message)
                         for author, message in itertools.islice(itertools.cycle(self.signed(mail)), count))
+
+    def flood(self) -> bytes:
+        """Each message gets new domains for its sender and its link. It passes SPF and DMARC, but has no signature."""
+        domain, choice = f"sender{NUMBER}.com", random.Random(0)
+        address, _ = self.host(domain, 0)
+        self.publish(domain, "A", address)
+        words, author = re.findall(r"\b[a-z]+\b", Path(TREE, "ops/bench/mail/good-en.txt").read_text()), f"office@{domain}"
+        return b"".join(record(address, domain, author, flood_message(author, choice.choices(words, k=500), number % FLOOD_ARCHIVE_EVERY == 0))
+                        for number in range(FLOOD_TEXTS))
 
     def zone(self) -> bytes:
         return b"".join(f"{key} {len(data)}\n".encode() + data for key, data in self.records.items())

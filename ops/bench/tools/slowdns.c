@@ -5,6 +5,7 @@
 //
 // A record is a line "NAME/TYPE OCTETS" and its data. NAME ends with a dot, and TYPE is a number. Type 0 says that the
 // name exists. The server prints a line when it is ready. It serves only UDP.
+// "########" in a NAME stands for any eight digits.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -17,7 +18,7 @@
 #include <time.h>
 
 enum { HEADER_OCTETS = 12, QUERY_OCTETS = 512, DATA_OCTETS = 600, RECORDS_MOST = 1 << 21, WAITING_MOST = 1 << 14 };
-enum { SOA = 6, NO_SUCH_NAME = 3, REFUSED = 5, TTL_SECONDS = 300, QUEUE_SECONDS = 5 };
+enum { SOA = 6, NO_SUCH_NAME = 3, REFUSED = 5, TTL_SECONDS = 300, QUEUE_SECONDS = 5, NUMBER_DIGITS = 8 };
 
 struct record { size_t octets; unsigned char data[]; };
 static struct reply { long due; struct sockaddr_in client; int octets; unsigned char packet[1232]; } waiting[WAITING_MOST];
@@ -46,6 +47,11 @@ static const struct record *find(const char *name, int type) {
     return entry ? entry->data : NULL;
 }
 
+static void mask_number(char *name) {
+    char *digits = name + strcspn(name, "0123456789");
+    if (strspn(digits, "0123456789") == NUMBER_DIGITS) memset(digits, '#', NUMBER_DIGITS);
+}
+
 // Turns a query into its reply. Returns the size of the reply, or 0 if the query is invalid.
 static int answer(unsigned char *packet, int octets) {
     char name[QUERY_OCTETS], *letter = name;
@@ -56,6 +62,7 @@ static int answer(unsigned char *packet, int octets) {
     }
     if (at + 5 > octets) return 0;
     *letter = 0;
+    if (!find(name, 0)) mask_number(name);
     int type = packet[at + 1] << 8 | packet[at + 2];
     const struct record *found = find(name, type), *record = found ? found : find(".", SOA);
     unsigned char header[] = {0x81, 0x80 | (find(name, 0) ? 0 : NO_SUCH_NAME), 0, 1, 0, !!found, 0, !found, 0, 0};

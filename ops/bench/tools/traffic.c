@@ -7,6 +7,13 @@
 // After the last message comes the first again. If STRANGERS is 1, each message has its own connection with a full
 // STARTTLS handshake. A message is marked if it arrives with every TEXT near its start.
 // With 0 SESSIONS there is one, which pauses until each message has arrived and the relay has come to rest.
+//
+// A flood is one more kind of input:     flood FILE PORT RATE SESSIONS SECONDS [TEXT...]
+// After SECONDS, it prints its totals:   OFFERED ACCEPTED DEFERRED FAILED ARRIVED MARKED
+//
+// It opens RATE connections a second, however slow the relay is, unless SESSIONS are open. They stay open during the next
+// line, which must be a flood of the same FILE. Each has one message and a new address in 11.0.0.0/8; every tenth uses
+// STARTTLS. The message's number replaces each "########".
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -20,15 +27,16 @@
 #include <unistd.h>
 
 enum { BUFFER_OCTETS = 65536, START_OCTETS = 16384, PATIENCE_SECONDS = 120, TEXTS_MOST = 3, REST_MICROSECONDS = 5000 };
+enum { NUMBER_DIGITS = 8, FLOOD_TLS_EVERY = 10, FLOOD_TICK_MICROSECONDS = 4000, STACK_OCTETS = 512 << 10 };
 
 struct message { char address[16], helo[256], sender[320], recipient[320], *data; size_t octets; };
-struct peer { int socket; SSL *tls; size_t from, to; char buffer[BUFFER_OCTETS]; };
+struct peer { int socket; SSL *tls; bool is_deferred; size_t from, to; char buffer[BUFFER_OCTETS]; };
 
 static struct message *messages;
 static int message_count, port, end, strangers, text_count;
-static bool one_by_one;
+static bool one_by_one, is_flood;
 static char texts[TEXTS_MOST][64];
-static atomic_int next, accepted, arrived, marked;
+static atomic_int next, accepted, arrived, marked, deferred, failed;
 static SSL_CTX *tls_context;
 
 static double now(void) {
@@ -45,6 +53,7 @@ static int new_socket(const char *address, int port) {
     int result = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in own = endpoint(address, port);
     setsockopt(result, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    if (is_flood) setsockopt(result, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
     if (bind(result, &own, sizeof own)) err(1, "cannot bind to %s:%d", address, port);
     return result;
 }
@@ -84,6 +93,8 @@ static char *next_line(struct peer *peer) {
 static bool good_reply(struct peer *peer) {
     char *line;
     while ((line = next_line(peer)) && line[3] == '-') {}
+    peer->is_deferred = line && line[0] == '4';
+    if (is_flood && peer->is_deferred) return false;
     if (!line) warnx("the relay did not reply");
     else if (line[0] > '3') warnx("%.*s", (int)strcspn(line, "\r\n"), line);
     return line && line[0] <= '3';
@@ -91,14 +102,14 @@ static bool good_reply(struct peer *peer) {
 
 static bool command(struct peer *peer, const char *text) { return put(peer, text, strlen(text)) && good_reply(peer); }
 
-static bool open_session(struct peer *peer, const struct message *message) {
+static bool open_session(struct peer *peer, const struct message *message, bool uses_tls) {
     char hello[300];
     snprintf(hello, sizeof hello, "EHLO %s\r\n", message->helo);
     struct sockaddr_in relay = endpoint("127.0.0.1", port);
     peer->socket = new_socket(message->address, 0);
     setsockopt(peer->socket, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){PATIENCE_SECONDS, 0}, sizeof(struct timeval));
     if (connect(peer->socket, &relay, sizeof relay) || !good_reply(peer) || !command(peer, hello)) return false;
-    if (!strangers) return true;
+    if (!uses_tls) return true;
     if (!command(peer, "STARTTLS\r\n")) return false;
     peer->tls = SSL_new(tls_context);
     SSL_set_fd(peer->tls, peer->socket);
@@ -130,7 +141,7 @@ static void *client(void *unused) {
     struct peer peer = {.socket = -1};
     for (int number; (number = next++) < end;) {
         const struct message *message = &messages[number % message_count];
-        bool is_good = (peer.socket >= 0 || open_session(&peer, message)) && transact(&peer, message);
+        bool is_good = (peer.socket >= 0 || open_session(&peer, message, strangers)) && transact(&peer, message);
         accepted += is_good;
         if (strangers || !is_good) close_session(&peer, is_good);
         if (one_by_one) {
@@ -140,6 +151,31 @@ static void *client(void *unused) {
     }
     if (peer.socket >= 0) close_session(&peer, true);
     return unused;
+}
+
+static void insert_number(char *text, size_t octets, unsigned number) {
+    char digits[16];
+    snprintf(digits, sizeof digits, "%0*u", NUMBER_DIGITS, number);
+    for (char *at = text; (at = memmem(at, text + octets - at, "########", NUMBER_DIGITS));) memcpy(at, digits, NUMBER_DIGITS);
+}
+
+static void *flood_client(void *argument) {
+    unsigned number = (intptr_t)argument, host = number * 2654435761u;
+    struct peer peer = {.socket = -1};
+    struct message message = messages[number % message_count];
+    snprintf(message.address, sizeof message.address, "11.%u.%u.%u", host >> 24, host >> 16 & 255, 1 + host % 254);
+    insert_number(message.helo, strlen(message.helo), number);
+    insert_number(message.sender, strlen(message.sender), number);
+    bool is_good = open_session(&peer, &message, number % FLOOD_TLS_EVERY == 0);
+    if (is_good) {
+        message.data = memcpy(malloc(message.octets), message.data, message.octets);
+        insert_number(message.data, message.octets, number);
+        is_good = transact(&peer, &message);
+        free(message.data);
+    }
+    ++*(is_good ? &accepted : peer.is_deferred ? &deferred : &failed);
+    close_session(&peer, is_good);
+    return NULL;
 }
 
 // The next hop
@@ -182,7 +218,11 @@ static void *sink_session(void *socket) {
 
 static pthread_t spawn(void *(*work)(void *), intptr_t argument) {
     pthread_t thread;
-    if (pthread_create(&thread, NULL, work, (void *)argument)) errx(1, "cannot start a thread");
+    pthread_attr_t options;
+    pthread_attr_init(&options);
+    pthread_attr_setstacksize(&options, STACK_OCTETS);
+    if (pthread_create(&thread, &options, work, (void *)argument)) errx(1, "cannot start a thread");
+    pthread_attr_destroy(&options);
     return thread;
 }
 
@@ -223,6 +263,28 @@ static void run(int first, int count, int sessions) {
     fflush(stdout);
 }
 
+static void flood(const char *line) {
+    char path[256];
+    double rate, seconds;
+    int sessions;
+    text_count = sscanf(line, "flood %255s %d %lf %d %lf %63s %63s %63s", path, &port, &rate, &sessions, &seconds,
+                        texts[0], texts[1], texts[2]) - 5;
+    if (text_count < 0) errx(64, "invalid flood: %s", line);
+    if (!is_flood) {
+        load(path);
+        next = accepted = arrived = marked = 0;
+        is_flood = true;
+    }
+    int due = 0;
+    for (double begun = now(), passed; (passed = now() - begun) < seconds; usleep(FLOOD_TICK_MICROSECONDS)) {
+        for (; due < rate * passed; due++) {
+            if (next - accepted - deferred - failed < sessions) pthread_detach(spawn(flood_client, next++));
+        }
+    }
+    printf("%d %d %d %d %d %d\n", next, accepted, deferred, failed, arrived, marked);
+    fflush(stdout);
+}
+
 int main(int count, char **arguments) {
     if (count != 2) errx(64, "usage: traffic SINK-PORT");
     signal(SIGPIPE, SIG_IGN);
@@ -232,6 +294,10 @@ int main(int count, char **arguments) {
     listen(listener, SOMAXCONN);
     spawn(sink, listener);
     for (char line[1024], path[256]; fgets(line, sizeof line, stdin);) {
+        if (!strncmp(line, "flood ", 6)) {
+            flood(line);
+            continue;
+        }
         int first, sessions;
         text_count = sscanf(line, "%255s %d %d %d %d %d %63s %63s %63s", path, &port, &first, &count, &sessions,
                             &strangers, texts[0], texts[1], texts[2]) - 6;
