@@ -8,6 +8,14 @@ package final class Slots: Sendable {
 
     package init(_ count: Int) { state = Mutex((count, [])) }
 
+    package var waitingCount: Int { state.withLock { $0.waiting.count } }
+
+    /// Takes a slot, which the caller frees by opening the latch. Nil if none was free in time, or the task is cancelled.
+    package func take(within wait: Duration) async -> Latch? {
+        if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire() }) { return nil }
+        return Latch { self.release() }
+    }
+
     /// Throws `CancellationError` if the task is cancelled while it waits.
     package func with<Value: Sendable>(_ body: @Sendable () async throws -> Value) async throws -> Value {
         guard await acquire() else { throw CancellationError() }
@@ -23,11 +31,8 @@ package final class Slots: Sendable {
         _ body: () async -> Value
     ) async -> Value {
         let start = ContinuousClock.now
-        if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire() }) {
-            return await body()
-        }
+        guard let end = await take(within: wait) else { return await body() }
         while isPaused(), .now - start < wait, await SharedTimer.pause(about: Self.pollInterval) {}
-        let end = Latch { self.release() }
         defer { end.open() }
         return await SharedTimer.open(end, after: hold, during: body)
     }

@@ -13,9 +13,10 @@ package enum ScanReport: Sendable, Equatable {
 
 /// Why a scanner gave no result, or an update did not finish.
 package struct ScannerFailure: Error, Sendable, Equatable, CustomStringConvertible {
-    package enum Kind: Sendable { case unreachable, timedOut, closed, other }
+    package enum Kind: Sendable { case unreachable, timedOut, closed, busy, other }
 
     package static let timedOut = Self("no answer in time", kind: .timedOut)
+    package static let busy = Self("all connections are busy", kind: .busy)
 
     package var description: String
     package var kind: Kind

@@ -158,6 +158,14 @@ final class ScanTests: Sendable {
         expect([counts.add(0), counts.add(UInt64(FailureCounts.messagesMost - 1))], [1, 2])
     }
 
+    @Test("a message that gets no connection is deferred, and uses up no attempt")
+    func overload() async {
+        let antivirus = antivirus {
+            ($0.connections, $0.timeout, $0.onFailure, $0.attempts) = (0, .milliseconds(10), .accept, 1)
+        }
+        for _ in 0..<2 { await expect(antivirus.scan("OK"), "tempfail") }
+    }
+
     @Test("cancelled scans return, use up no attempt and free their connections")
     func cancelling() async {
         clamd.state.withLock { $0.hangs = true }

@@ -39,6 +39,8 @@ final class ScannerServer: Sendable {
 
     var health: Health { state.withLock { $0 } }
 
+    var isCrowded: Bool { health.activeScans >= settings.connections }
+
     var isStale: Bool { isOlder(health.databaseDate, than: settings.staleAfter) }
 
     var recentFailure: ScannerFailure? {
@@ -63,12 +65,12 @@ final class ScannerServer: Sendable {
         do {
             // Clients do not wait for a server that is known to hang.
             if let failure = health.failure, failure.kind == .timedOut { throw failure }
-            let reports = try await withTimeout(settings.timeout) {
-                try await self.slots.with { try await self.scan(stream) }
-            }
+            let slot = try await take(slots)
+            defer { slot.open() }
+            let reports = try await withTimeout(settings.timeout) { try await self.scan(stream) }
             state.withLock { $0.scanFailure = nil }
             return reports
-        } catch  where !Task.isCancelled {
+        } catch  where !Task.isCancelled && error as? ScannerFailure != .busy {
             let failure = (ScannerFailure(from: error), environment.clock())
             state.withLock {
                 $0.scanFailure = failure
@@ -76,6 +78,12 @@ final class ScannerServer: Sendable {
             }
             throw error
         }
+    }
+
+    /// Waits behind other scans. If the server answers those, a long wait is overload and not a failure.
+    func take(_ slots: Slots) async throws(ScannerFailure) -> Latch {
+        if let slot = await slots.take(within: settings.timeout) { return slot }
+        throw recentFailure?.kind == .timedOut ? .timedOut : .busy
     }
 
     /// Asks for the versions. It also closes idle connections, each of which may occupy a thread of the scanner.

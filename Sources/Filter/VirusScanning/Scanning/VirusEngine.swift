@@ -29,7 +29,7 @@ final class VirusEngine: Sendable {
         classify: @escaping @Sendable (Signature) -> SignatureClass?
     ) async -> (result: CheckResult, outcome: Outcome) {
         var reasons: [String] = []
-        var isAttempt = false
+        var (isAttempt, isBusy) = (false, false)
         for server in serversByPreference {
             do {
                 let reports = try await reports(about: view, from: server) { report in
@@ -38,10 +38,11 @@ final class VirusEngine: Sendable {
                 return result(of: reports, isStale: server.isStale, classify: classify)
             } catch {
                 reasons.append("\(server.address): \(error)")
-                if ScannerFailure(from: error).kind != .unreachable { isAttempt = true }
+                let kind = ScannerFailure(from: error).kind
+                if kind == .busy { isBusy = true } else if kind != .unreachable { isAttempt = true }
             }
         }
-        var action = settings.onFailure
+        var action = isBusy ? .tempfail : settings.onFailure
         // A client that disconnects during the scan must not use up the attempts.
         if action == .tempfail, isAttempt, !Task.isCancelled,
             let key = try? await blocking({ _ in FailureCounts.key(view.octets, context) })
@@ -61,8 +62,11 @@ final class VirusEngine: Sendable {
         guard !first.contains(where: isVirus),
             let separate = SeparateFiles(view, limitOctets: settings.sizeOctetsLargest)
         else { return first }
-        return try await withTimeout(settings.timeout) { [unpacking] in
-            try await unpacking.with {
+        let slot = try await server.take(unpacking)
+        defer { slot.open() }
+        let wasCrowded = server.isCrowded
+        do {
+            return try await withTimeout(settings.timeout) {
                 let (files, gaps) = try await blocking { _ in separate.read() }
                 var reports = first + gaps
                 for file in files where !reports.contains(where: isVirus) {
@@ -70,6 +74,9 @@ final class VirusEngine: Sendable {
                 }
                 return reports.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
             }
+        } catch let failure as ScannerFailure where failure == .timedOut && (wasCrowded || server.isCrowded) {
+            // Each file has waited for a connection within this timeout.
+            throw ScannerFailure.busy
         }
     }
 
