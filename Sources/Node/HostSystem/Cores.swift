@@ -8,9 +8,7 @@ package struct Cores: Sendable, Equatable {
     /// The value of `CHAPPE_CORES`, or else the lowest of the CPU affinity and the quotas of the cgroups.
     package static let usable =
         stated.flatMap(Cores.init(stated:))
-        ?? Cores(online: sysconf(CInt(_SC_NPROCESSORS_ONLN))) {
-            String(decoding: (try? TextFile.read($0)) ?? [], as: UTF8.self)
-        }
+        ?? Cores(online: sysconf(CInt(_SC_NPROCESSORS_ONLN)), read: ControlGroups.read)
 
     /// Why `CHAPPE_CORES` is ignored, if it is.
     package static var warning: String? {
@@ -31,6 +29,12 @@ package struct Cores: Sendable, Equatable {
     package var linkThreads: Int { min(quarter, 16) }
     /// Guessed passwords must leave most cores to the mail.
     package var passwordThreads: Int { quarter }
+    /// Crafted attachments must leave cores to the other mail.
+    package var inspectionProcesses: Int { min(max(2, count / 2), 64) }
+    /// New messages that may wait for a filter thread, ahead of those whose timeouts are running.
+    package var filterStarts: Int { 8 * count }
+    /// Messages that may wait for the filter before the node refuses connections.
+    package var filterBacklog: Int { max(512, 64 * count) }
 
     private var quarter: Int { (count + 3) / 4 }
 
@@ -43,28 +47,15 @@ package struct Cores: Sendable, Equatable {
     init(online: Int, read: (String) -> String) {
         let mask = read("/proc/self/status").split(separator: "\n").first { $0.hasPrefix("Cpus_allowed:") }
         let affinity = mask?.drop { $0 != ":" }.reduce(0) { $0 + ($1.hexDigitValue?.nonzeroBitCount ?? 0) }
-        let quotas = read("/proc/self/cgroup").split(separator: "\n").flatMap { Self.quotas(of: $0, read) }
-        count = max(1, quotas.reduce(min(online, affinity ?? online), min))
+        let quotas = ControlGroups.values(
+            of: "cpu", version1: ["cpu.cfs_quota_us", "cpu.cfs_period_us"], version2: ["cpu.max"], read: read)
+        count = max(1, quotas.compactMap(Self.cores).reduce(min(online, affinity ?? online), min))
     }
 
-    /// The quotas of a cgroup and of those above it, rounded up. The line is `number:controllers:path` (cgroups(7)).
-    private static func quotas(of line: Substring, _ read: (String) -> String) -> [Int] {
-        let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-        guard fields.count == 3, fields[1].isEmpty || fields[1].split(separator: ",").contains("cpu") else {
-            return []
-        }
-        let (root, files) =
-            fields[1].isEmpty
-            ? ("/sys/fs/cgroup", ["cpu.max"])
-            : ("/sys/fs/cgroup/cpu", ["cpu.cfs_quota_us", "cpu.cfs_period_us"])
-        let names = fields[2].split(separator: "/")
-        return (0...names.count).compactMap { depth in
-            let folder = names[..<depth].reduce(root) { "\($0)/\($1)" }
-            let words = files.flatMap { read("\(folder)/\($0)").split(whereSeparator: \.isWhitespace) }
-            guard words.count == 2, let quota = Int(words[0]), let period = Int(words[1]), quota > 0,
-                period > 0
-            else { return nil }
-            return (quota - 1) / period + 1
-        }
+    /// A quota divided by its period, rounded up.
+    private static func cores(in words: [Substring]) -> Int? {
+        guard words.count == 2, let quota = Int(words[0]), let period = Int(words[1]), quota > 0, period > 0
+        else { return nil }
+        return (quota - 1) / period + 1
     }
 }

@@ -1,0 +1,26 @@
+/// The memory that the container or the systemd unit allows, and the budgets that follow from it.
+package struct MemoryLimit: Sendable, Equatable {
+    package static let current = MemoryLimit(read: ControlGroups.read)
+
+    /// Below each of these limits, the budgets are halved once more.
+    private static let steps = [3072 << 20, 2048 << 20, 1536 << 20]
+    /// Version 1 of cgroups shows "no limit" as a number above this.
+    private static let unlimited = 1 << 62
+
+    /// Nil if there is no limit.
+    package let octets: Int?
+
+    package init(octets: Int?) { self.octets = octets }
+
+    init(read: (String) -> String) {
+        let limits = ControlGroups.values(
+            of: "memory", version1: ["memory.limit_in_bytes"], version2: ["memory.max"], read: read)
+        octets = limits.joined().compactMap { Int($0) }.filter { $0 < Self.unlimited }.min()
+    }
+
+    /// Shrinks the default of a budget. Any other value is the operator's choice, and stays.
+    package func budget(_ configured: Int? = nil, default usual: Int) -> Int {
+        if let configured, configured != usual { return configured }
+        return usual >> Self.steps.count { (octets ?? .max) < $0 }
+    }
+}
