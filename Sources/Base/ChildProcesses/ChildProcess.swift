@@ -100,6 +100,15 @@ package final class ChildProcess {
         return ending
     }
 
+    /// The CPU time that it has used; zero after its end.
+    package var cpuTime: Duration {
+        var (clock, time) = (clockid_t(), timespec())
+        guard ending == nil, clock_getcpuclockid(id, &clock) == 0, clock_gettime(clock, &time) == 0 else {
+            return .zero
+        }
+        return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+    }
+
     /// Sends SIGTERM, and does not wait.
     package func terminate() {
         if ending == nil { kill(id, SIGTERM) }

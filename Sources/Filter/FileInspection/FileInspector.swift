@@ -15,38 +15,56 @@ package final class FileInspector: Sendable {
     }
 
     private let command: [String]?
+    private let processes: Int
+    private let waitingMost: Int
+    private let jobCount = Atomic(0)
     private let state = Mutex(State())
 
-    package init(command: [String]?) { self.command = command }
+    /// - Parameters:
+    ///   - command: Starts a worker process.
+    ///   - processes: Applies if the settings have no number.
+    ///   - waitingMost: If so many messages wait for a process, further ones are deferred.
+    package init(command: [String]?, processes: Int = 1, waitingMost: Int = .max) {
+        (self.command, self.processes, self.waitingMost) = (command, processes, waitingMost)
+    }
 
     /// Why the latest start of a process failed; nil if it succeeded.
     package var startFailure: InspectionFailure? { state.withLock { $0.startFailure } }
 
     package func stopIdleProcesses() { _ = state.withLock { exchange(&$0.idle, with: []) } }
 
-    /// The timeout includes the wait for a free process. If the task is cancelled, this returns what it has at once.
+    /// The timeout starts when a process is free. If the task is cancelled, this returns what it has at once.
     package func check(_ parts: PartChoice, of view: MessageView, settings: FileSettings) async -> FileChecks
     {
         let (outcomes, continuation) = AsyncStream<(Int, Outcome)>.makeStream()
         let job = Inspection.Job(
-            view: view, parts: parts, deadline: .now + settings.timeout, outcomes: continuation)
-        if parts.all.isEmpty { continuation.finish() }
-        let needsThread = state.withLock {
-            guard !parts.all.isEmpty else { return false }
-            $0.waiting.append(job)
-            guard $0.threadCount < settings.processes else { return false }
-            $0.threadCount += 1
-            return true
-        }
-        if needsThread { WorkerThread(name: "inspect-files") { self.work() }.letGo() }
+            number: jobCount.add(1, ordering: .relaxed).newValue, view: view, parts: parts,
+            timeout: settings.timeout, outcomes: continuation)
+        let isQueued = !parts.all.isEmpty && enqueue(job, processes: settings.processes ?? processes)
+        if !isQueued { continuation.finish() }
         var (checks, pending) = (FileChecks(settings), parts.all)
         for await (index, outcome) in outcomes {
             pending.remove(index)
             checks.examine(outcome, of: index, in: view, parts)
         }
-        for index in pending.sorted() { checks.examine(.failure(.timedOut), of: index, in: view, parts) }
+        if Task.isCancelled { state.withLock { $0.waiting.removeAll { $0.number == job.number } } }
+        let failure: InspectionFailure = isQueued && !Task.isCancelled ? .timedOut : .busy
+        for index in pending.sorted() { checks.examine(.failure(failure), of: index, in: view, parts) }
         if parts.hasLeftOut { checks.reportPicturesLeftOut() }
         return checks
+    }
+
+    /// Returns false if too many jobs wait.
+    private func enqueue(_ job: Inspection.Job, processes: Int) -> Bool {
+        let (isQueued, needsThread) = state.withLock {
+            guard $0.waiting.count < waitingMost else { return (false, false) }
+            $0.waiting.append(job)
+            guard $0.threadCount < processes else { return (true, false) }
+            $0.threadCount += 1
+            return (true, true)
+        }
+        if needsThread { WorkerThread(name: "inspect-files") { self.work() }.letGo() }
+        return isQueued
     }
 
     private func work() {
@@ -63,9 +81,7 @@ package final class FileInspector: Sendable {
             return nil
         }
         guard let (job, process) = found else { return nil }
-        return Inspection(job, process: process) { () throws(InspectionFailure) in
-            try self.start(until: job.deadline)
-        }
+        return Inspection(job, process: process, start: start)
     }
 
     private func start(until deadline: ContinuousClock.Instant) throws(InspectionFailure) -> WorkerProcess {

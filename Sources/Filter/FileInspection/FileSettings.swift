@@ -15,7 +15,8 @@ package struct FileSettings: Sendable, Equatable {
         """)
     package var blockedTypes: Set<String> = []
     package var allowedTypes: Set<String> = []
-    package var processes = 2
+    /// Nil leaves the number to the `FileInspector`.
+    package var processes: Int?
     package var timeout = Duration.seconds(5)
     package var onFailure = FilterAction.accept
     package var onIncomplete = FilterAction.accept

@@ -74,6 +74,30 @@ struct FileChecksTests {
         #expect(result.skipped.first?.reason.hasSuffix(reason) == true)
     }
 
+    @Test("a message that gets no process is deferred, although `on-failure` accepts", arguments: [0, 1])
+    func overload(waitingMost: Int) async {
+        let message = view(type: "a/b; name=a.zip", [1])
+        let inspector = FileInspector(command: nil, processes: 0, waitingMost: waitingMost)
+        let check = Task {
+            await inspector.check(
+                PartChoice(message, readsCodes: true), of: message, settings: FileSettings()
+            ).result
+        }
+        if waitingMost > 0 { check.cancel() }
+        #expect(await check.value.skipped.map(\.action) == [.tempfail])
+    }
+
+    @Test("the timeout counts work and hanging, but not the wait for a CPU")
+    func cpuWait() throws {
+        let start = ContinuousClock.now
+        var time = InspectionTime(.seconds(5), from: start)
+        for used in [0, 1, 4] { try time.note(waited: .seconds(4), cpuTime: .seconds(used)) }
+        #expect(time.deadline == start + .seconds(8))
+        #expect(throws: InspectionFailure.busy) {
+            try time.note(waited: InspectionTime.extensionLongest, cpuTime: .seconds(1))
+        }
+    }
+
     @Test("an attachment over the size limit is reported and starts no process")
     func tooLarge() async {
         let (header, piece) = (Array("Content-Type: a/b\n\n\0".utf8), [UInt8](repeating: 0, count: 1 << 20))

@@ -66,6 +66,8 @@ package struct FileChecks: Sendable {
     ) {
         let name = view.parts[index].isFile ? Self.shown(view.parts[index].fileName ?? "") : "the text"
         switch outcome {
+        case .failure(.busy):
+            skip("\(name) was not opened: \(InspectionFailure.busy)", .tempfail)
         case .failure(let failure) where choice.pictures.contains(index):
             skip("\(name) was not searched for QR codes: \(failure)", .accept)
         case .failure(let failure):

@@ -2,25 +2,29 @@ import MessageAnalysis
 
 /// Sends the attachments of one message to a worker process, in pieces. It blocks its thread.
 final class Inspection {
+    typealias Start = (_ deadline: ContinuousClock.Instant) throws(InspectionFailure) -> WorkerProcess
+
     struct Job: Sendable {
+        let number: Int
         let view: MessageView
         let parts: PartChoice
-        let deadline: ContinuousClock.Instant
+        let timeout: Duration
         let outcomes: AsyncStream<(Int, FileInspector.Outcome)>.Continuation
     }
 
     private static let pieceOctets = 64 * 1024
 
     let job: Job
-    private let start: () throws(InspectionFailure) -> WorkerProcess
+    private let start: Start
     private var process: WorkerProcess?
+    private var time: InspectionTime
     private var pending: Set<Int>
     private var piece: [UInt8] = []
     private var sentOctets = 0
 
-    init(_ job: Job, process: WorkerProcess?, start: @escaping () throws(InspectionFailure) -> WorkerProcess)
-    {
+    init(_ job: Job, process: WorkerProcess?, start: @escaping Start) {
         (self.job, self.process, self.start, pending) = (job, process, start, job.parts.all)
+        time = InspectionTime(job.timeout, from: .now)
     }
 
     /// Returns the process if it can be used again.
@@ -29,7 +33,7 @@ final class Inspection {
             end(index, .failure(.tooLarge))
         }
         // Pictures come last, so that they cannot use up the time in which a program would be found.
-        for parts in [job.parts.containers, job.parts.pictures] where .now < job.deadline {
+        for parts in [job.parts.containers, job.parts.pictures] where .now < time.deadline {
             read(parts.intersection(pending))
         }
         return process
@@ -54,9 +58,10 @@ final class Inspection {
         piece += octets
         let isLast = sentOctets + piece.count >= job.view.parts[index].sizeOctets
         guard isLast || piece.count >= Self.pieceOctets else { return }
-        guard .now < job.deadline else { throw .timedOut }
-        if sentOctets == 0, process?.acceptsFile() != true { process = try start() }
-        guard let channel = process?.channel(until: job.deadline) else { throw .crashed }
+        guard .now < time.deadline else { throw .timedOut }
+        if sentOctets == 0, process?.acceptsFile() != true { process = try start(time.deadline) }
+        guard let process else { throw .crashed }
+        let channel = process.channel(until: time.deadline)
         if sentOctets == 0 {
             let part = job.view.parts[index]
             let peers = job.parts.pictures.contains(index) ? job.parts.pictures : job.parts.containers
@@ -69,9 +74,10 @@ final class Inspection {
         sentOctets += piece.count
         piece.removeAll(keepingCapacity: true)
         guard isLast else { return }
-        guard
-            let report = FileReport(decoding: try channel.receiveFrame(limit: FileLimits.replyOctetsLongest))
-        else { throw .crashed }
+        try process.awaitReply(within: &time)
+        let reply = try process.channel(until: time.deadline).receiveFrame(
+            limit: FileLimits.replyOctetsLongest)
+        guard let report = FileReport(decoding: reply) else { throw .crashed }
         end(index, .success(report))
     }
 

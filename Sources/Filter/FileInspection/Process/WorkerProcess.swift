@@ -29,6 +29,16 @@ final class WorkerProcess: Sendable {
         Channel(descriptor: socket, deadline: deadline)
     }
 
+    /// Returns when the process begins its reply or ends, or when the time is up.
+    func awaitReply(within time: inout InspectionTime) throws(InspectionFailure) {
+        var entry = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+        while entry.revents == 0, case let start = ContinuousClock.now, start < time.deadline {
+            let before = child.withLock { $0.cpuTime }
+            poll(&entry, 1, Int32((time.deadline - start) / .milliseconds(1)) + 1)
+            try time.note(waited: .now - start, cpuTime: child.withLock { $0.cpuTime } - before)
+        }
+    }
+
     /// False if the process has died or is due for replacement.
     func acceptsFile() -> Bool {
         fileCount.add(1, ordering: .relaxed).newValue < FileLimits.filesPerProcess

@@ -1,20 +1,25 @@
 package import AdminProtocol
 import FileInspection
 package import FilterValues
+import HostSystem
 import MessageAnalysis
 package import NodeConfiguration
 import Synchronization
 
 /// The checks on attachments.
 package final class FilePart: FilterPart {
-    private let inspector = FileInspector(command: InspectionWorker.command)
+    private let inspector = FileInspector(
+        command: InspectionWorker.command, processes: Cores.usable.inspectionProcesses,
+        waitingMost: Cores.usable.filterBacklog)
     /// Nil while the checks are off.
     private let settings = Mutex<FileSettings?>(nil)
 
     package init(_ environment: FilterEnvironment) {}
 
     package func adopt(_ configuration: Configuration) {
-        let checks = configuration.filter.files.checks
+        var checks = configuration.filter.files.checks
+        // The filter cancels an inspection after half of its time, which defers the message. A slow file must time out first.
+        checks.timeout = min(checks.timeout, configuration.filter.decision.timeout * 0.4)
         settings.withLock { $0 = configuration.filter.mode == .off || checks.mode == .off ? nil : checks }
         inspector.stopIdleProcesses()
     }

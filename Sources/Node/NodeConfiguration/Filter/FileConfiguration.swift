@@ -36,8 +36,9 @@ extension FileSettings {
             Setting(
                 "qr-codes", \.qrCodes, .choice, "read QR codes as links in this mail: incoming, all or off")
             Setting(
-                "processes", \.processes, .count(1...64),
-                "confined processes that open archives and documents")
+                "processes", optional: \.processes, .count(1...64),
+                "confined processes that open archives and documents; default: half of the CPUs, at least 2",
+                .example("4"))
             Setting(
                 "timeout", \.timeout, .duration(from: "1s", to: "1m"), "time for all attachments of a message"
             )
