@@ -30,6 +30,7 @@ package final class NodeMetrics: Sendable {
     package let temporaryRefusals: CounterTable<RefusalStage>
     package let lineEndsRepaired: Counter
     package let intakeOctetsInFlight: Gauge
+    package let memoryBound: Gauge
 
     // MARK: Queue and store
 
@@ -90,7 +91,7 @@ package final class NodeMetrics: Sendable {
         case notSMTP = "not_smtp"
         case proxyHeader = "proxy_header"
         case octetsBehindStartTLS = "octets_behind_starttls"
-        case errors, policy
+        case errors, policy, overload
     }
 
     package enum AuthenticationOutcome: String, CaseIterable, Sendable {
@@ -174,6 +175,8 @@ package final class NodeMetrics: Sendable {
             "chappe_line_ends_repaired_total", "Messages in which a bare CR or LF was converted to CRLF.")
         intakeOctetsInFlight = r.gauge(
             "chappe_intake_octets_in_flight", "Bytes of messages received and not yet stored.")
+        memoryBound = r.gauge(
+            "chappe_memory_bound_bytes", "Memory that the node needs if all its buffers and caches are full.")
 
         queuedMessages = r.gauge("chappe_queue_messages", "Messages in the queue.")
         queueEntries = r.gauges(

@@ -89,7 +89,8 @@ package struct DeliverySettings: Sendable {
     /// tries there may be half of that at most.
     package var greetingPatience: Duration = .seconds(6 * 3600)
     /// Octets of new messages kept in memory until their first attempt.
-    package var freshOctetLimit = 64 << 20
+    package var freshOctetLimit = Self.freshOctetsUsual
+    package static let freshOctetsUsual = 64 << 20
     /// Attempts of one connection whose outcome is not yet durable: what a crash may send twice.
     package var unrecordedPerConnection = 2
     /// Who gets reports that could not be delivered; nil: they go to quarantine.

@@ -4,7 +4,7 @@ package import CustomerObjects
 import DNSRecords
 package import DNSResolution
 import FilterValues
-import HostSystem
+package import HostSystem
 package import Intake
 package import MailAuthentication
 package import MailValues
@@ -222,7 +222,7 @@ package struct NodePlan: Sendable {
             relay.accounts[account] = .unlimited
         }
         var limits = SessionCensus.Limits()
-        if let total = configuration.intake.sessionsTotal { limits.total = total }
+        limits.total = configuration.intake.sessions(within: .current)
         if let perNetwork = configuration.intake.sessionsPerNetwork { limits.perNetwork = perNetwork }
         let serverName = configuration.filter.authentication.serverName ?? configuration.hostname
         var rules = HeaderRules(authenticationServiceIDs: [configuration.hostname.name, serverName.name])
@@ -318,14 +318,18 @@ package struct NodePlan: Sendable {
         return settings
     }
 
-    package static func store(_ configuration: QueueConfiguration) -> StoreOptions {
+    package static func store(
+        _ configuration: QueueConfiguration, memory: MemoryLimit = .current
+    ) -> StoreOptions {
         var options = StoreOptions()
         options.backgroundThreads = Cores.usable.storeThreads
         if let octets = configuration.ledgerOctets { options.ledgerOctets = octets }
         options.ledgerDiskPercent = configuration.ledgerDiskPercent
         if let age = configuration.ledgerAge { options.ledgerAge = age }
         if let octets = configuration.logOctets { options.logOctetsLargest = octets }
-        if let octets = configuration.contentBufferOctets { options.contentBufferOctets = octets }
+        options.contentBufferOctets = memory.budget(
+            configuration.contentBufferOctets, default: options.contentBufferOctets)
+        options.smallBufferOctets = memory.budget(default: options.smallBufferOctets)
         if let octets = configuration.blockCacheOctets { options.blockCacheOctets = octets }
         return options
     }

@@ -1,3 +1,4 @@
+package import HostSystem
 import Intake
 package import SMTPProtocol
 
@@ -15,10 +16,21 @@ package struct IntakeConfiguration: Sendable, Equatable {
         limits.headerOctets = 256 << 10
     }
 
+    package func sessions(within memory: MemoryLimit) -> Int {
+        memory.budget(sessionsTotal, default: SessionCensus.Limits().total)
+    }
+
+    package func octetsInFlight(within memory: MemoryLimit) -> Int {
+        memory.budget(octetsInFlight, default: Self().octetsInFlight)
+    }
+
     static var settings: SettingTable<Self> {
         let census = SessionCensus.Limits()
         return SettingTable<Self> {
-            Setting(comment: "Limits for the whole node.")
+            Setting(
+                comment:
+                    "Limits for the whole node. In a container below 3GiB, the defaults of `sessions` and `octets-in-flight` shrink."
+            )
             Setting(
                 "sessions", optional: \.sessionsTotal, .count(1...1_000_000), default: census.total,
                 "concurrent sessions")

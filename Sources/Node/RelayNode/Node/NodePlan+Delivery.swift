@@ -1,6 +1,7 @@
 import CustomerObjects
 import DNSRecords
 import Delivery
+import HostSystem
 import Intake
 import MailValues
 import MessageFormat
@@ -14,6 +15,7 @@ extension NodePlan {
         var settings = DeliverySettings(
             hostName: configuration.hostname, postmaster: configuration.postmaster
         ) { $0.isPubliclyDialable }
+        settings.freshOctetLimit = MemoryLimit.current.budget(default: DeliverySettings.freshOctetsUsual)
         if let hello = wished.helloName { settings.helloName = hello.name }
         settings.ownNames = Set(wished.ownNames.map(\.name))
         settings.ownAddresses = outbound.listenerAddresses.union(wished.ownAddresses).union(

@@ -225,6 +225,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     .critical, "\(problem.what): mail that is routed by MX records is deferred",
                     advice: problem.remedy))
         }
+        problems += memoryBound.problems
         for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
     }

@@ -10,6 +10,7 @@ import HostSystem
 import Intake
 import MailValues
 import Membership
+import NodeConfiguration
 import QueueEngine
 import QueueHandover
 import QueueStorage
@@ -136,11 +137,14 @@ extension RelayNode {
             by: Int(max(resolver.overloaded, before.lookupsOverloaded) - before.lookupsOverloaded))
         metrics.eventsDropped.increment(by: Int(dropped - before.eventsDropped))
         metrics.intakeOctetsInFlight.set(intake.budget.inUse)
+        metrics.memoryBound.set(memoryBound.octets)
         metrics.draining.set(inForce.withLock { $0.isDraining } ? 1 : 0)
         func first(_ times: [Timestamp]) -> Int { times.min().map { Int($0.milliseconds / 1000) } ?? 0 }
         metrics.certificateExpiry.set(first(certificatesInForce.map(\.notAfter)))
         metrics.certificateWarning.set(first(certificatesInForce.map(\.warningStart)))
     }
+
+    var memoryBound: MemoryBound { MemoryBound(inForce.withLock { $0.plan.configuration }) }
 
     /// Of the certificates that should have been renewed by now.
     func firstExpiry(warnedAt now: Timestamp) -> Timestamp? {

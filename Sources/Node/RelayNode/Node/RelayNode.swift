@@ -274,7 +274,8 @@ package final class RelayNode: Sendable {
         intake = IntakeFlow(
             policy: plan.intake, store: queue, feed: dispatcher, events: events, metrics: metrics,
             authenticator: authenticator, resolver: resolver,
-            budget: OctetBudget(limit: configuration.intake.octetsInFlight), census: SessionCensus(),
+            budget: OctetBudget(limit: configuration.intake.octetsInFlight(within: .current)),
+            census: SessionCensus(),
             ids: ids, gate: knowledge, responder: quarantine, bounces: bounces,
             reports: ReportReader(filter, senders: hosts), senders: hosts, milters: policyServices,
             recipients: recipients,

@@ -1,0 +1,28 @@
+import ConfigurationSupport
+import Testing
+
+@testable import HostSystem
+@testable import RelayNode
+
+@Suite("MemoryBound") struct MemoryBoundTests {
+    private func bound(mebibytes: Int?, _ settings: String = "") throws -> MemoryBound {
+        MemoryBound(
+            try ConfigurationFixture.parse(ConfigurationFixture.text("filter: {mode: on}\n" + settings)),
+            limit: MemoryLimit(octets: mebibytes.map { $0 << 20 }), cores: try #require(Cores(stated: "4")))
+    }
+
+    @Test(
+        "a gateway with the defaults fits a container from 1 GiB on",
+        arguments: [512, 1024, 1536, 2048, 3072])
+    func fitting(mebibytes: Int) throws {
+        #expect(try bound(mebibytes: mebibytes).problems.isEmpty == (mebibytes >= 1024))
+    }
+
+    @Test("a larger setting raises the bound, and causes a warning if it does not fit")
+    func settings() throws {
+        let larger = "limits: {octets-in-flight: 1GiB}"
+        let (usual, raised) = (try bound(mebibytes: nil), try bound(mebibytes: nil, larger))
+        #expect(raised.octets - usual.octets == 768 << 20)
+        #expect(try bound(mebibytes: 1024, larger).problems.count == 1)
+    }
+}
