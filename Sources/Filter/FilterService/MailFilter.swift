@@ -2,6 +2,8 @@ package import AdminProtocol
 import ClusterInterface
 package import FilterPolicy
 package import FilterValues
+import HostSystem
+package import Intake
 import MailValues
 import MessageAnalysis
 package import NodeConfiguration
@@ -130,6 +132,13 @@ package final class MailFilter: Service {
     }
 
     package var unwantedMessages: (spam: Int, viruses: Int) { statistics.unwanted }
+
+    /// Messages that wait for an inspection process or a scanner do not count, so that they cannot stop all other mail.
+    package var load: JudgeLoad {
+        JudgeLoad(
+            waiting: ComputeExecutor.shared.backlog + querying.waitingCount, limit: Cores.usable.filterBacklog
+        )
+    }
 
     /// Why the filter defers all mail; nil if it does not.
     package var obstacle: String? { parts.lazy.compactMap(\.obstacle).first }

@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// A message has dozens of short tasks, most of them DNS lookups. On Swift's pool, each would wake another thread.
 final class MessageExecutor: TaskExecutor {
-    private let state = Mutex((jobs: [UnownedJob](), isScheduled: false))
+    private let state = Mutex((jobs: [UnownedJob](), isScheduled: false, isNew: true))
 
     static func run<Value: Sendable>(_ body: () async -> Value) async -> Value {
         let executor = MessageExecutor()
@@ -15,11 +15,11 @@ final class MessageExecutor: TaskExecutor {
 
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        let wasScheduled = state.withLock { state in
+        let (wasScheduled, isNew) = state.withLock { state in
             state.jobs.append(job)
-            return exchange(&state.isScheduled, with: true)
+            return (exchange(&state.isScheduled, with: true), exchange(&state.isNew, with: false))
         }
-        if !wasScheduled { ComputeExecutor.shared.run { self.runJobs() } }
+        if !wasScheduled { ComputeExecutor.shared.run(isNewMessage: isNew) { self.runJobs() } }
     }
 
     private func runJobs() {

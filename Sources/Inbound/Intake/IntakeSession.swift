@@ -149,6 +149,10 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: refusal, sender: nil)
             return .refuse(refusal)
         }
+        let isStranger = kind == .mx && !isTrusted && account == nil
+        if !facts.isHealthCheck, policy.judge?.load.refuses(stranger: isStranger) == true {
+            return tooManySessions(.overload)
+        }
         switch flow.census.enter(facts.client, isTrusted: isTrusted, limits: policy.sessionLimits) {
         case .admitted:
             isAdmitted = true
@@ -156,7 +160,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             if terms?.looksUpNames == true && clientName == nil && facts.isClientKnown {
                 lookUpName(asker.lane)
             }
-            if kind == .mx, !isTrusted, account == nil, facts.isClientKnown {
+            if isStranger, facts.isClientKnown {
                 policy.judge?.clientConnected(facts.client)
             }
             if !facts.isHealthCheck { milters = flow.milters?.session(at: listener) }
@@ -170,10 +174,12 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
 
     private func tooManySessions(_ limit: NodeMetrics.SessionRefusal) -> Answer {
         flow.metrics.sessionsRefused[limit].increment()
-        record(refusal: Self.tooManySessions, sender: nil)
-        return .refuse(Self.tooManySessions)
+        let reply = limit == .overload ? Self.overloaded : Self.tooManySessions
+        record(refusal: reply, sender: nil)
+        return .refuse(reply)
     }
 
+    private static let overloaded = Reply(421, EnhancedStatus(4, 3, 2), "System overloaded, try later")
     private static let tooManySessions = Reply(
         421, EnhancedStatus(4, 7, 0), "Too many connections, try later")
 

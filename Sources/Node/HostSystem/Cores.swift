@@ -31,8 +31,6 @@ package struct Cores: Sendable, Equatable {
     package var passwordThreads: Int { quarter }
     /// Crafted attachments must leave cores to the other mail.
     package var inspectionProcesses: Int { min(max(2, count / 2), 64) }
-    /// New messages that may wait for a filter thread, ahead of those whose timeouts are running.
-    package var filterStarts: Int { 8 * count }
     /// Messages that may wait for the filter before the node refuses connections.
     package var filterBacklog: Int { max(512, 64 * count) }
 

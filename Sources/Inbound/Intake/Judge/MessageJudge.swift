@@ -17,6 +17,9 @@ package protocol MessageJudge: AnyObject, Sendable {
     /// If true, intake checks for campaigns after the judge, which sets `Judgement.isFromKnownSender`.
     var recognisesSenders: Bool { get }
 
+    /// Read on the event loop for each new connection.
+    var load: JudgeLoad { get }
+
     /// A client that may not relay has connected to an MX listener. Called on the event loop: it must not wait.
     func clientConnected(_ address: IPAddress)
 
@@ -33,6 +36,7 @@ extension MessageJudge {
     package var examinesRelayClients: Bool { true }
     package var recognisesSenders: Bool { false }
     package func makeExecutor() -> (any TaskExecutor)? { nil }
+    package var load: JudgeLoad { .normal }
     package func clientConnected(_ address: IPAddress) {}
     package func message(_ id: QueueID, isStoredAs ids: [QueueID]) {}
 }
