@@ -114,7 +114,7 @@ struct HolderLink {
     mutating func take(
         _ answer: CopyAnswer, to request: CopyRequest, sentAt: Timestamp, patience: Duration?, now: Timestamp
     ) -> [OwnerTerm.Action] {
-        (reported, knowsOfStop) = (.nothing, request.stops)
+        (reported, knowsOfStop, takesPacked) = (.nothing, request.stops, answer.takesPacked)
         window?.unanswered -= 1
         let event: OwnerTerm.Event =
             if let window {
