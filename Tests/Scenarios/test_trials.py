@@ -19,7 +19,7 @@ BENCH = Path(TREE, "ops/bench")
 
 def test_the_catalog_has_each_trial():
     scripts = {path.name for path in BENCH.iterdir() if path.is_file() and path.read_bytes().startswith(b"#!")}
-    assert {trial.script for trial in TRIALS} == scripts - {"all"}
+    assert {trial.script for trial in TRIALS} == scripts - {"all", "scaling"}
     assert len({trial.name for trial in TRIALS}) == len(TRIALS)
     assert [name for name in scripts if not os.access(BENCH / name, os.X_OK)] == []
 

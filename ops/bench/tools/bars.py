@@ -33,9 +33,13 @@ def draw(groups: dict[str, dict[str, tuple[float, float]]], note: str) -> str:
                 parts += [f'<rect x="{x}" y="{y - 13}" width="{length:.1f}" height="16" rx="2" class="{"other" if place else "first"}"/>',
                           text(x + length + 8, y, form.format(values[column]))]
     y += LINE + 10
-    height = y + MARGIN
+    parts.append(text(MARGIN, y, f"{note} Each group has its own scale.", "note"))
+    return page("CPU time per message, and messages per second", parts, y + MARGIN)
+
+
+def page(title: str, parts: list[str], height: int) -> str:
     return "\n".join([
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" role="img">',
-        f"<title>CPU time per message, and messages per second</title><style>{STYLE}</style>",
+        f"<title>{title}</title><style>{STYLE}</style>",
         f'<rect x="0.5" y="0.5" width="{WIDTH - 1}" height="{height - 1}" rx="6" class="page"/>',
-        *parts, text(MARGIN, y, f"{note} Each group has its own scale.", "note"), "</svg>\n"])
+        *parts, "</svg>\n"])

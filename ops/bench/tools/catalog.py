@@ -114,6 +114,8 @@ TRIALS = [
     Trial("returning"),
     Trial("rolling-upgrade", "--old {old}", small="--rate 5"),
     Trial("same-as-postfix", small="--envelopes 50", root=True),
+    *(Trial(f"scaling-costs.{part}", part, small="--messages 200 --members 4", root=True, release=True,
+            commands="cc perf objdump swift ss qrencode", modules="dkim reportlab", busy=True) for part in ("gateway", "sender", "members")),
     Trial("shared-limits.none", "none", small=FEW_FAULTS, root=True),
     Trial("shared-limits.etcd", "etcd", small=FEW_FAULTS, root=True, commands="etcd"),
     Trial("shared-limits.own", "own", small=FEW_FAULTS, root=True, commands="etcd"),

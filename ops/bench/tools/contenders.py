@@ -23,7 +23,7 @@ from trial import Verdict
 
 Job = Literal["relay", "gateway", "sender"]
 SLOW_DNS, INSTANT_DNS = "127.0.0.9", "127.0.0.10"
-MILTER_PORT = 11332
+MILTER_PORT, CLUSTER_PORTS = 11332, range(12000, 12320, 10)
 
 
 @dataclass
@@ -34,6 +34,7 @@ class Contender:
     processes: list[int]
     # After Chappe has stopped: what the filter found or skipped, with the client and Message-ID of the message.
     findings: collections.Counter[tuple[str, str, str]] = field(default_factory=collections.Counter)
+    node: Any = None
 
 
 def cpu_seconds(processes: list[int]) -> float:
@@ -70,6 +71,11 @@ def lists(node: Node) -> list[dict[str, Any]]:
     return [row for row in json.loads(node.chappe("lists", "ls", "-o", "json").stdout)["lists"] if row["state"] != "off"]
 
 
+def has_tested_lists(node: Node) -> bool:
+    time.sleep(0.2)  # Each look starts a command.
+    return all(row["state"] != "untested" for row in lists(node))
+
+
 class Site:
     """What all contenders share: the next hop, the certificate and the DKIM key."""
 
@@ -83,11 +89,11 @@ class Site:
         self.dkim_key.write_bytes(dkim_key)
 
     @contextlib.contextmanager
-    def chappe(self, name: str, job: Job, build: str, dns: str = SLOW_DNS, wrapper: Sequence[str] = ()) -> Iterator[Contender]:
+    def chappe(self, name: str, job: Job, build: str, dns: str = SLOW_DNS, wrapper: Sequence[str] = (), **settings: Any) -> Iterator[Contender]:
         builds.use(build)
         self.port += 1
         node = Node(f"{self.folder}/{job}-{self.port}", self.port, self.sink_port, f"{self.data}/{job}-{self.port}.data",
-                    dns={"forward": [dns], "trust-anchor": "none"})
+                    dns={"forward": [dns], "trust-anchor": "none"}, **settings)
         node.wrapper = list(wrapper)
         if job == "sender":
             node.configure(dkim={"directory": str(self.folder / "dkim")})
@@ -105,8 +111,8 @@ class Site:
         node.start(patience=300)
         node.wrapper = []  # Its process has become the node.
         if job == "gateway":
-            wait_for(lambda: all(row["state"] != "untested" for row in lists(node)), 60, "the health test of the lists")
-        contender = Contender(name, job, node.port, [node.program_pid])
+            wait_for(lambda: has_tested_lists(node), 60, "the health test of the lists")
+        contender = Contender(name, job, node.port, [node.program_pid], node=node)
         yield contender
         builds.use(build)
         failing = [f"{row['name']}: {row['problem']}" for row in lists(node) if row["state"] != "healthy"] if job == "gateway" else []
@@ -120,6 +126,16 @@ class Site:
         unanswered = sum("no answer from DNS" in str(event.get("not_checked")) for event in received)
         self.verdict.check(not unanswered, f"{name} filtered {unanswered} messages without the answers of all lists")
         shutil.rmtree(node.data)
+
+    @contextlib.contextmanager
+    def member(self, job: Job, build: str, members: Sequence[Contender], wrapper: Sequence[str] = ()) -> Iterator[Contender]:
+        """Joins `members`, or founds a cluster if there are none. It has instant DNS answers and no etcd."""
+        name, cluster = f"{job}-{len(members) + 1}", {"address": "127.0.0.1", "port": CLUSTER_PORTS[len(members)]}
+        with self.chappe(name, job, build, INSTANT_DNS, wrapper, cluster=cluster, coordinator="none") as new:
+            os.environ["CHAPPE_OPERATOR_KEY"] = f"{[*members, new][0].node.folder}/operator.key"
+            answer = new.node.chappe(*members[0].node.chappe("join-cmd").stdout.split()[1:] if members else ["init"], "--name", name)
+            assert answer.returncode == 0, answer.stdout + answer.stderr
+            yield new
 
     @contextlib.contextmanager
     def peer(self, job: Job) -> Iterator[Contender]:
