@@ -67,6 +67,19 @@ extension CopyTests {
         #expect(try holder.disk.envelope(id)?.holds == envelope.holds)
     }
 
+    @Test(
+        "packed copies overlap only if the holder's answer allows packed content", arguments: [true, false])
+    func packedOverlap(isAllowed: Bool) {
+        var (link, now) = (store.link(self.link) { $0 }, cluster.clock.now)
+        let life = holder.service.holder.state.withLock { $0.life }
+        let answer = CopyAnswer(state: .holding, takesPacked: isAllowed, life: life)
+        _ = link.take(answer, to: .blank, sentAt: now, patience: .seconds(5), now: now)
+        link.urgent = [.init(id: Self.id, ready: CopyOperation(kind: .put, id: Self.id, isPacked: true))]
+        link.window = CallWindow(round: 1, conditions: store.conditions)
+        let batch = link.takeBatch(laterAtMost: 1, now: now)
+        #expect((batch != nil) == isAllowed)
+    }
+
     @Test("a request that arrives after a later one changes nothing")
     func lateRequest() async throws {
         var late = store.link(link) { $0.request(owner.takeOverTerms, now: cluster.clock.now) }

@@ -52,6 +52,8 @@ extension HolderLink {
         if !term.allowsOverlap(at: now) || !strays.isEmpty || term.isHolderBehind && !isFull {
             window?.isOpen = false
         }
+        // Content that must be unpacked may need parts, which must not mix.
+        if !takesPacked, urgent.contains(where: { $0.ready?.isPacked == true }) { window?.isOpen = false }
         guard isBatchDue(at: now), var window = window.take() else { return nil }
         defer { self.window = window }
         var jobs: [Job] = []
