@@ -26,13 +26,13 @@ def await_deferral(node, *messages):
     wait_for(lambda: all(node.events(id=sent.id, kind="deferral") for sent in messages), "the first attempts")
 
 
-def queue_copied(world, owner, holders, count=8):
+def queue_copied(world, owner, holders, count=8, **parts):
     """Queues at least this much mail at the owner, until each holder has some of the copies."""
     world.mailboxes.defer()
     sent = []
 
     def is_spread():
-        messages = [owner.send() for _ in range(max(1, count - len(sent)))]
+        messages = [owner.send(**parts) for _ in range(max(1, count - len(sent)))]
         sent.extend(each for each in messages if each.accepted)
         return len(sent) >= count and all(map(copies, holders))
 
@@ -82,6 +82,27 @@ def test_slow_holders_take_over_with_etcd(world, settings, pytestconfig):
     for holder in holders:
         holder.slow_disk(0)
     expect_once(world, sent, holders)
+
+
+def test_only_upgraded_stores_compress_mail_and_copies(world):
+    owner, upgraded, plain = nodes = [world.node(start=False) for _ in range(3)]
+    body = "\r\n".join(f"<tr><td>Item {number} of the newsletter</td></tr>" for number in range(1700))
+    world.mailboxes.defer()
+    for node in owner, upgraded:
+        node.start().must("store", "upgrade", "--yes")
+        node.stop()
+    world.unite(nodes, etcd=False)
+    sent = queue_copied(world, owner, [upgraded, plain], count=2, body=body)
+    logs = [b"".join(log.read_bytes() for log in node.data.glob("queue/*.log")) for node in nodes]
+    assert [body[:500].encode() in log or body[-500:].encode() in log for log in logs] == [False, False, True]
+    # Its copies are made again, from the owner's store.
+    plain.wipe()
+    world.evict(plain, owner)
+    await_copies(owner, [upgraded], len(sent))
+    owner.wipe()
+    world.evict(owner, upgraded)
+    expect_once(world, sent, [upgraded])
+    assert all(body.encode() in world.mailboxes.wait(each).content for each in sent)
 
 
 def test_void_copies_without_a_successor_wait_for_the_operator(world):
