@@ -34,10 +34,10 @@ def test_a_burst_waits_for_its_checks_but_not_for_a_dead_list(world):
         sent = node.send_until_final(body="\n".join(f"https://site{number}-{link}.example/" for link in range(19)))
         return wait_for(lambda: [each for each in node.events(id=sent.id) if "score" in each], f"the decision about {sent}")[0]
 
-    # These 300 lookups take at least twice the timeout of the lists.
-    resolver.delay, resolver.dead = 0.25, "psbl.surriel.com"
+    # The 76 lookups of each message take longer than the timeout of the lists, also if the messages run one by one.
+    resolver.delay, resolver.dead = 0.6, "psbl.surriel.com"
     with ThreadPoolExecutor() as pool:
-        for each in pool.map(decision, range(4)):
+        for each in pool.map(decision, range(2)):
             assert "spf=pass" in str(each["authentication"])
             assert [line for line in each["not_checked"] if "list." in line] == ["list.psbl: no answer from DNS"]
     wait_for(lambda: node.metric("chappe_dns_overloaded_total"), "the metric")
