@@ -13,7 +13,7 @@ extension PreparedName {
     /// The same for both spellings of a name.
     var withASCIIDomain: PreparedName { spellings.first ?? self }
 
-    /// With A-labels, and with U-labels (RFC 5890 §2.3.2.1). Empty unless the name has an international domain.
+    /// With A-labels, and with U-labels. Empty unless the name has an international domain.
     fileprivate var spellings: [PreparedName] {
         guard let at = text.utf8.lastIndex(of: UInt8(ascii: "@")),
             let ascii = Domain(text[at...].dropFirst()).aLabel, case let unicode = ascii.uLabel,
