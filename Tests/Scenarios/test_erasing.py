@@ -28,8 +28,9 @@ def await_erased(nodes, *words):
     assert not any(word in nodes[0].must("dropped", "ls", "-o", "json").lower() for word in words)
 
     def is_clean(node):
-        # A shared message keeps the address on disk until its delivery.
-        node.retry()
+        # A shared message keeps the address on disk until its delivery, also in its copy on another member.
+        for each in nodes:
+            each.retry()
         # Without this, the dropped mail stays for 7 days.
         node.run("dropped", "purge", "--asked-by", "erasure", "--reason", "scenario")
         return not places(node, *words)
@@ -120,7 +121,7 @@ def test_a_member_that_cannot_fetch_an_erasure_delivers_only_new_mail(world):
     world.remote.defer()
     erased, kept = (send(third, "acme", each) for each in (PERSON, OTHER))
     third.stop()
-    second.run("erase", "address", PERSON, "--reason", "scenario", "--yes")
+    first.run("erase", "address", PERSON, "--reason", "scenario", "--yes")
     wait_for(lambda: "erase address" in second.must("customers", "log"), "the erasure")
     # Only a delegate hands out changes.
     first.stop()
