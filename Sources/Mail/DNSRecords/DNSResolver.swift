@@ -72,6 +72,8 @@ package protocol DNSResolver: AnyObject, Sendable {
     func areUnlisted(_ names: [String], within limit: Duration) async -> [Bool]
     /// Starts to look up names in DNS lists for the cache. If the resolver is busy, it starts none and returns false.
     func prefetch(listed names: [String]) -> Bool
+    /// A check leaves out a lookup because its time is up. If overload can have used that time, the check is repeated.
+    func skippedLookup()
 }
 
 extension DNSResolver {
@@ -79,6 +81,7 @@ extension DNSResolver {
         names.map { _ in false }
     }
     package func prefetch(listed names: [String]) -> Bool { false }
+    package func skippedLookup() {}
 }
 
 /// A resolver that does not validate has no use for the lookups of DANE.

@@ -98,6 +98,7 @@ final class ResolverCore: Sendable {
     }
 
     var hasBacklog: Bool { state.withLock { $0.gate.hasBacklog && $0.load.isUp(now: .now) } }
+    var isOverloaded: Bool { state.withLock { $0.load.isOverloaded(now: .now) && $0.load.isUp(now: .now) } }
     var hasSpareRoom: Bool { state.withLock { $0.gate.hasSpareRoom } }
 
     // MARK: Asking

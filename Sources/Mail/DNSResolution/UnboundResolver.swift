@@ -130,6 +130,11 @@ package final class UnboundResolver: DNSResolver {
         return true
     }
 
+    package func skippedLookup() {
+        guard cores.contains(where: \.isOverloaded), DNSOverload.report() else { return }
+        overloadedCount.add(1, ordering: .relaxed)
+    }
+
     private typealias Share = (core: ResolverCore, keys: [(index: Int, key: LookupKey)])
 
     /// Divides the names among the threads. It leaves out invalid names and those of the hosts file.

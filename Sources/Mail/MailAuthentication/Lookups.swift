@@ -37,6 +37,7 @@ struct Lookups: Sendable {
         } catch DNSError.noSuchName, DNSError.badName {
             return nil
         } catch {
+            if error is CancellationError { resolver.skippedLookup() }
             let cause = Task.isCancelled ? "timed out" : "failed: \(error)"
             throw Outcome(.temperror, "the DNS lookup of \(name) \(cause)")
         }

@@ -248,6 +248,19 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test("a check that has no time for its next lookup is repeated only if lookups had to wait")
+    func skipped() async throws {
+        try await withResolver {
+            $0.limits.promptLookups = 1
+        } asking: { resolver, _ in
+            for names in [["a.example"], ["b.example", "c.example"]] {
+                _ = await resolver.areUnlisted(names, within: .seconds(600))
+                let round = await DNSOverload.outlast(atMost: .zero) { resolver.skippedLookup() }
+                #expect(round.isOverloaded == (names.count > 1))
+            }
+        }
+    }
+
     @Test("an alias has its canonical name, and libunbound's own zones are answered without a query")
     func aliasesAndLocalZones() async throws {
         try await withResolver { resolver, server in
