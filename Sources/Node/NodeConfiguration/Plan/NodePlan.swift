@@ -322,6 +322,7 @@ package struct NodePlan: Sendable {
         _ configuration: QueueConfiguration, memory: MemoryLimit = .current
     ) -> StoreOptions {
         var options = StoreOptions()
+        options.createsNewestFormat = true
         options.backgroundThreads = Cores.usable.storeThreads
         if let octets = configuration.ledgerOctets { options.ledgerOctets = octets }
         options.ledgerDiskPercent = configuration.ledgerDiskPercent
