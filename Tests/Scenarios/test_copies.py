@@ -4,7 +4,7 @@ import re
 import time
 
 import pytest
-from harness import wait_for
+from harness import store, wait_for
 
 
 def copies(node):
@@ -84,13 +84,15 @@ def test_slow_holders_take_over_with_etcd(world, settings, pytestconfig):
     expect_once(world, sent, holders)
 
 
-def test_only_upgraded_stores_compress_mail_and_copies(world):
+def test_new_and_upgraded_stores_compress_mail_and_copies(world):
     owner, upgraded, plain = nodes = [world.node(start=False) for _ in range(3)]
     body = "\r\n".join(f"<tr><td>Item {number} of the newsletter</td></tr>" for number in range(1700))
     world.mailboxes.defer()
-    for node in owner, upgraded:
-        node.start().must("store", "upgrade", "--yes")
-        node.stop()
+    for node in upgraded, plain:
+        node.start().stop()
+        store.set_format(node, 2)
+    upgraded.start().must("store", "upgrade", "--yes")
+    upgraded.stop()
     world.unite(nodes, etcd=False)
     sent = queue_copied(world, owner, [upgraded, plain], count=2, body=body)
     logs = [b"".join(log.read_bytes() for log in node.data.glob("queue/*.log")) for node in nodes]

@@ -4,21 +4,28 @@ Every message bears an id of its own (X-Bench-Id) and a checksum over its body (
 whether it arrived, how often, and whether whole.
 """
 
+import base64
 import errno
+import functools
 import os
+import random
 import selectors
 import socket
 import threading
 import time
 import zlib
 
-LINE = b"The quick brown fox jumps over the lazy dog, and the telegraph tells of it.\r\n"
+
+@functools.lru_cache(maxsize=16)
+def filler(octets: int) -> bytes:
+    """Lines that the store does not compress, so that a trial can fill a disk."""
+    return base64.encodebytes(random.Random(0).randbytes(57 * max(1, octets // 78))).replace(b"\n", b"\r\n")
 
 
 def message(identity, octets, domain):
     """Header and body of about `octets`; the body is different in each message."""
     body = (identity.encode() + b" ") * 2 + b"\r\n"
-    body += LINE * max(1, (octets - 300) // len(LINE))
+    body += filler(octets - 300)
     head = (
         f"From: <bench@client.example>\r\nTo: <rcpt@{domain}>\r\nSubject: {identity}\r\n"
         f"X-Bench-Id: {identity}\r\nX-Bench-Sum: {zlib.crc32(body):08x}\r\n\r\n")
