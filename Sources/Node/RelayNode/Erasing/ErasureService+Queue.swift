@@ -28,7 +28,14 @@ extension ErasureService {
     }
 
     func holdBack(_ ids: Set<QueueID>) async throws {
-        let order = OperationOrder(.hold, by: Self.author, reason: Self.reason, hasOwnHold: true)
+        try await carryOut(.hold, on: ids)
+        // A pass may have erased a recipient meanwhile. Nothing else would release the message for the others.
+        let erased = try ids.filter { try context.store.envelope($0).map(erasures.concerns) == false }
+        try await carryOut(.release, on: erased)
+    }
+
+    private func carryOut(_ operation: QueueOperation, on ids: Set<QueueID>) async throws {
+        let order = OperationOrder(operation, by: Self.author, reason: Self.reason, hasOwnHold: true)
         if !ids.isEmpty { _ = try await node.dispatcher.carryOut(order, on: .ids(Array(ids))) }
     }
 
