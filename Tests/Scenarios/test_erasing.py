@@ -186,6 +186,7 @@ def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_
     node.must("tenant", "rm", "gone", "--all")
     node.run("erase", "tenant", "gone", "--reason", "scenario", "--yes")
     wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasure")
+    assert "choose another name" in node.run("tenant", "add", "gone").stderr
     assert "the list of gone" in node.run("suppress", "rm", OTHER, "--tenant", "acme", "--reason", "scenario").stderr
     assert node.send_until_final(OTHER, "gus@gone.example", source=HOST).code == 550
     node.must("suppress", "rm", OTHER, "--tenant", "gone", "--reason", "scenario")

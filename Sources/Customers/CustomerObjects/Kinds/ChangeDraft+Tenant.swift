@@ -5,6 +5,13 @@ extension ChangeDraft {
     func checkTenant(
         _ change: PreparedChange, _ fields: inout ObjectRecord.Fields, _ old: ObjectRecord?
     ) throws(AdminProblem) {
+        // A new tenant of that name could remove the suppressions of the moved domain.
+        if directory.record(.tenant, change.name) == nil, directory.hasMovedDomains(from: change.name) {
+            throw AdminProblem(
+                .refused,
+                "the suppressions of the former tenant \(change.name) still apply to a moved domain",
+                advice: "choose another name")
+        }
         try checkPool(change, fields, old)
         let terms = TenantTerms(fields)
         if let problem = terms.problems.first { throw problem.refusal }
