@@ -60,6 +60,7 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     init(_ node: RelayNode, _ context: ServiceContext) {
         (self.node, self.context, book) = (node, context, node.customers.service.erasures)
         book.changed.set { [wakeup] in wakeup.request() }
+        node.dispatcher.awaitsErasure.set { [weak self] in self?.stopsAttempt(of: $0) ?? false }
         context.store.readRecords(under: Self.doneKey) { _, value in
             state.withLock { $0.done = value.words.first ?? 0 }
         }
@@ -172,6 +173,13 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
     func hold(forAdopted envelope: Envelope) -> Envelope.Hold? {
         guard erasures.concerns(envelope) else { return nil }
         return Envelope.Hold(by: Self.author, reason: Self.reason, since: context.clock())
+    }
+
+    /// Passes can lag, so each attempt asks.
+    private func stopsAttempt(of envelope: Envelope) -> Bool {
+        guard !book.isEmpty, erasures.concerns(envelope) else { return false }
+        addDue(envelope.id)
+        return true
     }
 
     func handedOver(_ envelope: Envelope) { if erasures.concerns(envelope) { addDue(envelope.id) } }

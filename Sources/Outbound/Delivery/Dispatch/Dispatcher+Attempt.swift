@@ -19,6 +19,7 @@ extension Dispatcher {
         {
             return putOffBriefly(work)
         }
+        guard !awaitsErasure(envelope) else { return putOffBriefly(work) }
         var pending = envelope.waitingIndices(of: work)
         let suppressed = takeSuppressed(from: &pending, of: envelope)
         if session.paceKey != nil, pending.count > 1 {

@@ -61,6 +61,8 @@ package final class Dispatcher: MessageFeed {
     let lane = DirectLane()
     /// Gets the records for the `adoptBlame` of the other nodes.
     package let shareBlame = Hook<[UInt8], Void> { _ in }
+    /// Whether an erasure still has to change the message. No attempt begins until it has.
+    package let awaitsErasure = Hook<Envelope, Bool> { _ in false }
     private let isPaused = Atomic<Bool>(false)
     let hasMemberSources = Atomic<Bool>(false)
     private let postponementCount = Atomic(0)

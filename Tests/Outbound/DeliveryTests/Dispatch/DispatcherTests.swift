@@ -24,6 +24,22 @@ struct DispatcherTests {
         #expect(fixture.events.lines.contains { $0.contains("\"delivery\"") })
     }
 
+    @Test("a message that awaits an erasure waits for it, and other mail goes on")
+    func awaitsErasure() async {
+        let (fixture, isErased) = (DeliveryFixture(), Flag())
+        fixture.dispatcher.awaitsErasure.set { $0.recipients.count == 2 && !isErased.isRaised }
+        await fixture.run {
+            let waiting = fixture.accept(to: ["a@to.example", "b@to.example"])
+            let other = fixture.accept(to: ["c@to.example"])
+            await fixture.until { $0.removed.contains(other) }
+            await fixture.pass(.seconds(3))
+            #expect(fixture.dialer.deliveries.count == 1)
+            isErased.raise()
+            await fixture.wait(upTo: .seconds(600)) { fixture.store.contents.removed.contains(waiting) }
+            #expect(fixture.dialer.deliveries.count == 2)
+        }
+    }
+
     @Test("recipients of one domain share a transaction, those of another have their own")
     func groups() async {
         let fixture = DeliveryFixture()
