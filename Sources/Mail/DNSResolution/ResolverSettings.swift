@@ -43,6 +43,8 @@ package struct ResolverSettings: Sendable {
     }
 
     package var mode = Mode.recursive
+    /// For a resolver beside the running one. It must keep that one's timeouts, which the library shares in a process.
+    package var runningMode: Mode?
     package var stubZones: [StubZone] = []
     /// Answered before DNS is asked, in both directions, and never secure.
     package var hosts = HostsFile()

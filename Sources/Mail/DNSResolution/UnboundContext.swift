@@ -132,7 +132,7 @@ final class UnboundContext: @unchecked Sendable {
         try set("qname-minimisation:", "no")
         try set("do-ip6:", settings.usesIPv6 ? "yes" : "no")
         try configureServers(settings)
-        try configurePatience(settings.mode)
+        try configurePatience(settings.runningMode ?? settings.mode)
         try configureTrust(settings)
         try finish(settings)
     }

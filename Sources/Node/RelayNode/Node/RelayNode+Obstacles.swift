@@ -37,8 +37,10 @@ extension RelayNode {
             zones.append(("dns.forward", "arpa"))
         }
         guard !zones.isEmpty else { return [] }
+        var settings = NodePlan.resolver(new)
+        settings.runningMode = NodePlan.resolver(old).mode
         let resolver: UnboundResolver
-        do { resolver = try UnboundResolver(NodePlan.resolver(new)) } catch { return ["dns: \(error)"] }
+        do { resolver = try UnboundResolver(settings) } catch { return ["dns: \(error)"] }
         var found: [String] = []
         for (setting, zone) in zones where await !resolver.answers(in: zone, within: probeTimeout) {
             found.append(
