@@ -14,7 +14,8 @@ package struct MemoryLimit: Sendable, Equatable {
 
     init(read: (String) -> String) {
         let limits = ControlGroups.values(
-            of: "memory", version1: ["memory.limit_in_bytes"], version2: ["memory.max"], read: read)
+            of: "memory", version1: ["memory.limit_in_bytes"], version2: ["memory.max", "memory.high"],
+            read: read)
         octets = limits.joined().compactMap { Int($0) }.filter { $0 < Self.unlimited }.min()
     }
 

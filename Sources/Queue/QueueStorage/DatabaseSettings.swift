@@ -98,7 +98,7 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_options_set_stats_dump_period_sec(database, 0)
         rocksdb_options_set_stats_persist_period_sec(database, 0)
         rocksdb_options_set_avoid_unnecessary_blocking_io(database, 1)
-        rocksdb_options_set_max_manifest_file_size(database, 4 << 20)
+        rocksdb_options_set_max_manifest_file_size(database, options.manifestOctetsLargest)
         rocksdb_options_set_manifest_preallocation_size(database, 64 << 10)
         rocksdb_options_set_keep_log_file_num(database, 2)
         rocksdb_options_set_max_log_file_size(database, 1 << 20)

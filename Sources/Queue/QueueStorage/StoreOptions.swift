@@ -45,6 +45,8 @@ package struct StoreOptions: Sendable, Equatable {
     var packsContent = false
     /// The ledger drops whole tables, so each must be a small part of it.
     var ledgerBufferOctets: Int { min(smallBufferOctets, ledgerOctets / 4) }
+    /// The manifest lists each table of the ledger. If that alone were larger, each flush would write it anew.
+    var manifestOctetsLargest: Int { min(max(4 << 20, ledgerOctets / 1024), 256 << 20) }
     var blobFileOctets: Int { 2 * contentBufferOctets }
 
     package init() {}

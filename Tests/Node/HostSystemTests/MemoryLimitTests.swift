@@ -5,12 +5,16 @@ import Testing
 @Suite("MemoryLimit") struct MemoryLimitTests {
     @Test(
         "the lowest limit of the cgroups counts",
-        arguments: [("0::/pod/node", 500), ("4:memory:/docker\n0::/", 700), ("4:memory:/", nil), ("", nil)]
+        arguments: [
+            ("0::/pod/node", 500), ("0::/unit", 300), ("4:memory:/docker\n0::/", 700), ("4:memory:/", nil),
+            ("", nil),
+        ]
             as [(String, Int?)])
     func reading(groups: String, octets: Int?) {
         let files = [
             "/proc/self/cgroup": groups, "/sys/fs/cgroup/memory.max": "max\n",
             "/sys/fs/cgroup/pod/memory.max": "500\n", "/sys/fs/cgroup/pod/node/memory.max": "900\n",
+            "/sys/fs/cgroup/unit/memory.high": "300\n",
             "/sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
             "/sys/fs/cgroup/memory/docker/memory.limit_in_bytes": "700\n",
         ]

@@ -23,6 +23,7 @@ import Testing
         let larger = "limits: {octets-in-flight: 1GiB}"
         let (usual, raised) = (try bound(mebibytes: nil), try bound(mebibytes: nil, larger))
         #expect(raised.octets - usual.octets == 768 << 20)
+        #expect(try bound(mebibytes: nil, "queue: {ledger-size: 65GiB}").octets - usual.octets == 1 << 30)
         #expect(try bound(mebibytes: 1024, larger).problems.count == 1)
     }
 }
