@@ -60,10 +60,15 @@ package final class OpenRelayPart: FilterPart {
             RelayedHop(message.view, message.context) != nil
         else { return nil }
         return { [self] in
-            let (hosts, _) = await DNSOverload.outlast {
+            let (hosts, isOverloaded) = await DNSOverload.outlast {
                 await Timeout.run(within: lists.plan.settings.timeout) {
                     await MailExchangers(of: domain, resolver: resolver)
                 }
+            }
+            guard !isOverloaded else {
+                let reason = "\(DNSError.overloaded)"
+                return CheckResult(
+                    findings: [], skipped: [SkippedCheck("open relays", reason: reason, action: .tempfail)])
             }
             exchangers.withLock { known in
                 if known.count >= Self.exchangerDomainsMost { known = [:] }

@@ -16,6 +16,7 @@ final class ScannerServer: Sendable {
         var activeScans = 0
         var scans = 0
         var failedScans = 0
+        var answeredScans = 0
 
         var databaseDate: Timestamp? { info?.databaseDate ?? history.database?.since }
     }
@@ -68,7 +69,7 @@ final class ScannerServer: Sendable {
             let slot = try await take(slots)
             defer { slot.open() }
             let reports = try await withTimeout(settings.timeout) { try await self.scan(stream) }
-            state.withLock { $0.scanFailure = nil }
+            state.withLock { ($0.scanFailure, $0.answeredScans) = (nil, $0.answeredScans + 1) }
             return reports
         } catch  where !Task.isCancelled && error as? ScannerFailure != .busy {
             let failure = (ScannerFailure(from: error), environment.clock())
@@ -82,8 +83,9 @@ final class ScannerServer: Sendable {
 
     /// Waits behind other scans. If the server answers those, a long wait is overload and not a failure.
     func take(_ slots: Slots) async throws(ScannerFailure) -> Latch {
+        let answered = health.answeredScans
         if let slot = await slots.take(within: settings.timeout) { return slot }
-        throw recentFailure?.kind == .timedOut ? .timedOut : .busy
+        throw health.answeredScans == answered && recentFailure?.kind == .timedOut ? .timedOut : .busy
     }
 
     /// Asks for the versions. It also closes idle connections, each of which may occupy a thread of the scanner.
