@@ -102,7 +102,7 @@ extension BounceService {
 
     /// The former tenant may have other domains, so the new one can neither read nor change its list.
     private func checkFormerOwners(of address: ListAddress) throws {
-        for owner in formerOwners((address.tenant, nil)) {
+        for owner in allFormerOwners(address.tenant) {
             guard let tenant = owner.tenant,
                 try names(of: address).contains(where: { try stamp(of: $0, owner) != nil })
             else { continue }

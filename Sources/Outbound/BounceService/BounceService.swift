@@ -49,6 +49,8 @@ package final class BounceService: Service {
     package let afterErasing = Hook<Suppression, Suppression?> { $0 }
     /// The other lists that apply to an owner's mail after a domain has moved, with the time whose entries count.
     package let formerOwners = Hook<(tenant: String?, sender: Domain?), [FormerOwner]> { _ in [] }
+    /// The same for any sender.
+    package let allFormerOwners = Hook<String?, [FormerOwner]> { _ in [] }
     let list: SuppressionList
     let context: ServiceContext
     let state = Mutex(State())

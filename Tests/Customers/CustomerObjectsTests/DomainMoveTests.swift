@@ -85,6 +85,7 @@ struct DomainMoveTests {
             Set(site.directory.formerOwners(ofMailOf: tenant, from: Domain(sender)).map(\.tenant))
         }
         #expect(move(to: "", isSame: true) == nil)
+        #expect(site.directory.formerOwners(of: nil).map(\.tenant) == ["acme"])
         #expect(lists(nil, "acme.example") == ["acme"] && lists(nil, "other.example").isEmpty)
         #expect(move(isSame: true) == nil && lists("acme", "keep.example").isEmpty)
         #expect(lists("beta", "acme.example") == ["acme", nil] && lists("beta", "beta.example") == ["acme"])

@@ -38,7 +38,16 @@ extension CustomerDirectory {
         {
             owners.formUnion(all.intersection(item.record.formerOwners))
         }
-        return owners.map { ($0.tenant.isEmpty ? nil : String($0.tenant), period(of: $0)) }
+        return owners.map(withPeriod)
+    }
+
+    /// The same for any sender.
+    package func formerOwners(of tenant: String?) -> [(tenant: String?, period: ClosedRange<Timestamp>)] {
+        (moves?.formerOwners[tenant] ?? []).map(withPeriod)
+    }
+
+    private func withPeriod(_ owner: Tenure) -> (tenant: String?, period: ClosedRange<Timestamp>) {
+        (owner.tenant.isEmpty ? nil : String(owner.tenant), period(of: owner))
     }
 
     /// The message as if the tenant had got it, with only the recipients of its moved domains. Nil if there are none.

@@ -59,6 +59,7 @@ extension RelayNode {
         bounces.formerOwners.set { [directory = customers.directory] tenant, domain in
             directory.formerOwners(ofMailOf: tenant, from: domain)
         }
+        bounces.allFormerOwners.set { [directory = customers.directory] in directory.formerOwners(of: $0) }
         addErasureService(context, former)
         addCatchUpService()
         addKnowledgeGapService()
