@@ -64,7 +64,8 @@ struct ResolverLoad: Sendable {
 
     /// A lookup has become slow or has failed. A zone counts only once until it answers again.
     mutating func stalled(zone: Int, now: Instant) {
-        if isSwamped(now: now) { noteLoss(at: now) }
+        // On a quiet node, the retries for a zone that never answers must not prolong an overload.
+        if isSwamped(now: now), isRecent(lastQueue, now) || zones.value(zone) != nil { noteLoss(at: now) }
         guard let known = zones.value(zone), !known.hasStalled, isRecent(known.answeredAt, now) else {
             return
         }

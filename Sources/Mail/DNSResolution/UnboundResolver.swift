@@ -176,7 +176,8 @@ package final class UnboundResolver: DNSResolver {
                 canonicalName: outcome.canonicalName)
         case .failure(let error):
             guard outcome.isFromOverload, DNSOverload.report() else { throw explained(error) }
-            overloadedCount.add(1, ordering: .relaxed)
+            // A busy node also retries a single refusal, which usually comes from a broken zone.
+            if cores.contains(where: \.isOverloaded) { overloadedCount.add(1, ordering: .relaxed) }
             throw .overloaded
         }
     }

@@ -42,6 +42,13 @@ import Testing
         #expect(second.throttle(now: at(80)) == 1)
     }
 
+    @Test("a broken zone does not prolong a loss on a quiet node")
+    func brokenZone() {
+        var quiet = load(stalled: [1, 2, 3])
+        for time in 2...16 { quiet.stalled(zone: 99, now: at(time)) }
+        #expect(!quiet.losesQueries(now: at(16)))
+    }
+
     @Test("nobody waits for a dead list, also during an overload")
     func lists() {
         func slow(_ zone: Int) -> ResolverLoad.Lookup {
