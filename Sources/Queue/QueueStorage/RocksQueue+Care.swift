@@ -16,7 +16,7 @@ extension RocksQueue {
         statistics.sickness = statistics.sickness ?? stall
         statistics.freeOctets = space.freeOctets
         statistics.reserveOctets = space.reserveOctets
-        statistics.format = format
+        statistics.format = format + (options.packsContent ? StoredState.packingOffset : 0)
         _ = try? database.read { (database) throws(DatabaseError) in
             for family in Family.allCases {
                 statistics.tableOctets += database.property("rocksdb.total-sst-files-size", family)

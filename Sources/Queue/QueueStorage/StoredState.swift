@@ -19,7 +19,7 @@ struct StoredState: Equatable, Sendable {
     /// Formats 3 and 4 are formats 1 and 2 with a `DowngradeGuard`.
     private static let guardOffset: UInt32 = 2
     /// Formats 5 to 8 are formats 1 to 4 with `PackedContent`.
-    private static let packingOffset: UInt32 = 4
+    static let packingOffset: UInt32 = 4
 
     static func octets(ofFormat format: UInt32, isGuarded: Bool, packsContent: Bool) -> [UInt8] {
         Array("\(format + (isGuarded ? guardOffset : 0) + (packsContent ? packingOffset : 0))".utf8)

@@ -34,6 +34,7 @@ struct PackingTests {
     func readers() throws {
         let (scratch, backup, text) = (ScratchDirectory(), ScratchDirectory(), Self.text())
         let first = try Self.upgraded(scratch)
+        #expect(first.statistics.format == 6)
         try first.commitAndWait([Self.accept(1, text)]).get()
         try first.backup(to: backup.store)
         first.close()

@@ -99,7 +99,7 @@ extension RelayNode {
             }
             return StoreTaskAnswer(
                 task: task, isSound: true,
-                lines: ["format \(store.format) is the newest that this version writes"])
+                lines: ["format \(store.statistics.format) is the newest that this version writes"])
         }
     }
 
