@@ -125,6 +125,14 @@ groups:
           summary: "{{ $labels.instance }}: the clock may be wrong, so no mail expires"
           runbook: ops/runbooks/clock.md
 
+      - alert: ChappeOverloaded
+        expr: increase(chappe_sessions_refused_total{cause="overload"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the filter is overloaded, so new connections get 421"
+          runbook: ops/runbooks/sizing.md
+
       - alert: ChappeEventsDropped
         expr: increase(chappe_events_dropped_total[15m]) > 0
         labels: {severity: warning}

@@ -10,6 +10,7 @@ import Reputation
 import RoutingPolicy
 import SMTPProtocol
 import Telemetry
+import Timers
 
 extension MailFilter: MessageJudge {
     package var name: String { "the filter" }
@@ -26,6 +27,13 @@ extension MailFilter: MessageJudge {
     }
 
     package func judge(_ message: ReceivedMessage) async -> Judgement {
+        guard let place = await parsing.enter(size: message.facts.sizeOctets) else {
+            var judgement = Judgement()
+            judgement.refusal = Reply(
+                451, EnhancedStatus(4, 3, 2), "The filter is overloaded, try again later")
+            return judgement
+        }
+        defer { place.open() }
         var context = MailContext(receivedAt: message.receivedAt)
         context.id = message.id
         context.direction = message.direction

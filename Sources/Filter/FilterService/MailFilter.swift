@@ -49,6 +49,7 @@ package final class MailFilter: Service {
     let environment: FilterEnvironment
     private let senders: SenderPart
     private let querying: Slots
+    let parsing = ParsingRoom()
     private let adopted = Mutex<FilterPlan?>(nil)
 
     /// - Parameter more: parts that only a node has.
@@ -128,7 +129,11 @@ package final class MailFilter: Service {
             advice: "check the section `dns`; `chappe explain ID` shows the error")
         let hasDNSProblem =
             failures >= Self.dnsFailuresReported && plan.filter.mode != .off && plan.senderCheck != nil
-        return (hasDNSProblem ? [dns] : []) + siteRate.problems + parts.flatMap(\.problems)
+        let overload = NodeStatus.Problem(
+            .degraded, "too much mail waits for the filter, so new connections get 421",
+            advice: "check the CPU, the resolver and the virus scanner, or add a node", isAdvisory: true)
+        return (hasDNSProblem ? [dns] : []) + (load == .normal ? [] : [overload]) + siteRate.problems
+            + parts.flatMap(\.problems)
     }
 
     package var unwantedMessages: (spam: Int, viruses: Int) { statistics.unwanted }
@@ -136,7 +141,8 @@ package final class MailFilter: Service {
     /// Messages that wait for an inspection process or a scanner do not count, so that they cannot stop all other mail.
     package var load: JudgeLoad {
         JudgeLoad(
-            waiting: ComputeExecutor.shared.backlog + querying.waitingCount, limit: Cores.usable.filterBacklog
+            waiting: ComputeExecutor.shared.backlog + querying.waitingCount + parsing.waitingSmallMessages,
+            limit: Cores.usable.filterBacklog
         )
     }
 

@@ -1,6 +1,7 @@
 /// The memory that the container or the systemd unit allows, and the budgets that follow from it.
 package struct MemoryLimit: Sendable, Equatable {
     package static let current = MemoryLimit(read: ControlGroups.read)
+    package static let none = MemoryLimit(octets: nil)
 
     /// Below each of these limits, the budgets are halved once more.
     private static let steps = [3072 << 20, 2048 << 20, 1536 << 20]
@@ -19,9 +20,8 @@ package struct MemoryLimit: Sendable, Equatable {
         octets = limits.joined().compactMap { Int($0) }.filter { $0 < Self.unlimited }.min()
     }
 
-    /// Shrinks the default of a budget. Any other value is the operator's choice, and stays.
+    /// Shrinks the default of a budget. A configured value stays.
     package func budget(_ configured: Int? = nil, default usual: Int) -> Int {
-        if let configured, configured != usual { return configured }
-        return usual >> Self.steps.count { (octets ?? .max) < $0 }
+        configured ?? usual >> Self.steps.count { (octets ?? .max) < $0 }
     }
 }

@@ -24,6 +24,6 @@ import Testing
     @Test("only a default shrinks", arguments: [(3072, 80), (2048, 40), (1536, 20), (1024, 10), (1, 10)])
     func shrinking(mebibytes: Int, budget: Int) {
         let limit = MemoryLimit(octets: mebibytes << 20)
-        #expect([nil, 80, 81].map { limit.budget($0, default: 80) } == [budget, budget, 81])
+        #expect([nil, 80, 81].map { limit.budget($0, default: 80) } == [budget, 80, 81])
     }
 }

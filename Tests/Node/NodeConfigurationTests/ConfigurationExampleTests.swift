@@ -1,4 +1,5 @@
 import ConfigurationSupport
+import HostSystem
 import MailValues
 import QueueEngine
 import RoutingPolicy
@@ -111,7 +112,7 @@ struct ConfigurationExampleTests {
     func showsDefaults() throws {
         let example = try Self.example()
         #expect(example.intake.limits == IntakeConfiguration().limits)
-        #expect(example.intake.octetsInFlight == IntakeConfiguration().octetsInFlight)
+        #expect(example.intake.octetsInFlight == IntakeConfiguration().octetsInFlight(within: .none))
         #expect(example.intake.hopLimit == IntakeConfiguration().hopLimit)
         #expect(example.gate == GateConfiguration())
         #expect(example.delivery.retry == RetrySchedule())

@@ -4,10 +4,12 @@ package import SMTPProtocol
 
 /// Limits for incoming mail, for the whole node and for each session.
 package struct IntakeConfiguration: Sendable, Equatable {
+    private static let octetsInFlightUsual = 256 << 20
+
     package var limits = SessionLimits()
     package var sessionsTotal: Int?
     package var sessionsPerNetwork: Int?
-    package var octetsInFlight = 256 << 20
+    package var octetsInFlight: Int?
     /// RFC 5321 §6.3 recommends at least 100.
     package var hopLimit = 100
 
@@ -21,7 +23,7 @@ package struct IntakeConfiguration: Sendable, Equatable {
     }
 
     package func octetsInFlight(within memory: MemoryLimit) -> Int {
-        memory.budget(octetsInFlight, default: Self().octetsInFlight)
+        octetsInFlight ?? max(64 << 20, memory.budget(default: Self.octetsInFlightUsual))
     }
 
     static var settings: SettingTable<Self> {
@@ -29,7 +31,7 @@ package struct IntakeConfiguration: Sendable, Equatable {
         return SettingTable<Self> {
             Setting(
                 comment:
-                    "Limits for the whole node. In a container below 3GiB, the defaults of `sessions` and `octets-in-flight` shrink."
+                    "Limits for the whole node. In a container below 3GiB, `sessions` and `octets-in-flight` shrink unless you set them."
             )
             Setting(
                 "sessions", optional: \.sessionsTotal, .count(1...1_000_000), default: census.total,
@@ -39,7 +41,8 @@ package struct IntakeConfiguration: Sendable, Equatable {
                 default: census.perNetwork,
                 "concurrent sessions from one IPv4 /24 or IPv6 /64; `relay.networks` are exempt")
             Setting(
-                "octets-in-flight", \.octetsInFlight, .size(from: "1MiB", to: "1TiB"),
+                "octets-in-flight", optional: \.octetsInFlight, .size(from: "1MiB", to: "1TiB"),
+                default: octetsInFlightUsual,
                 "memory for messages being received; at the limit, the node pauses reading", .needsRestart)
             Setting(
                 "hops", \.hopLimit, .count(20...1_000),

@@ -1,6 +1,7 @@
 import AdminProtocol
 import Delivery
 import EventRecording
+import FilterService
 import FilterValues
 import HostSystem
 import NodeConfiguration
@@ -18,36 +19,55 @@ struct MemoryBound {
     /// Senders, contacts, campaigns and lessons.
     private static let filterTableOctets = 320 << 20
     private static let sessionOctets = 32 << 10
-    private static let parsedMessageOctets = 96 << 10
 
     let octets: Int
+    private let configuration: Configuration
     private let limit: MemoryLimit
+    private let cores: Cores
 
     init(_ configuration: Configuration, limit: MemoryLimit = .current, cores: Cores = .usable) {
         let intake = configuration.intake
-        let filter = Self.filterTableOctets + 2 * cores.filterBacklog * Self.parsedMessageOctets
+        let filter = Self.filterTableOctets + ParsingRoom(cores: cores, memory: limit).memoryOctets
         let parts: [Int] = [
             Self.programOctets, cores.count * Self.coreOctets, Self.tableOctets,
             configuration.filter.mode == .off ? 0 : filter,
             intake.sessions(within: limit) * Self.sessionOctets,
             intake.octetsInFlight(within: limit),
             // The bodies of HTTP requests have a budget of their own, in which the largest must fit.
-            configuration.listeners.contains(where: \.isHTTP) ? intake.octetsInFlight : 0,
+            configuration.listeners.contains(where: \.isHTTP) ? intake.octetsInFlight(within: .none) : 0,
             NodePlan.store(configuration.queue, memory: limit).memoryOctetsMost,
             limit.budget(default: DeliverySettings.freshOctetsUsual),
             configuration.events.waitingOctets ?? EventFile.Settings(path: "").waitingOctets,
         ]
-        (octets, self.limit) = (parts.reduce(0, +), limit)
+        octets = parts.reduce(0, +)
+        (self.configuration, self.limit, self.cores) = (configuration, limit, cores)
     }
 
     var problems: [NodeStatus.Problem] {
         guard let allowed = limit.octets, allowed < octets else { return [] }
+        // A higher limit also raises the budgets.
+        let enough = ((allowed >> 30 + 1)...).first {
+            MemoryBound(configuration, limit: MemoryLimit(octets: $0 << 30), cores: cores).octets <= $0 << 30
+        }
         return [
             NodeStatus.Problem(
                 .degraded,
-                "the node may need \(octets >> 20) MiB of memory under load, but its limit is \(allowed >> 20) MiB",
-                advice: "raise the memory limit of the container or service, and restart it", isAdvisory: true
-            )
+                "the node may need \(octets >> 20 + 1) MiB of memory under load, but its limit is \(allowed >> 20) MiB",
+                advice:
+                    "raise the memory limit to \(enough ?? 0) GiB, or allow fewer CPUs, and restart the node",
+                isAdvisory: true)
         ]
+    }
+
+    /// For the log at the start.
+    var warnings: [String] {
+        let intake = configuration.intake
+        func values(_ limit: MemoryLimit) -> String {
+            let buffer = NodePlan.store(configuration.queue, memory: limit).contentBufferOctets
+            return "`limits.sessions` is \(intake.sessions(within: limit)), `limits.octets-in-flight` "
+                + "\(intake.octetsInFlight(within: limit) >> 20)MiB and `queue.content-buffer` \(buffer >> 20)MiB"
+        }
+        let cut = values(limit) == values(.none) ? [] : ["because of the memory limit, " + values(limit)]
+        return cut + problems.map { "\($0.what); \($0.advice ?? "")" }
     }
 }

@@ -36,6 +36,13 @@ extension RelayNode {
         NodeStatus.Reach(ledger.since.map { now - $0 }, setting: ledger.age)
     }
 
+    /// For the start, if the share of the disk cuts a size that the operator has raised.
+    static func warning(ledger: LedgerReach, configured octets: Int?) -> String? {
+        guard ledger.isLimitedByDisk, let octets, octets > StoreOptions().ledgerOctets else { return nil }
+        return "the message history gets only \(ledger.octetsMost >> 20) MiB of `queue.ledger-size`; "
+            + "raise `queue.ledger-disk-percent`"
+    }
+
     static func problems(ledger: LedgerReach, now: Timestamp) -> [NodeStatus.Problem] {
         let size = "\(ledger.octetsMost >> 20) MiB"
         let what: String

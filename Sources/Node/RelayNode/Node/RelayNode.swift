@@ -154,7 +154,9 @@ package final class RelayNode: Sendable {
         do { resolver = try UnboundResolver(dns) } catch {
             throw .part("dns", error)
         }
-        for warning in resolver.warnings + [Cores.warning].compactMap(\.self) {
+        let cutLedger = Self.warning(ledger: store.ledgerReach, configured: configuration.queue.ledgerOctets)
+        let sizes = [Cores.warning, cutLedger].compactMap(\.self) + MemoryBound(configuration).warnings
+        for warning in resolver.warnings + sizes {
             NodeLog.say("warning: \(warning)")
         }
 
@@ -283,7 +285,7 @@ package final class RelayNode: Sendable {
         quarantine.attach(intake.bar)
         injection = InjectService(
             receivers: intake, keys: IdempotencyKeys(context),
-            bodyOctetsMost: configuration.intake.octetsInFlight)
+            bodyOctetsMost: configuration.intake.octetsInFlight(within: .none))
         campaignWatch = CampaignWatch(
             knowledge: knowledge, dispatcher: dispatcher, cluster: cluster.sharing, store: queue,
             metrics: metrics, rule: { [intake] in intake.policy.listeners[$0]?.verdicts ?? .reject })

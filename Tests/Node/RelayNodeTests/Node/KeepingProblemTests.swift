@@ -28,6 +28,8 @@ struct KeepingProblemTests {
             problems.first?.what
                 == "the message history is full at 1024 MiB, and reaches back 10 hours instead of 14 days")
         #expect(problems.first?.advice?.contains("ledger-disk-percent") == true)
+        #expect(RelayNode.warning(ledger: ledger, configured: 2 << 30)?.contains("only 1024 MiB") == true)
+        #expect(RelayNode.warning(ledger: ledger, configured: 1 << 30) == nil)
     }
 
     @Test(

@@ -18,6 +18,14 @@ import Testing
         #expect(try bound(mebibytes: mebibytes).problems.isEmpty == (mebibytes >= 1024))
     }
 
+    @Test("the start names the values that have shrunk, and a limit that is enough")
+    func warnings() throws {
+        let lines = try bound(mebibytes: 512).warnings
+        #expect(lines.first?.contains("`limits.sessions` is 2500") == true)
+        #expect(lines.last?.contains("to 1 GiB") == true)
+        #expect(try bound(mebibytes: 4096).warnings.isEmpty)
+    }
+
     @Test("a larger setting raises the bound, and causes a warning if it does not fit")
     func settings() throws {
         let larger = "limits: {octets-in-flight: 1GiB}"
