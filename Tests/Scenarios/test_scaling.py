@@ -47,7 +47,7 @@ def test_the_cores_a_thread_a_lock_or_the_other_members_limit_the_rate(cores, no
 
 
 def test_the_machines_carry_the_peak_with_one_node_down():
-    assert COSTS.machines(200e6) == ["3", "16", "17 GiB", "9,300 GB", "180 MB/s", "2,800 Mbit/s"]
+    assert COSTS.machines(200e6) == ["3", "16", "18 GiB", "2,600 GB", "180 MB/s", "2,800 Mbit/s"]
     assert COSTS.machines(220e6)[:2] == ["4", "8"]
     assert replace(COSTS, locks={"Dispatcher": 1}).machines(200e6)[0] == "over 32"
 

@@ -8,8 +8,12 @@ CORES, NODES_MOST = (2, 4, 8, 16, 32, 64), 32
 PEAK, BUSY_MOST, NODES_LEAST, BACKLOG_DAYS, HISTORY_DAYS, RESERVE = 3, 0.7, 3, 0.25, 14, 2
 # With less memory, a node shrinks its buffers: see MemoryLimit.swift.
 NODE_MEMORY_OCTETS = 3 << 30
-# The result of `backlog`, and a filtered message with its index as in ops/runbooks/web.md.
-QUEUED_MEMORY_OCTETS, HISTORY_OCTETS = 140, 1200
+# For each core beyond eight: see ParsingRoom.swift.
+CORE_MEMORY_OCTETS = 68 << 20
+# The results of `backlog` and `history-search`.
+QUEUED_MEMORY_OCTETS, HISTORY_OCTETS = 140, 400
+# The store keeps each table of the history open: see MemoryBound.swift.
+HISTORY_MESSAGES_MOST, HISTORY_MEMORY_SHARE = 100e6, 1 / 64
 # The node's whole CPU time, beside that of its threads and locks.
 ALL = "all"
 # Begins the line with which `scaling-costs` passes its figures to `scaling`.
@@ -48,8 +52,10 @@ class Costs:
         for working in range(NODES_LEAST - 1, NODES_MOST):
             for cores in CORES:
                 if BUSY_MOST * self.rate(cores, working) >= peak:
-                    memory = max(NODE_MEMORY_OCTETS, self.memory) + RESERVE * 2 * backlog * QUEUED_MEMORY_OCTETS / working
-                    disk = RESERVE * (backlog * self.written + 2 * daily * HISTORY_DAYS * HISTORY_OCTETS) / working
+                    history = HISTORY_OCTETS * min(2 * daily * HISTORY_DAYS / working, HISTORY_MESSAGES_MOST)
+                    memory = max(NODE_MEMORY_OCTETS + CORE_MEMORY_OCTETS * max(0, cores - 8), self.memory) + HISTORY_MEMORY_SHARE * history
+                    memory += RESERVE * 2 * backlog * QUEUED_MEMORY_OCTETS / working
+                    disk = RESERVE * (backlog * self.written / working + history)
                     return [str(working + 1), str(cores), f"{rounded_up(memory / 2**30)} GiB", f"{rounded_up(disk / 1e9)} GB",
                             f"{rounded_up(peak * self.written / working / 1e6)} MB/s",
                             f"{rounded_up(8 * peak * (self.size + self.between) / working / 1e6)} Mbit/s"]

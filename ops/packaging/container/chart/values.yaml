@@ -1,6 +1,7 @@
 replicas: 3
 image: chappe:0.4.0
 storage: {size: 20Gi, className: ""}
+# Enough for a small site. For more, see ops/runbooks/sizing.md.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
 
