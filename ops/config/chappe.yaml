@@ -184,7 +184,7 @@ authentication:
 
 # Limits for incoming mail.
 limits:
-  # Limits for the whole node.
+  # Limits for the whole node. In a container below 3GiB, `sessions` and `octets-in-flight` shrink unless you set them.
   sessions: 20000                  # concurrent sessions
   sessions-per-network: 50         # concurrent sessions from one IPv4 /24 or IPv6 /64; `relay.networks` are exempt
   octets-in-flight: 256MiB         # memory for messages being received; at the limit, the node pauses reading [restart]
@@ -281,7 +281,8 @@ filter:
     blocked-types: []              # further extensions that count as programs
     allowed-types: []              # extensions that do not count as programs
     qr-codes: incoming             # read QR codes as links in this mail: incoming, all or off
-    processes: 2                   # confined processes that open archives and documents
+    #processes: 4                  # confined processes that open archives and documents; default: half of the CPUs, at
+    #                              # least 2
     timeout: 5s                    # time for all attachments of a message
     on-failure: accept             # after a crash or timeout: accept, tempfail or hold
     on-incomplete: accept          # if a file is encrypted, damaged or over a limit: accept or hold
