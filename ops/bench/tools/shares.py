@@ -62,6 +62,9 @@ class Samples:
             if not perf.stdout.readline():
                 raise SystemExit("perf cannot sample the node; try: perf record -e cpu-clock true")
             yield
+            # It finishes its file only while its pipes are open.
+            perf.stdin.write(b"stop\n")
+            perf.wait()
 
     def locks(self) -> dict[str, float]:
         stacks = subprocess.check_output(["perf", "script", "-i", self.file, "-F", "tid,ip,dso", "--no-inline", "--no-demangle"], text=True)
