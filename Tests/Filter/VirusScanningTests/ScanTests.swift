@@ -7,6 +7,7 @@ import Synchronization
 import Telemetry
 import TestSupport
 import Testing
+import Timers
 import VirusProtocols
 
 @testable import VirusScanning
@@ -164,6 +165,27 @@ final class ScanTests: Sendable {
             ($0.connections, $0.timeout, $0.onFailure, $0.attempts) = (0, .milliseconds(10), .accept, 1)
         }
         for _ in 0..<2 { await expect(antivirus.scan("OK"), "tempfail") }
+    }
+
+    @Test("a wait during which the scanner answers is overload, also if one scan times out")
+    func oneSlowScan() async {
+        var engine = VirusSettings.Engine(name: "av")
+        engine.timeout = .milliseconds(500)
+        let environment = ScanEnvironment(cluster: cluster[0], events: nil) { [cluster] in cluster.clock.now }
+        while true {  // ends: when the machine is quick enough for a scan during the wait
+            let server = ScannerServer(clamd.address, settings: engine, environment: environment)
+            let octets = MessageOctets(Array("OK".utf8))
+            clamd.state.withLock { $0.hangs = true }
+            async let _ = try? server.scan(octets, isMessage: false)
+            try? await Task.sleep(for: engine.timeout / 4)
+            clamd.state.withLock { $0.hangs = false }
+            let start = ContinuousClock.now
+            let wait = Task.immediate { try await server.take(Slots(0)) }
+            let reports = try? await server.scan(octets, isMessage: false)
+            guard reports != nil, .now - start < engine.timeout else { continue }
+            await #expect(throws: ScannerFailure.busy) { try await wait.value }
+            return
+        }
     }
 
     @Test("cancelled scans return, use up no attempt and free their connections")
