@@ -129,7 +129,14 @@ struct FigureServiceTests {
         for count in 1...5 {
             try await record(on: first)
             await first.countAndBackUp()
-            while try await sent(second) != ["acme": count], !Task.isCancelled { await Task.yield() }
+            // The total and the tenant are in two sheets, which arrive one after the other.
+            var query = FigureQuery(days: [Period(.day, at: now)])
+            query.by = .tenant
+            while case let report = try await second.report(for: query),
+                [report.total.sent] + report.groups.map(\.figures.sent) != [count, count]
+            {
+                try Task.checkCancellation()
+            }
         }
         #expect(first.sendToAll() == 2)
         let firstCall = try #require(await calls.stream.first { _ in true })

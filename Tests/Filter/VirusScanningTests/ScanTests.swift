@@ -7,6 +7,7 @@ import Synchronization
 import Telemetry
 import TestSupport
 import Testing
+import Threads
 import Timers
 import VirusProtocols
 
@@ -172,20 +173,23 @@ final class ScanTests: Sendable {
         var engine = VirusSettings.Engine(name: "av")
         engine.timeout = .milliseconds(500)
         let environment = ScanEnvironment(cluster: cluster[0], events: nil) { [cluster] in cluster.clock.now }
-        while true {  // ends: when the machine is quick enough for a scan during the wait
-            let server = ScannerServer(clamd.address, settings: engine, environment: environment)
-            let octets = MessageOctets(Array("OK".utf8))
-            clamd.state.withLock { $0.hangs = true }
-            async let _ = try? server.scan(octets, isMessage: false)
-            try? await Task.sleep(for: engine.timeout / 4)
-            clamd.state.withLock { $0.hangs = false }
-            let start = ContinuousClock.now
-            let wait = Task.immediate { try await server.take(Slots(0)) }
-            let reports = try? await server.scan(octets, isMessage: false)
-            guard reports != nil, .now - start < engine.timeout else { continue }
-            await #expect(throws: ScannerFailure.busy) { try await wait.value }
-            return
+        let server = ScannerServer(clamd.address, settings: engine, environment: environment)
+        let (executor, hasBegun, mayEnd) = (ThreadExecutor(name: "waiter"), Latch(), Semaphore())
+        defer { executor.stop() }
+        let wait = Task(executorPreference: executor) { try await server.take(Slots(0)) }
+        // The wait cannot end while its thread is blocked.
+        Task(executorPreference: executor) {
+            hasBegun.open()
+            mayEnd.wait()
         }
+        await hasBegun.wait()
+        let octets = MessageOctets(Array("OK".utf8))
+        while (try? await server.scan(octets, isMessage: false)) == nil {}
+        clamd.state.withLock { $0.hangs = true }
+        _ = try? await server.scan(octets, isMessage: false)
+        mayEnd.signal()
+        await #expect(throws: ScannerFailure.busy) { try await wait.value }
+        await #expect(throws: ScannerFailure.timedOut) { try await server.take(Slots(0)) }
     }
 
     @Test("cancelled scans return, use up no attempt and free their connections")

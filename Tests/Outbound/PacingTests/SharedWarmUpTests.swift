@@ -129,8 +129,9 @@ struct SharedWarmUpTests {
         var pacer = members()[0]
         let keys = (0...MemberCounts.startsMost).map { PaceKey(key.origin, provider: "p\($0)") }
         for key in keys { pacer.lanes[key] = PaceLane(warmSince: start) }
-        let reports = [start, start + .milliseconds(500)].map {
-            MemberCounts().report(of: pacer, books[0], now: $0).warmUpStarts
+        // Each report has the starts in a random order, so two can leave out the same one.
+        let reports = (0..<8).map {
+            MemberCounts().report(of: pacer, books[0], now: start + .milliseconds(500 * $0)).warmUpStarts
         }
         #expect(reports.allSatisfy { $0.count == MemberCounts.startsMost })
         #expect(Set(reports.flatMap(\.keys)) == Set(keys))
