@@ -1,5 +1,7 @@
 """A member leaves, and the holders of its copies take its mail over."""
 
+import base64
+import random
 import subprocess
 
 import pytest
@@ -10,14 +12,18 @@ from test_copies import await_deferral, copies, queued
 from test_filter import with_file
 
 SENT = "chappe_cluster_octets_sent_total"
-LINE = "The minutes of the meeting follow, as we agreed on the telephone.\n"
+
+
+def filler(size):
+    """The store does not compress it, so a copy is as large as its message."""
+    return base64.encodebytes(random.Random(size).randbytes(size * 3 // 4)).decode()
 
 
 def queue(world, owner, holders, sizes):
     """Queues a message with about each of these sizes, and waits for the copies."""
     world.mailboxes.defer()
     earlier = queued(owner)
-    sent = [owner.send(body=f"Part {number}\n" + LINE * (size // len(LINE))) for number, size in enumerate(sizes)]
+    sent = [owner.send(body=f"Part {number}\n" + filler(size)) for number, size in enumerate(sizes)]
     assert all(each.accepted for each in sent)
     wait_for(lambda: sum(map(copies, holders)) >= earlier + len(sent), "the copies")
     return sent
@@ -128,7 +134,8 @@ def test_a_returning_owner_holds_only_what_no_member_has_of_the_mail_that_a_leav
 
 
 def test_a_holder_that_was_down_during_a_leave_takes_nothing_over(world):
-    heir, holder, leaver = world.cluster(3)
+    # This is the default, but a new member adopts it only a moment after its join.
+    heir, holder, leaver = world.cluster(3, "take-over-after: 5s")
     sent = []
 
     def has_copy_at_holder():

@@ -67,7 +67,8 @@ def checked(name, *arguments, returns=Handle):
 @contextlib.contextmanager
 def opened(path, is_writable=False):
     options, count = call("options_create"), c_size_t()
-    call("options_set_compression", options, 0)
+    # The node reads only tables in its own format.
+    checked("get_options_from_string", options, b"compression=kNoCompression;block_based_table_factory={checksum=kCRC32c;format_version=5}", options)
     names = checked("list_column_families", options, path, byref(count), returns=POINTER(c_char_p))
     families, each_options = (Handle * count.value)(), (Handle * count.value)(*[options] * count.value)
     arguments = options, path, count.value, names, each_options, families
