@@ -1,5 +1,6 @@
 import AdminProtocol
 import ClusterInterface
+import Dispatch
 import FilterValues
 import MailValues
 import MessageAnalysis
@@ -7,7 +8,6 @@ import Synchronization
 import Telemetry
 import TestSupport
 import Testing
-import Threads
 import Timers
 import VirusProtocols
 
@@ -33,6 +33,15 @@ extension Antivirus {
             $0.hardReason == .virus && !$0.isWatched ? "! \($0.evidence)" : $0.name
         }
         return (findings + result.skipped.map(\.action.rawValue)).joined(separator: ", ")
+    }
+}
+
+private final class QueueExecutor: TaskExecutor {
+    let queue = DispatchQueue(label: "test")
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }
 
@@ -174,20 +183,16 @@ final class ScanTests: Sendable {
         engine.timeout = .milliseconds(500)
         let environment = ScanEnvironment(cluster: cluster[0], events: nil) { [cluster] in cluster.clock.now }
         let server = ScannerServer(clamd.address, settings: engine, environment: environment)
-        let (executor, hasBegun, mayEnd) = (ThreadExecutor(name: "waiter"), Latch(), Semaphore())
-        defer { executor.stop() }
+        let executor = QueueExecutor()
+        defer { withExtendedLifetime(executor) {} }
         let wait = Task(executorPreference: executor) { try await server.take(Slots(0)) }
-        // The wait cannot end while its thread is blocked.
-        Task(executorPreference: executor) {
-            hasBegun.open()
-            mayEnd.wait()
-        }
-        await hasBegun.wait()
+        // The wait has begun by then, and cannot end until the queue resumes.
+        executor.queue.sync { executor.queue.suspend() }
         let octets = MessageOctets(Array("OK".utf8))
         while (try? await server.scan(octets, isMessage: false)) == nil {}
         clamd.state.withLock { $0.hangs = true }
         _ = try? await server.scan(octets, isMessage: false)
-        mayEnd.signal()
+        executor.queue.resume()
         await #expect(throws: ScannerFailure.busy) { try await wait.value }
         await #expect(throws: ScannerFailure.timedOut) { try await server.take(Slots(0)) }
     }
