@@ -29,11 +29,10 @@ final class Batch {
     }
 
     /// The envelope and piece 0, unless that was written ahead.
-    func accept(_ message: borrowing NewMessage, epoch: UInt64, to database: Database) {
+    func accept(_ message: borrowing NewMessage, envelope: [UInt8], to database: Database) {
         let id = message.envelope.id
-        wire.removeAll()
-        wire.envelope(message.envelope, epoch: epoch, withRecipients: true)
-        put(database[.envelope], id: id)
+        setKey(id)
+        envelope.withUnsafeBytes { put(database[.envelope], keyOctets: Key.idOctets, value: $0) }
         let packed = message.packed ?? []
         let plain = packed.isEmpty ? message.content : []
         content(id, chunkCount: message.envelope.chunkCount, plain, packed: packed, to: database)
@@ -130,8 +129,9 @@ final class Batch {
         forgetChunks(of: id, in: database)
     }
 
-    /// Everything between two keys; for sweeping, where the number of chunks is not known.
-    func deleteRange(_ family: OpaquePointer, from start: [UInt8], to end: [UInt8]) {
+    /// For a message whose number of chunks is not known. Only content allows this: see `DatabaseSettings.insertHint`.
+    func dropAllChunks(_ id: QueueID, from database: Database) {
+        let (family, start, end) = (database[.content], id.octets, Key.end(of: id))
         start.withUnsafeBytes { start in
             end.withUnsafeBytes { end in
                 rocksdb_writebatch_delete_range_cf(
@@ -181,18 +181,12 @@ final class Batch {
         setKey(id, at: Key.chunksPrefix.count)
     }
 
-    private func put(_ family: OpaquePointer, id: QueueID) {
-        setKey(id)
-        putWire(family, keyOctets: Key.idOctets)
-    }
-
     private func put(_ family: OpaquePointer, numbered id: QueueID, _ number: UInt32) {
         setKey(id, number)
-        putWire(family, keyOctets: Key.numberedOctets)
+        put(family, keyOctets: Key.numberedOctets, value: wire.octets)
     }
 
-    private func putWire(_ family: OpaquePointer, keyOctets: Int) {
-        let value = wire.octets
+    private func put(_ family: OpaquePointer, keyOctets: Int, value: UnsafeRawBufferPointer) {
         rocksdb_writebatch_put_cf(
             raw, family, keyPointer, keyOctets, value.baseAddress?.assumingMemoryBound(to: CChar.self),
             value.count)
@@ -202,12 +196,7 @@ final class Batch {
     private func put(_ family: OpaquePointer, numbered id: QueueID, _ number: UInt32, pieces: [[UInt8]]) {
         setKey(id, number)
         if pieces.count == 1 {
-            pieces[0].withUnsafeBytes { piece in
-                rocksdb_writebatch_put_cf(
-                    raw, family, keyPointer, Key.numberedOctets,
-                    piece.baseAddress?.assumingMemoryBound(to: CChar.self), piece.count)
-                octets += Key.numberedOctets + piece.count
-            }
+            pieces[0].withUnsafeBytes { put(family, keyOctets: Key.numberedOctets, value: $0) }
         } else {
             withPieces(pieces) { putParts(family, keyOctets: Key.numberedOctets, $0) }
         }

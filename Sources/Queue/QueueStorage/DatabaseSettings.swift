@@ -28,6 +28,11 @@ final class DatabaseSettings: @unchecked Sendable {
     /// … and the part of them that nobody needs from which the library begins one for it.
     static let blobForceThreshold = 0.5
 
+    /// An insert searches from the last key with the same first octets, which is close because ids grow with time.
+    ///
+    /// † Not for content: with this option, a range deletion corrupts a memtable of RocksDB 7.8.
+    private static let insertHint = "memtable_insert_with_hint_prefix_extractor=capped:3;"
+
     subscript(family: Family) -> OpaquePointer {
         switch family {
         case .content: content
@@ -42,12 +47,12 @@ final class DatabaseSettings: @unchecked Sendable {
         // Not reachable through its own function in the C interface: the manifest remembers how long each
         // closed log was, so that one that vanished or lost its end is noticed.
         database = try Self.parsed("track_and_verify_wals_in_manifest=true")
-        small = try Self.parsed("")
+        small = try Self.parsed(Self.insertHint)
         content = try Self.parsed("")
         // The first five octets of an id stand for a quarter of a second.
         let prefix = options.format >= 2 ? "prefix_extractor=capped:5;" : ""
         // `limitLedgerAge` sets the age. RocksDB 7.8 replaces a ttl of 0 with the second option, by default 30 days.
-        ledger = try Self.parsed(prefix + "ttl=0;periodic_compaction_seconds=0")
+        ledger = try Self.parsed(Self.insertHint + prefix + "ttl=0;periodic_compaction_seconds=0")
         Self.fill(database, options, recovery)
         rocksdb_options_set_env(database, environment)
         for family in [small, content, ledger] { fill(family: family, options) }

@@ -3,6 +3,12 @@ import QueueEngine
 import SMTPProtocol
 
 extension WireWriter {
+    static func octets(of envelope: borrowing Envelope, epoch: UInt64) -> [UInt8] {
+        let wire = WireWriter(capacity: 1024)
+        wire.envelope(envelope, epoch: epoch, withRecipients: true)
+        return [UInt8](wire.octets)
+    }
+
     /// The stored form of an envelope, its version first (`StoredEnvelope` in `Proto/queue.proto`).
     ///
     /// An amendment leaves the recipients out.

@@ -6,21 +6,28 @@ import Threads
 /// The writer's input queue.
 final class Inbox: Sendable {
     struct Commit: Sendable {
-        var changes: [QueueChange]
+        private(set) var changes: [QueueChange]
+        /// The stored form of each accepted envelope. The caller's thread encodes it, because there is only one writer.
+        private(set) var envelopes: [[UInt8]] = []
         var rewrites: [Rewrite] = []
         var lane: any Lane
         var completion: StoreCompletion
         /// Until then it may wait for other commits. Nil if it may not.
         var dueAt: ContinuousClock.Instant?
 
-        init(changes: [QueueChange], lane: any Lane, completion: @escaping StoreCompletion) {
+        init(changes: [QueueChange], epoch: UInt64, lane: any Lane, completion: @escaping StoreCompletion) {
             (self.changes, self.lane, self.completion) = (changes, lane, completion)
             if case .accept(let message) = changes.first, message.patience > .zero {
                 dueAt = .now + message.patience
             } else {
                 dueAt = nil
             }
+            for case .accept(let message) in changes {
+                envelopes.append(WireWriter.octets(of: message.envelope, epoch: epoch))
+            }
         }
+
+        mutating func dropChanges() { (changes, envelopes) = ([], []) }
 
         /// Whether it only records that messages are finished.
         var isRemoval: Bool {
@@ -28,8 +35,8 @@ final class Inbox: Sendable {
             for change in changes {
                 switch change {
                 case .remove: removes = true
-                case .ledger, .note: break
-                case .accept, .progress, .amend, .copyRecord, .copyContent, .removeCopyContent: return false
+                case .ledger, .note, .copyRecord: break
+                case .accept, .progress, .amend, .copyContent, .removeCopyContent: return false
                 }
             }
             return removes

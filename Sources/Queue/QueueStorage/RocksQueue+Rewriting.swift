@@ -37,7 +37,7 @@ extension RocksQueue {
     package func commit(rewrites: [Rewrite]) async throws(StoreError) {
         for batch in rewrites.batches(of: Self.rewritesPerCommit) {
             let result: Result<Void, StoreError> = await withCheckedContinuation { continuation in
-                var commit = Inbox.Commit(changes: [], lane: StoreThreadLane()) {
+                var commit = Inbox.Commit(changes: [], epoch: epoch.number, lane: StoreThreadLane()) {
                     continuation.resume(returning: $0)
                 }
                 commit.rewrites = Array(batch)

@@ -159,7 +159,8 @@ package final class RocksQueue: CopyStore {
         let watchers = watchers.withLock { $0 }
         let (changes, completion) =
             watchers.isEmpty ? (changes, completion) : watchers.extending(changes, completion)
-        enqueue(Inbox.Commit(changes: packing(changes), lane: lane, completion: completion))
+        enqueue(
+            Inbox.Commit(changes: packing(changes), epoch: epoch.number, lane: lane, completion: completion))
     }
 
     func enqueue(_ commit: Inbox.Commit) {

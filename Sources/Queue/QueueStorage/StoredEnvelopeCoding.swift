@@ -10,9 +10,7 @@ package struct StoredEnvelopeCoding: EnvelopeCoding {
         var envelope = envelope
         // The mark is the sender's own affair.
         envelope.offered = nil
-        let wire = WireWriter()
-        wire.envelope(envelope, epoch: 0, withRecipients: true)
-        return [UInt8](wire.octets)
+        return WireWriter.octets(of: envelope, epoch: 0)
     }
 
     package func envelope(_ octets: [UInt8], id: QueueID) -> Envelope? {

@@ -121,7 +121,7 @@ struct StoredState: Equatable, Sendable {
         let batch = Batch()
         for id in ids {
             if try database.get(.envelope, id.octets, { _ in () }) == nil {
-                batch.deleteRange(database[.content], from: id.octets, to: Key.end(of: id))
+                batch.dropAllChunks(id, from: database)
             }
             batch.forgetChunks(of: id, in: database)
         }

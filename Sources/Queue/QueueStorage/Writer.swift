@@ -176,11 +176,11 @@ final class Writer: @unchecked Sendable {
     private func fill(from index: Int, _ database: Database) -> Int {
         if let refusal = refusal(of: waiting.commits[index].changes, database) {
             completions.add(waiting.commits[index].lane, waiting.commits[index].completion, .failure(refusal))
-            waiting.commits[index].changes = []
+            waiting.commits[index].dropChanges()
             waiting.commits[index].completion = Self.told
             return 0
         }
-        var growth = 0
+        var (growth, envelopes) = (0, waiting.commits[index].envelopes[...])
         for change in waiting.commits[index].changes {
             switch change {
             case .accept(let message):
@@ -189,7 +189,7 @@ final class Writer: @unchecked Sendable {
                 } else {
                     hasSmall = true
                 }
-                batch.accept(message, epoch: epoch, to: database)
+                batch.accept(message, envelope: envelopes.removeFirst(), to: database)
                 growth += 1
             case .progress(let id, let list):
                 progressed.insert(id)

@@ -123,7 +123,7 @@ import Threads
     }
 
     private var commit: Inbox.Commit {
-        Inbox.Commit(changes: [.accept(Sample.message(1))], lane: InlineLane()) { _ in }
+        Inbox.Commit(changes: [.accept(Sample.message(1))], epoch: 1, lane: InlineLane()) { _ in }
     }
 
     @Test("a writer that keeps its pace is woken by a commit, not by chunks")

@@ -16,7 +16,7 @@ struct InboxTests {
             recipients: [],
             sizeOctets: 1, origin: Envelope.Origin(listener: "mx"))
         let message = NewMessage(envelope: envelope, content: [[1]], patience: patience)
-        let commit = Inbox.Commit(changes: [.accept(message)], lane: InlineLane()) { _ in }
+        let commit = Inbox.Commit(changes: [.accept(message)], epoch: 1, lane: InlineLane()) { _ in }
         #expect(inbox.put(commit))
     }
 
@@ -51,7 +51,11 @@ struct InboxTests {
         let inbox = Inbox(removalPatience: Self.hour)
         if isAfterMessage { Self.put(into: inbox, patience: Self.hour * 9) }
         let removal = QueueChange.remove(Sample.id(1), chunkCount: 0, recipientCount: 1)
-        #expect(inbox.put(Inbox.Commit(changes: [removal], lane: InlineLane()) { _ in }))
+        #expect(
+            inbox.put(
+                Inbox.Commit(
+                    changes: [removal, .copyRecord(key: [1], value: nil)], epoch: 1, lane: InlineLane()
+                ) { _ in }))
         var waiting = Inbox.Waiting()
         inbox.take(into: &waiting, patience: .zero)
         #expect((waiting.dueAt != nil) == isAfterMessage)

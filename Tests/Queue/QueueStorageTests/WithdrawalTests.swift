@@ -10,7 +10,9 @@ import Testing
     func fromTheInbox() {
         let inbox = Inbox()
         for number in 0..<3 {
-            let commit = Inbox.Commit(changes: [.accept(Sample.message(number))], lane: InlineLane()) { _ in }
+            let commit = Inbox.Commit(
+                changes: [.accept(Sample.message(number))], epoch: 1, lane: InlineLane()
+            ) { _ in }
             #expect(inbox.put { $0.commits.append(commit) })
         }
         #expect(inbox.withdraw(Sample.id(1))?.accepts(Sample.id(1)) == true)
