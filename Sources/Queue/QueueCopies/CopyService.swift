@@ -14,7 +14,9 @@ package import Timers
 package final class CopyService: Service {
     private static let tick = Duration.milliseconds(250)
     /// The ends of messages wait this long for new mail, so that both share a call. A crash in that time repeats them.
-    private static let linger = Duration.milliseconds(5)
+    ///
+    /// A new message waits too, if its `NewMessage.patience` allows that.
+    static let linger = Duration.milliseconds(5)
 
     private final class Link: Sendable {
         let wakeup = Wakeup()

@@ -34,6 +34,16 @@ extension CopyTests {
         #expect(answers.allSatisfy { $0.isAccepted == true } && holder.service.counts.held == answers.count)
     }
 
+    @Test("a copy waits for others only if its message has the patience", arguments: [true, false])
+    func lingering(isPatient: Bool) async throws {
+        let woken = Mutex<[Int?]>([])
+        store.wake.set { index in woken.withLock { $0.append(index) } }
+        let answer = try await accept(patience: CopyService.linger / (isPatient ? 1 : 2))
+        #expect(woken.withLock { $0 } == [isPatient ? nil : link] && answer.isAccepted == nil)
+        _ = await owner.service.step(toHolder: holder.id)
+        #expect(answer.isAccepted == true && holder.service.hasCopy(of: Self.id))
+    }
+
     @Test("calls that wait at the holder share one commit, and its failure", arguments: [true, false])
     func sharedCommit(isStored: Bool) async throws {
         let answers = try await accept(batches: 3)

@@ -98,7 +98,9 @@ struct CopyTests {
         }
     }
 
-    func accept(_ pieces: [[UInt8]] = [[1, 2, 3]], id: QueueID = Self.id) async throws -> Answer {
+    func accept(
+        _ pieces: [[UInt8]] = [[1, 2, 3]], id: QueueID = Self.id, patience: Duration = .zero
+    ) async throws -> Answer {
         let recipients = ["anna", "bob"].map {
             Recipient(mailbox: Mailbox(localPart: $0, domain: Domain("example.org")))
         }
@@ -112,7 +114,8 @@ struct CopyTests {
         }
         let answer = Answer()
         owner.service.store.commit(
-            [.accept(NewMessage(envelope: envelope, content: [pieces[0]]))], lane: StoreThreadLane()
+            [.accept(NewMessage(envelope: envelope, content: [pieces[0]], patience: patience))],
+            lane: StoreThreadLane()
         ) {
             result in answer.result.withLock { $0 = result }
         }

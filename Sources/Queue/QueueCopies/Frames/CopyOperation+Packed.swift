@@ -22,7 +22,7 @@ extension CopyOperation {
     var contentParts: (plain: [UInt8], packed: [UInt8]) {
         guard isPacked else { return (content, []) }
         let packed = HistoryPrefix.split(content).content
-        return (content.dropLast(packed.count), packed)
+        return (Array(content[..<(content.count - packed.count)]), packed)
     }
 }
 

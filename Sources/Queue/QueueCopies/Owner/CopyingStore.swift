@@ -16,7 +16,7 @@ package final class CopyingStore: QueueStore {
 
     let context: CopyContext
     let state = Mutex(OwnerState())
-    /// Is called with a link that a client waits for, or with nil if there is other work.
+    /// Is called with a link that must send at once, or with nil if the work can wait for `CopyService.linger`.
     let wake = Hook<Int?, Void> { _ in }
     /// Is requested when a client begins to wait for a holder.
     let waitingClients = Wakeup()
@@ -163,11 +163,13 @@ package final class CopyingStore: QueueStore {
             guard !isRequired else { return lane.run { completion(.failure(Self.noHolder)) } }
             return follow(changes, CommitEffect(accepted: ids), lane, completion)
         }
-        if !ready.isEmpty, isDue { wake(link) }
+        let isPatient = ready.count == ids.count && changes.first?.canLinger == true
+        if !ready.isEmpty, isDue { wake(isPatient ? nil : link) }
         waitingClients.request()
         let names = ids.map { HolderName.change($0, to: name) }
         let large = ids.count == ready.count ? [] : ids.filter { id in !ready.contains { $0.id == id } }
-        let local = (provisional?.marking(changes) ?? changes).map(\.impatient) + names
+        let marked = provisional?.marking(changes) ?? changes
+        let local = (isPatient ? marked : marked.map(\.impatient)) + names
         context.store.commit(local, lane: StoreThreadLane()) { [self] result in
             let failure = result.failure
             state.withLock { state in
@@ -324,7 +326,11 @@ extension Envelope {
 }
 
 extension QueueChange {
-    /// The wait for the holder already lets commits share a sync.
+    fileprivate var canLinger: Bool {
+        if case .accept(let message) = self { message.patience >= CopyService.linger } else { false }
+    }
+
+    /// For a message with little patience, which the wait for the holder uses up.
     fileprivate var impatient: QueueChange {
         guard case .accept(var message) = self, message.patience > .zero else { return self }
         message.patience = .zero
