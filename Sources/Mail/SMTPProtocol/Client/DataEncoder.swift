@@ -64,17 +64,30 @@ struct DataEncoder: Sendable {
         var encoded: [UInt8] = []
         encoded.reserveCapacity(piece.count + piece.count / 32 + 16)
         var before = previous
-        for octet in piece {
-            if octet == 0x0A {
-                if before != 0x0D { encoded.append(0x0D) }
-            } else if before == 0x0D {
-                encoded.append(0x0A)
-                if octet == 0x2E { encoded.append(0x2E) }
-            } else if octet == 0x2E && before == 0x0A {
-                encoded.append(0x2E)
+        // Most of a piece is clean, also if some lines begin with a dot. `isClean` is fastest for 1 + 32 n octets.
+        let blockOctets = 257
+        piece.withUnsafeBytes { octets in
+            for start in stride(from: 0, to: octets.count, by: blockOctets) {
+                let block = UnsafeRawBufferPointer(
+                    rebasing: octets[start..<min(start + blockOctets, octets.count)])
+                if Self.isClean(block, after: before) {
+                    encoded.append(contentsOf: block.assumingMemoryBound(to: UInt8.self))
+                    before = block[block.count - 1]
+                    continue
+                }
+                for octet in block {
+                    if octet == 0x0A {
+                        if before != 0x0D { encoded.append(0x0D) }
+                    } else if before == 0x0D {
+                        encoded.append(0x0A)
+                        if octet == 0x2E { encoded.append(0x2E) }
+                    } else if octet == 0x2E && before == 0x0A {
+                        encoded.append(0x2E)
+                    }
+                    encoded.append(octet)
+                    before = octet
+                }
             }
-            encoded.append(octet)
-            before = octet
         }
         return encoded
     }

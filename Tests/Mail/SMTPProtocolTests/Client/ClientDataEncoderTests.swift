@@ -62,6 +62,16 @@ struct ClientDataEncoderTests {
         }
     }
 
+    @Test("is mended at every position of a long piece", arguments: ["\r\n.", "\n.", "\r."])
+    func longPiece(_ fault: String) {
+        for position in 0...520 {
+            let head = [UInt8](repeating: 0x61, count: position)
+            let tail = [UInt8](repeating: 0x62, count: 520 - position)
+            let expected = [head, Array("\r\n..".utf8), tail, Array("\r\n.\r\n".utf8)].flatMap { $0 }
+            #expect(Self.encoded([head + Array(fault.utf8) + tail]) == expected, "at \(position)")
+        }
+    }
+
     /// Whatever a receiver takes for an end of line, the only line of one dot is the last one.
     private static func expectOneMessage(_ sent: [UInt8]) {
         var previous: UInt8 = 0
