@@ -1,11 +1,13 @@
 """A gateway whose lookups have to wait. All mail is model-written."""
 
+import smtplib
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import tinydns
-from harness import HOST, wait_for
+from harness import HOST, PATIENCE, STRANGER, letter, wait_for
+from spaces import run
 
 
 class DistantResolver:
@@ -41,3 +43,38 @@ def test_a_burst_waits_for_its_checks_but_not_for_a_dead_list(world):
             assert "spf=pass" in str(each["authentication"])
             assert [line for line in each["not_checked"] if "list." in line] == ["list.psbl: no answer from DNS"]
     wait_for(lambda: node.metric("chappe_dns_overloaded_total"), "the metric")
+
+
+def test_a_full_filter_refuses_strangers_at_the_greeting_and_checks_all_waiting_mail(world):
+    resolver = DistantResolver(world.dns)
+    run("ip", "route", "add", "local", "198.18.0.0/16", "dev", "lo")
+    world.dns["client.example"]["TXT"] = ["v=spf1 ip4:198.0.0.0/8 -all"]
+    node = world.node(f'dns: {{forward: ["{HOST}:5353"], lookups: 16}}', start=False)
+    node.environment["CHAPPE_CORES"] = "2"
+    node.start()
+
+    def connect(source):
+        client = smtplib.SMTP(local_hostname="mail.client.example", timeout=4 * PATIENCE, source_address=(source, 0))
+        return client, client.connect(node.host)
+
+    def greeting(source):
+        client, reply = connect(source)
+        client.close()
+        return reply
+
+    # 100 messages are checked at once, and 512 may wait.
+    clients = [connect(f"198.18.{number % 100}.1")[0] for number in range(750)]
+    for client in clients:
+        client.ehlo(), client.mail("sam@client.example"), client.rcpt("anna@demo.example")
+        assert client.docmd("DATA")[0] == 354
+    letters = [letter(f"sam@{number}.client.example", ["anna@demo.example"]) for number in range(len(clients))]
+    resolver.delay = 0.6
+    for client, content in zip(clients, letters, strict=True):
+        client.send(content + b"\r\n.\r\n")
+    wait_for(lambda: greeting(STRANGER) == (421, b"4.3.2 System overloaded, try later"), "the refusal")
+    assert greeting(HOST)[0] == 220
+
+    resolver.delay = 0
+    assert {client.getreply()[0] for client in clients} == {250}
+    wait_for(lambda: sum("spf=pass" in str(each.get("authentication")) for each in node.events()) == len(clients), "SPF results for all")
+    assert greeting(STRANGER)[0] == 220

@@ -3,6 +3,7 @@ import BlockLists
 import ClusterInterface
 import ConfigurationSupport
 import DNSRecords
+import DNSResolution
 import FilterValues
 import Glibc
 import MailValues
@@ -14,6 +15,7 @@ import SmallFiles
 import Synchronization
 import TestSupport
 import Testing
+import Timers
 
 @testable import FilterService
 
@@ -39,7 +41,7 @@ private struct ListNode {
         })
 
     let blocks = OneBlock()
-    let resolver = ZoneResolver()
+    let resolver = ZoneResolver(asked: { if $0.hasPrefix("overloaded.") { _ = DNSOverload.report() } })
     let lists: ListPart
     let relays: OpenRelayPart
     var context = MailContext(receivedAt: Timestamp(seconds: 0))
@@ -119,6 +121,21 @@ struct ListsAndRelaysTests {
         for _ in 0..<30 {
             let result = await node.lists.query(for: message)?()
             #expect(result?.skipped.map(\.action) == [mode == "on" ? .tempfail : .accept])
+        }
+    }
+
+    @Test("if the resolver stays overloaded, mail that looks relayed is deferred")
+    func overloadedRelayCheck() async throws {
+        var node = try await ListNode()
+        node.context.recipients = [Mailbox(localPart: "bob", domain: Domain("overloaded.example"))]
+        let text =
+            "Received: from pc ([203.0.113.9]) by mx.relay.example with ESMTP for <bob@overloaded.example>; x\r\n\r\n"
+        let octets = MessageOctets(Array(text.utf8))
+        let message = ExaminedMessage(context: node.context, octets: octets, view: MessageView(octets))
+        for _ in 0..<2 {
+            let query = try #require(node.relays.query(for: message))
+            let result = await Timeout.run(within: .zero, query)
+            #expect(result.skipped.map(\.action) == [.tempfail])
         }
     }
 
