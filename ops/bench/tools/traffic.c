@@ -24,6 +24,8 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { BUFFER_OCTETS = 65536, START_OCTETS = 16384, PATIENCE_SECONDS = 120, TEXTS_MOST = 3, REST_MICROSECONDS = 5000 };
@@ -31,9 +33,10 @@ enum { NUMBER_DIGITS = 8, FLOOD_TLS_EVERY = 10, FLOOD_TICK_MICROSECONDS = 4000, 
 
 struct message { char address[16], helo[256], sender[320], recipient[320], *data; size_t octets; };
 struct peer { int socket; SSL *tls; bool is_deferred; size_t from, to; char buffer[BUFFER_OCTETS]; };
+union offer { struct { int socket; unsigned number; }; uint64_t packed; };
 
 static struct message *messages;
-static int message_count, port, end, strangers, text_count;
+static int message_count, port, end, strangers, text_count, greetings;
 static bool one_by_one, is_flood;
 static char texts[TEXTS_MOST][64];
 static atomic_int next, accepted, arrived, marked, deferred, failed;
@@ -102,13 +105,21 @@ static bool good_reply(struct peer *peer) {
 
 static bool command(struct peer *peer, const char *text) { return put(peer, text, strlen(text)) && good_reply(peer); }
 
+// If the connection fails, so does the first read.
+static int dial(const char *from, bool waits) {
+    struct sockaddr_in relay = endpoint("127.0.0.1", port);
+    int socket = new_socket(from, 0);
+    if (!waits) ioctl(socket, FIONBIO, &(int){1});
+    connect(socket, &relay, sizeof relay);
+    return socket;
+}
+
 static bool open_session(struct peer *peer, const struct message *message, bool uses_tls) {
     char hello[300];
     snprintf(hello, sizeof hello, "EHLO %s\r\n", message->helo);
-    struct sockaddr_in relay = endpoint("127.0.0.1", port);
-    peer->socket = new_socket(message->address, 0);
+    if (peer->socket < 0) peer->socket = dial(message->address, true);
     setsockopt(peer->socket, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){PATIENCE_SECONDS, 0}, sizeof(struct timeval));
-    if (connect(peer->socket, &relay, sizeof relay) || !good_reply(peer) || !command(peer, hello)) return false;
+    if (!good_reply(peer) || !command(peer, hello)) return false;
     if (!uses_tls) return true;
     if (!command(peer, "STARTTLS\r\n")) return false;
     peer->tls = SSL_new(tls_context);
@@ -160,10 +171,11 @@ static void insert_number(char *text, size_t octets, unsigned number) {
 }
 
 static void *flood_client(void *argument) {
-    unsigned number = (intptr_t)argument, host = number * 2654435761u;
-    struct peer peer = {.socket = -1};
+    union offer offer = {.packed = (intptr_t)argument};
+    unsigned number = offer.number;
+    struct peer peer = {.socket = offer.socket};
+    ioctl(peer.socket, FIONBIO, &(int){0});
     struct message message = messages[number % message_count];
-    snprintf(message.address, sizeof message.address, "11.%u.%u.%u", host >> 24, host >> 16 & 255, 1 + host % 254);
     insert_number(message.helo, strlen(message.helo), number);
     insert_number(message.sender, strlen(message.sender), number);
     bool is_good = open_session(&peer, &message, number % FLOOD_TLS_EVERY == 0);
@@ -263,6 +275,30 @@ static void run(int first, int count, int sessions) {
     fflush(stdout);
 }
 
+static void offer_message(unsigned number) {
+    unsigned host = number * 2654435761u;
+    char address[16];
+    snprintf(address, sizeof address, "11.%u.%u.%u", host >> 24, host >> 16 & 255, 1 + host % 254);
+    union offer offer = {.socket = dial(address, false), .number = number};
+    struct epoll_event event = {EPOLLIN | EPOLLONESHOT, {.u64 = offer.packed}};
+    if (epoll_ctl(greetings, EPOLL_CTL_ADD, offer.socket, &event)) err(1, "cannot wait for a greeting");
+}
+
+// A deferred connection gets no thread, which would cost more than the relay's refusal.
+static void read_greetings(void) {
+    for (struct epoll_event event; epoll_wait(greetings, &event, 1, 0) == 1;) {
+        union offer offer = {.packed = event.data.u64};
+        char line[512];
+        if (recv(offer.socket, line, 1, MSG_PEEK) == 1 && line[0] == '4') {
+            recv(offer.socket, line, sizeof line, 0);
+            close(offer.socket);
+            deferred++;
+        } else {
+            pthread_detach(spawn(flood_client, offer.packed));
+        }
+    }
+}
+
 static void flood(const char *line) {
     char path[256];
     double rate, seconds;
@@ -274,11 +310,13 @@ static void flood(const char *line) {
         load(path);
         next = accepted = arrived = marked = 0;
         is_flood = true;
+        if ((greetings = epoll_create1(0)) < 0) err(1, "cannot create an epoll instance");
     }
     int due = 0;
     for (double begun = now(), passed; (passed = now() - begun) < seconds; usleep(FLOOD_TICK_MICROSECONDS)) {
+        read_greetings();
         for (; due < rate * passed; due++) {
-            if (next - accepted - deferred - failed < sessions) pthread_detach(spawn(flood_client, next++));
+            if (next - accepted - deferred - failed < sessions) offer_message(next++);
         }
     }
     printf("%d %d %d %d %d %d\n", next, accepted, deferred, failed, arrived, marked);
