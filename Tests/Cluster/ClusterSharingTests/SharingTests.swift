@@ -36,6 +36,23 @@ struct SharingTests {
         #expect(await broadcast.sendAndWait([[4]]) == ["node3"])
     }
 
+    @Test("a broadcast is repeated only if the member was busy", arguments: [CallFailure.busy, .unreachable])
+    func busyMember(failure: CallFailure) async {
+        let (cluster, arrivals) = (FakeCluster(members: 2), AsyncStream.makeStream(of: [[UInt8]].self))
+        cluster[1].answer("b") { batch, _ throws(CallFailure) in
+            Broadcast("b", cluster: cluster[1]).receive { arrivals.continuation.yield($0) }
+            arrivals.continuation.yield(Broadcast.records(in: batch))
+            throw failure
+        }
+        let broadcast = Broadcast("b", cluster: cluster[0])
+        var calls = arrivals.stream.makeAsyncIterator()
+        broadcast.send([[1]])
+        #expect(await calls.next() == [[1]])
+        broadcast.send([[2]])
+        if failure == .busy { #expect(await calls.next() == [[1]]) }
+        #expect(await calls.next() == [[2]])
+    }
+
     @Test("a backup goes only to the next living member", arguments: [3, 8, 16])
     func backup(count: Int) async {
         let cluster = FakeCluster(members: count)

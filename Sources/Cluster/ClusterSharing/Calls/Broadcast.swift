@@ -80,7 +80,17 @@ package final class Broadcast: Sendable {
                 while let next = rest.first, batch.count + next.count <= Self.batchOctets {
                     batch += rest.removeFirst()
                 }
-                _ = try? await cluster.call(name, on: member, batch, timeout: timeout)
+                // A call that is refused as busy has not run, so it may be repeated.
+                let (attemptsMost, pause) = (100, Duration.milliseconds(100))
+                for _ in 0..<attemptsMost {
+                    do throws(CallFailure) {
+                        _ = try await cluster.call(name, on: member, batch, timeout: timeout)
+                        break
+                    } catch {
+                        guard error == .busy else { break }
+                        try? await Task.sleep(for: pause)
+                    }
+                }
             }
         }
     }
