@@ -10,6 +10,8 @@ package struct Moment: Hashable, Comparable, Sendable {
 }
 
 extension Moment: LosslessStringConvertible {
+    private typealias Octets = Slice<UnsafeBufferPointer<UInt8>>
+
     /// RFC 3339 §5.6 has four digits for the year. What lies beyond them is written as the last moment that has: a member's
     /// made-up time must not make a whole answer unreadable.
     package var description: String {
@@ -23,7 +25,12 @@ extension Moment: LosslessStringConvertible {
     /// Any date-time of RFC 3339 §5.6; of a leap second remains the second before. Fractions end at the
     /// millisecond.
     package init?(_ description: String) {
-        var rest = Array(description.utf8)[...]
+        guard let moment = description.withOctets({ Moment(octets: $0[...]) }) else { return nil }
+        self = moment
+    }
+
+    private init?(octets: Octets) {
+        var rest = octets
         guard let year = Self.number(&rest, digits: 4), Self.skip(&rest, 0x2D),
             let month = Self.number(&rest, digits: 2), (1...12).contains(month), Self.skip(&rest, 0x2D),
             let day = Self.number(&rest, digits: 2), day >= 1, day <= Self.dayCount(year: year, month: month),
@@ -49,7 +56,7 @@ extension Moment: LosslessStringConvertible {
     }
 
     /// Seconds east of UTC.
-    private static func offset(_ rest: inout ArraySlice<UInt8>) -> Int? {
+    private static func offset(_ rest: inout Octets) -> Int? {
         if skip(&rest, 0x5A) || skip(&rest, 0x7A) { return 0 }
         let isWest = rest.first == 0x2D
         guard skip(&rest, 0x2D) || skip(&rest, 0x2B), let hour = number(&rest, digits: 2), hour < 24,
@@ -73,17 +80,19 @@ extension Moment: LosslessStringConvertible {
         return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
     }
 
-    private static func skip(_ rest: inout ArraySlice<UInt8>, _ octet: UInt8) -> Bool {
+    private static func skip(_ rest: inout Octets, _ octet: UInt8) -> Bool {
         guard rest.first == octet else { return false }
-        rest = rest.dropFirst()
+        rest.removeFirst()
         return true
     }
 
-    private static func number(_ rest: inout ArraySlice<UInt8>, digits: Int) -> Int? {
-        let text = rest.prefix(digits)
-        guard text.count == digits, text.allSatisfy({ $0 >= 0x30 && $0 <= 0x39 }) else { return nil }
-        rest = rest.dropFirst(digits)
-        return text.reduce(0) { $0 * 10 + Int($1 - 0x30) }
+    private static func number(_ rest: inout Octets, digits: Int) -> Int? {
+        var number = 0
+        for _ in 0..<digits {
+            guard let digit = rest.popFirst(), digit >= 0x30, digit <= 0x39 else { return nil }
+            number = number * 10 + Int(digit - 0x30)
+        }
+        return number
     }
 }
 

@@ -1,3 +1,5 @@
+import MailValues
+
 extension Event {
     /// The event as one line of JSON, without an end of line: `{"at":"…","kind":"delivery","id":"…",…}`.
     ///
@@ -37,11 +39,11 @@ extension Event {
 
     private func encoded(plainOctets: Int, escapeRoom: Int) -> [UInt8]? {
         var hasOverflowed = false
-        let line = [UInt8](unsafeUninitializedCapacity: plainOctets + escapeRoom) { buffer, count in
+        let line = [UInt8](atMost: plainOctets + escapeRoom) { buffer in
             var writer = JSONWriter(buffer, escapeRoom: escapeRoom)
             write(to: &writer)
             hasOverflowed = writer.hasOverflowed
-            count = writer.count
+            return writer.count
         }
         return hasOverflowed ? nil : line
     }

@@ -1,4 +1,5 @@
 internal import COpenSSL
+import MailValues
 
 /// SHA-256 over octets that come in pieces (FIPS 180-4).
 package struct SHA256: ~Copyable {
@@ -35,10 +36,10 @@ package struct SHA256: ~Copyable {
     /// The digest of all that came; the next octet begins a new one.
     package mutating func finish() -> [UInt8] {
         begin()
-        let digest = [UInt8](unsafeUninitializedCapacity: Self.sizeOctets) { buffer, count in
+        let digest = [UInt8](atMost: Self.sizeOctets) { buffer in
             let done = EVP_DigestFinal_ex(raw, buffer.baseAddress, nil)
             precondition(done == 1, "a digest that was begun ends")
-            count = Self.sizeOctets
+            return Self.sizeOctets
         }
         isBegun = false
         return digest

@@ -12,6 +12,7 @@ package enum Base64 {
 
     package static func encode(_ octets: some Collection<UInt8>) -> [UInt8] {
         var text: [UInt8] = []
+        let alphabet = alphabet
         text.reserveCapacity((octets.count + 2) / 3 * 4)
         var bits: UInt32 = 0
         var held = 0
@@ -45,6 +46,7 @@ package enum Base64 {
         var bits: UInt32 = 0
         var held = 0
         var padding = 0
+        let values = values
         for letter in Array(text) {
             if letter == 0x3D {
                 padding += 1

@@ -8,7 +8,7 @@ package struct Domain: Hashable, Sendable, CustomStringConvertible {
     /// Lowers the letters of ASCII; the caller has checked the form.
     package init(_ name: String) {
         // Not generic, so that it is compiled for String: it was a fifth of the time that a start needs.
-        if name.utf8.contains(where: { $0 >= 0x41 && $0 <= 0x5A }) {
+        if name.withOctets({ $0.contains { $0 >= 0x41 && $0 <= 0x5A } }) {
             self.name = String(
                 decoding: name.utf8.map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }, as: UTF8.self)
         } else {
@@ -19,7 +19,7 @@ package struct Domain: Hashable, Sendable, CustomStringConvertible {
     package init(_ name: some StringProtocol) { self.init(String(name)) }
 
     package var isLiteral: Bool { name.utf8.first == 0x5B }
-    package var isASCII: Bool { name.utf8.allSatisfy { $0 < 0x80 } }
+    package var isASCII: Bool { name.withOctets { $0.allSatisfy { $0 < 0x80 } } }
     package var description: String { name }
 }
 
@@ -37,7 +37,9 @@ package struct Mailbox: Hashable, Sendable, CustomStringConvertible {
     package var isASCII: Bool { domain.isASCII && localPart.utf8.allSatisfy { $0 < 0x80 } }
 
     /// As it stands between `<` and `>`.
-    package var description: String { domain.name.isEmpty ? localPart : "\(localPart)@\(domain.name)" }
+    package var description: String {
+        domain.name.isEmpty ? localPart : String(localPart, joinedBy: "@", domain.name)
+    }
 }
 
 /// Who hears of failures: a mailbox, or nobody (`MAIL FROM:<>`, RFC 5321 §4.5.5).

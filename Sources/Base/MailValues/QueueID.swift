@@ -28,12 +28,12 @@ package struct QueueID: Hashable, Comparable, Sendable {
 
     /// The sixteen octets, most significant first: sorts as the id does.
     package var octets: [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: 16) { buffer, count in
+        [UInt8](atMost: 16) { buffer in
             for index in 0..<8 {
                 buffer[index] = UInt8(truncatingIfNeeded: high >> UInt64(56 - 8 * index))
                 buffer[8 + index] = UInt8(truncatingIfNeeded: low >> UInt64(56 - 8 * index))
             }
-            count = 16
+            return 16
         }
     }
 
@@ -48,20 +48,20 @@ extension QueueID: CustomStringConvertible, LosslessStringConvertible {
     private static let alphabet: [UInt8] = Array("0123456789ABCDEFGHJKMNPQRSTVWXYZ".utf8)
 
     /// The 26 letters of Crockford's base 32 in which people see the id.
-    package var text: [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: 26) { buffer, count in
-            var high = high
-            var low = low
-            for index in stride(from: 25, through: 0, by: -1) {
-                buffer[index] = Self.alphabet[Int(low & 31)]
-                low = low >> 5 | high << 59
-                high >>= 5
-            }
-            count = 26
-        }
-    }
+    package var text: [UInt8] { [UInt8](atMost: 26) { spell(into: $0) } }
 
-    package var description: String { String(decoding: text, as: UTF8.self) }
+    package var description: String { String(unsafeUninitializedCapacity: 26) { spell(into: $0) } }
+
+    private func spell(into buffer: UnsafeMutableBufferPointer<UInt8>) -> Int {
+        let alphabet = Self.alphabet
+        var (high, low) = (high, low)
+        for index in (0..<26).reversed() {
+            buffer[index] = alphabet[Int(low & 31)]
+            low = low >> 5 | high << 59
+            high >>= 5
+        }
+        return 26
+    }
 
     package init?(_ description: String) {
         let letters = Array(description.utf8)

@@ -31,9 +31,7 @@ extension Duration {
     package var size: Duration { self < .zero ? .zero - self : self }
 
     @inlinable
-    package var wholeMilliseconds: Int64 {
-        components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
-    }
+    package var wholeMilliseconds: Int64 { Int64(attoseconds / 1_000_000_000_000_000) }
 }
 
 /// A moment as a calendar in UTC shows it; computed without tables, so that no library is needed below the
@@ -133,6 +131,7 @@ extension Timestamp {
 extension [UInt8] {
     /// Appends a number in decimal, with leading zeros up to `width`.
     package mutating func appendDecimal(_ number: some BinaryInteger, width: Int = 1) {
+        if width == 1, number >= 0, number < 10 { return append(0x30 + UInt8(number)) }
         if number < 0 { append(0x2D) }
         // Only divisions by a constant, which the compiler turns into multiplications.
         var rest = UInt64(number.magnitude)

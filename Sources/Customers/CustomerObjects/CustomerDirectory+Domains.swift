@@ -53,7 +53,8 @@ extension CustomerDirectory {
 
     /// That of the domain, or else that of its tenant.
     package func pool(of domain: Domain) -> String? {
-        item(of: domain)?.domain.rules.pool ?? tenant(of: domain).flatMap(terms(ofTenant:))?.pool
+        guard let item = item(of: domain) else { return nil }
+        return item.domain.rules.pool ?? item.record.tenant.flatMap(terms(ofTenant:))?.pool
     }
 
     /// Parses each stored domain, and each later one, so that no event loop has to. It ends when the task is cancelled.
@@ -71,7 +72,7 @@ extension CustomerDirectory {
     }
 
     func item(of domain: Domain) -> Item? {
-        if let item = file.domains.value(for: domain) { return item }
+        if let item = fileItem(of: domain) { return item }
         guard !stored.isEmpty else { return nil }
         return stored.item(
             .init(.domain, (domain.isASCII ? domain : domain.aLabel ?? domain).name, tenant: nil))

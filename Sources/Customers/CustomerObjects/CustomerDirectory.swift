@@ -1,4 +1,5 @@
 package import MailValues
+import RoutingPolicy
 import Synchronization
 
 /// All objects of a node, in memory. Event loops read it, so no lock is held for long.
@@ -43,10 +44,12 @@ package final class CustomerDirectory: Sendable {
     private final class FileLayer: Sendable {
         let objects: FileObjects
         let hasTenants: Bool
+        let hasDomains: Bool
         let derived = Mutex<[Group: (revision: UInt64?, value: any Sendable)]>([:])
 
         init(_ objects: FileObjects) {
             (self.objects, hasTenants) = (objects, objects.table.count(of: .tenant) > 0)
+            hasDomains = !objects.domains.isEmpty
         }
     }
 
@@ -80,6 +83,12 @@ package final class CustomerDirectory: Sendable {
     package var inForce: CustomerDirectory { base ?? self }
     package var file: FileObjects { layer.objects }
     private var layer: FileLayer { planned ?? adopted.withLock { $0 } }
+
+    /// As `file.domains`, without a copy of the other tables.
+    func fileItem(of domain: Domain) -> Item? {
+        let layer = layer
+        return layer.hasDomains ? layer.objects.domains.value(for: domain) : nil
+    }
 
     package var isEmpty: Bool { stored.isEmpty && file.table.items.isEmpty }
     package var hasTenants: Bool { stored.hasTenants || layer.hasTenants }

@@ -30,7 +30,7 @@ package struct GoodScores: Sendable, Equatable {
     }
 
     package var octets: [UInt8] {
-        [Self.version] + ([day] + counts.map(\.bitPattern)).map(\.bigEndian).withUnsafeBytes { Array($0) }
+        [Self.version] + ([day] + counts.map(\.bitPattern)).map { $0.bigEndian }.withUnsafeBytes { Array($0) }
     }
 
     package var messages: Double { messages(from: 0) }

@@ -34,7 +34,7 @@ package struct SenderHistory: Sendable, Equatable {
 
     package var octets: [UInt8] {
         let words = [UInt64(clamping: since.milliseconds), current, good, spam, recipients]
-        return [Self.version] + words.map(\.bigEndian).withUnsafeBytes { Array($0) }
+        return [Self.version] + words.map { $0.bigEndian }.withUnsafeBytes { Array($0) }
     }
 
     package var hasGoodMail: Bool { good != 0 }

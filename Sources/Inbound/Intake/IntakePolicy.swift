@@ -44,6 +44,7 @@ package final class IntakePolicy: Sendable {
     package let judge: (any MessageJudge)?
     /// Nil if all mail belongs to the default pool.
     package let pools: PoolChoice?
+    let hasSeveralPools: Bool
     package let signer: DKIMSigner
     /// Nil if no message is changed or sealed.
     package let changes: ChangePolicy?
@@ -76,6 +77,7 @@ package final class IntakePolicy: Sendable {
         self.chunkOctets = chunkOctets
         self.judge = judge
         self.pools = pools
+        hasSeveralPools = (pools?.names.count ?? 0) > 1
         self.signer = signer
         self.changes = changes
         self.senderRewriting = senderRewriting

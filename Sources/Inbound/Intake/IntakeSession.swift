@@ -236,7 +236,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             record(refusal: reply, from: command.reversePath.description, tenant: tenant)
             return refuse(reply, stage: .mail)
         }
-        transaction = opened
+        transaction = consume opened
         return accepted(.mail(command), ticket, asker)
     }
 
@@ -262,7 +262,7 @@ final class IntakeSession: MailReceiver, @unchecked Sendable {
             return refuse(reply, stage: .recipient)
         }
         if let answer = answerForResponder(command) { return answer }
-        var context = flow.context(of: transaction)
+        var context = flow.context(of: &transaction)
         context.srs = policy.senderRewriting.map { ($0, flow.clock()) }
         context.hasFailedLookup = answers.hasFailed
         let decision = policy.relay.recipientDecision(

@@ -20,12 +20,17 @@ package enum DNSName {
     package static func queried(_ name: String) -> String? { normalized(name, isHostName: false) }
 
     private static func normalized(_ name: String, isHostName: Bool) -> String? {
+        name.withOctets { normalized(name, $0, isHostName: isHostName) }
+    }
+
+    private static func normalized(
+        _ name: String, _ octets: UnsafeBufferPointer<UInt8>, isHostName: Bool
+    ) -> String? {
         var isPlain = true
         var label = 0
-        var count = 0
+        let count = octets.count
         var isASCII = true
-        for octet in name.utf8 {
-            count += 1
+        for octet in octets {
             switch octet {
             case 0x61...0x7A, 0x30...0x39, 0x2D, 0x5F:
                 label += 1

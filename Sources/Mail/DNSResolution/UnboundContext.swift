@@ -67,7 +67,7 @@ final class UnboundContext: @unchecked Sendable {
     func resolve(_ key: LookupKey) {
         // The library reads a name as in a zone file, where a backslash begins an escape.
         let name =
-            key.name.utf8.contains(0x5C)
+            key.name.withOctets { $0.contains(0x5C) }
             ? key.name.split(separator: "\\", omittingEmptySubsequences: false).joined(separator: "\\\\")
             : key.name
         let callback: ub_event_callback_type = { pointer, code, packet, length, security, whyBogus, _ in

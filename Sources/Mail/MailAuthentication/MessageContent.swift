@@ -18,12 +18,12 @@ package struct MessageContent: Sendable {
     ) {
         header = HeaderEdit(firstPieces, rules: HeaderRules(authenticationServiceIDs: [], limits: limits))
         let section = header.originalSection
-        var fields: [String: [ArraySlice<UInt8>]] = [:]
+        var fields = [String: [ArraySlice<UInt8>]](minimumCapacity: header.scan.fields.count)
         for field in header.isTooLong ? [] : header.scan.fields {
-            var octets = section[field.octets]
-            if octets.last == 0x0A { octets.removeLast() }
-            if octets.last == 0x0D { octets.removeLast() }
-            fields[section[field.nameOctets].lowerCaseText, default: []].append(octets)
+            var range = field.octets
+            if let last = range.last, section[last] == 0x0A { range.removeLast() }
+            if let last = range.last, section[last] == 0x0D { range.removeLast() }
+            fields[section[field.nameOctets].lowerCaseText, default: []].append(section[range])
         }
         fieldsByName = fields
         self.laterPieces = laterPieces

@@ -14,7 +14,14 @@ struct TagList: Sendable {
     private(set) var rawValues: [String: ArraySlice<UInt8>] = [:]
 
     init(_ octets: ArraySlice<UInt8>) {
-        var parts = octets.split(separator: 0x3B, maxSplits: Self.tagsMost, omittingEmptySubsequences: false)
+        // `split` takes several times as long for the octets of a signature.
+        var (parts, rest) = ([ArraySlice<UInt8>](), octets)
+        while parts.count < Self.tagsMost, let end = rest.firstIndex(of: 0x3B) {
+            parts.append(rest[..<end])
+            rest = rest[(end + 1)...]
+        }
+        parts.append(rest)
+        rawValues.reserveCapacity(parts.count)
         if parts.last?.trimmed.isEmpty == true { parts.removeLast() }
         isValid = parts.count <= Self.tagsMost
         for (index, part) in parts.prefix(Self.tagsMost).enumerated() {
@@ -38,7 +45,15 @@ struct TagList: Sendable {
 
     /// Nil if the tag is missing or invalid. White space is ignored and padding is optional (RFC 6376 §2.10).
     func base64(_ name: String) -> [UInt8]? {
-        guard var letters: [UInt8] = rawValues[name]?.filter({ !$0.isFoldingSpace }) else { return nil }
+        guard let value = rawValues[name] else { return nil }
+        var letters = [UInt8](atMost: value.count) { letters in
+            var count = 0
+            for octet in value where !octet.isFoldingSpace {
+                letters[count] = octet
+                count += 1
+            }
+            return count
+        }
         while letters.count % 4 != 0 { letters.append(0x3D) }
         return Base64.decode(letters)
     }

@@ -10,7 +10,7 @@ package struct CountedEvent: Sendable, Equatable {
 
     package let at: Timestamp
     package var row: Row
-    package private(set) var counts: Counts
+    package var counts: Counts
 
     /// A quick test, for each line of the history.
     package static func isAttempt(_ line: [UInt8]) -> Bool {
@@ -57,7 +57,9 @@ package struct CountedEvent: Sendable, Equatable {
         if kind != .delivery, Self.invalidClasses.contains(text("class")) {
             counts[.invalid] = counts[.bounced] + counts[.bouncedLater]
         }
-        let domain = text("rcpt_to", longest: .max).split(separator: "@").last?.lowercased() ?? ""
+        let domain = text("rcpt_to", longest: .max).withOctets {
+            String(decoding: $0[(($0.lastIndex(of: 0x40) ?? -1) + 1)...], as: UTF8.self).lowercased()
+        }
         at = moment.timestamp
         row = Row(
             mailing: text("mailing"),

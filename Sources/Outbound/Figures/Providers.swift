@@ -33,8 +33,10 @@ package struct Providers: Sendable {
                 ?? Self.owner(of: domain)
         }
         if byHost.count + byDomain.count >= Self.namesMost { (byHost, byDomain) = ([:], [:]) }
-        let name = byHost[host] ?? self.name(of: host)
-        (byHost[host], byDomain[domain]) = (name, name)
+        let known = byHost[host]
+        let name = known ?? self.name(of: host)
+        if known == nil { byHost[host] = name }
+        byDomain[domain] = name
         return name
     }
 

@@ -54,7 +54,7 @@ extension Envelope {
         return rest
     }
 
-    package func isArchiveCopy(_ index: Int) -> Bool { isArchiveCopy(recipients[index]) }
+    package func isArchiveCopy(_ index: Int) -> Bool { !archive.isEmpty && isArchiveCopy(recipients[index]) }
 
     package func isArchiveCopy(_ recipient: Recipient) -> Bool {
         recipient.notify == .never && recipient.approach == nil && archive.contains(recipient.mailbox)

@@ -8,28 +8,34 @@ package protocol LedgerWatcher: AnyObject, Sendable {
     func addition(for line: [UInt8]) -> Addition?
 }
 
+/// A struct, because an array wraps each bare function in a further allocation.
+private struct Step: Sendable {
+    let run: @Sendable () -> Void
+}
+
 extension [any LedgerWatcher] {
     /// A commit with the additions of all watchers.
     package func extending(
         _ changes: [QueueChange], _ completion: @escaping StoreCompletion
     ) -> ([QueueChange], StoreCompletion) {
-        var additions: [LedgerWatcher.Addition] = []
+        var (extended, whenStored) = (changes, [Step]())
         for case .ledger(let line) in changes {
             for watcher in self {
-                guard var more = watcher.addition(for: line.line) else { continue }
+                guard let more = watcher.addition(for: line.line) else { continue }
                 // A watcher that stores nothing follows the history, which also shows a refused message.
                 if let provisional = line.provisional, !more.changes.isEmpty {
                     provisional.hold(more)
-                    more.whenStored = {}
+                } else {
+                    whenStored.append(Step(run: more.whenStored))
                 }
-                additions.append(more)
+                extended += more.changes
             }
         }
-        guard !additions.isEmpty else { return (changes, completion) }
+        guard !whenStored.isEmpty else { return (extended, completion) }
         return (
-            changes + additions.flatMap(\.changes),
-            { [additions] result in
-                if case .success = result { for addition in additions { addition.whenStored() } }
+            extended,
+            { [whenStored] result in
+                if case .success = result { for step in whenStored { step.run() } }
                 completion(result)
             }
         )

@@ -20,6 +20,11 @@ extension Recipient {
         }
 
         var firstOwner: MailOwner? { sender ?? aliases.first { $0.owner != nil }?.owner ?? receiver }
+
+        var changesOwner: Bool {
+            guard let first = firstOwner else { return false }
+            return receiver ?? first != first || aliases.contains { $0.owner ?? first != first }
+        }
     }
 
     package init(_ path: RecipientPath, notify: DSNNotify? = nil, originalRecipient: String? = nil) {

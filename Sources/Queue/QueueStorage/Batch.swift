@@ -52,7 +52,7 @@ final class Batch {
 
     func copyRecord(_ key: [UInt8], _ value: [UInt8]?, to database: Database) {
         guard let value else { return delete(database[.copy], key: key) }
-        put(database[.copy], key: key, value: [StoredValue.version] + value)
+        key.withUnsafeBytes { put(database[.copy], key: $0, versioned: value) }
     }
 
     func progress(
@@ -92,16 +92,12 @@ final class Batch {
             as: UInt64.self)
         key.storeBytes(of: ledgerCounter.bigEndian, toByteOffset: 24, as: UInt32.self)
         ledgerCounter &+= 1
-        withUnsafeBytes(of: StoredValue.version) { version in
-            line.line.withUnsafeBytes { text in
-                putParts(database[.ledger], keyOctets: Key.ledgerOctets, [version, text])
-            }
-        }
+        put(database[.ledger], key: .init(start: key, count: Key.ledgerOctets), versioned: line.line)
     }
 
     func note(_ key: [UInt8], _ value: [UInt8]?, to database: Database) {
         if let value {
-            put(database[.state], key: Key.notePrefix + key, value: [StoredValue.version] + value)
+            (Key.notePrefix + key).withUnsafeBytes { put(database[.state], key: $0, versioned: value) }
         } else {
             delete(database[.state], key: Key.notePrefix + key)
         }
@@ -198,13 +194,19 @@ final class Batch {
         if pieces.count == 1 {
             pieces[0].withUnsafeBytes { put(family, keyOctets: Key.numberedOctets, value: $0) }
         } else {
-            withPieces(pieces) { putParts(family, keyOctets: Key.numberedOctets, $0) }
+            withPieces(pieces) { putParts(family, key: .init(start: key, count: Key.numberedOctets), $0) }
+        }
+    }
+
+    private func put(_ family: OpaquePointer, key: UnsafeRawBufferPointer, versioned value: [UInt8]) {
+        withUnsafeBytes(of: StoredValue.version) { version in
+            value.withUnsafeBytes { putParts(family, key: key, [version, $0]) }
         }
     }
 
     /// One value out of many parts: the library gathers them, so that we need not.
     private func putParts(
-        _ family: OpaquePointer, keyOctets: Int, _ parts: some Collection<UnsafeRawBufferPointer>
+        _ family: OpaquePointer, key: UnsafeRawBufferPointer, _ parts: some Collection<UnsafeRawBufferPointer>
     ) {
         let count = parts.count
         var total = 0
@@ -218,13 +220,13 @@ final class Batch {
                     total += part.count
                     used += 1
                 }
-                var keyStart: UnsafePointer<CChar>? = keyPointer
-                var keySize = keyOctets
+                var keyStart = key.baseAddress?.assumingMemoryBound(to: CChar.self)
+                var keySize = key.count
                 rocksdb_writebatch_putv_cf(
                     raw, family, 1, &keyStart, &keySize, Int32(used), starts.baseAddress, sizes.baseAddress)
             }
         }
-        octets += keyOctets + total
+        octets += key.count + total
     }
 
     /// All pieces at once, each where it stands; beyond a number of pieces that no ordinary message has they

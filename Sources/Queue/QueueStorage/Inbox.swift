@@ -115,15 +115,15 @@ final class Inbox: Sendable {
 
     /// While patient messages arrive, a removal waits too. Otherwise each delivery would end their wait.
     func put(_ commit: Commit) -> Bool {
-        var commit = commit
         let now: ContinuousClock.Instant? = commit.isRemoval ? .now : nil
         return change { state in
+            let index = state.waiting.commits.count
+            state.waiting.commits.append(commit)
             if let end = commit.dueAt {
                 state.messageDueAt = end
             } else if let now, let end = state.messageDueAt {
-                commit.dueAt = min(now, end) + removalPatience
+                state.waiting.commits[index].dueAt = min(now, end) + removalPatience
             }
-            state.waiting.commits.append(commit)
         }
     }
 

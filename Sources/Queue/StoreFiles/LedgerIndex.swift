@@ -117,7 +117,7 @@ package struct LedgerIndex {
         }
 
         mutating func append<Number: FixedWidthInteger>(_ numbers: Number...) {
-            numbers.map(\.littleEndian).withUnsafeBytes { file += $0 }
+            numbers.map { $0.littleEndian }.withUnsafeBytes { file += $0 }
         }
     }
 }

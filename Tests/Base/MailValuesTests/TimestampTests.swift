@@ -14,6 +14,13 @@ struct TimestampTests {
         }
     }
 
+    @Test("whole milliseconds are rounded towards zero")
+    func wholeMilliseconds() {
+        #expect(Duration.microseconds(1_001_999).wholeMilliseconds == 1001)
+        #expect(Duration.microseconds(-1_001_999).wholeMilliseconds == -1001)
+        #expect(Duration.milliseconds(Int64.max).wholeMilliseconds == .max)
+    }
+
     @Test(
         "a moment is shown as RFC 3339 and RFC 5322 write it",
         arguments: [

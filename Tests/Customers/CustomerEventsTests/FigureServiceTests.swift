@@ -68,6 +68,21 @@ struct FigureServiceTests {
         #expect(try await node.report(for: query).groups.map(\.tenant) == ["acme", "beta"])
     }
 
+    @Test("equal events in one round all count, and all leave the journal")
+    func equalEvents() async throws {
+        let store = MemoryQueue()
+        let first = node(0, store)
+        let pairs = FigureService.summedEventsMost + 1
+        for _ in 0..<pairs {
+            try await record(count: 2, on: first)
+            try await record(on: first, tenant: "beta")
+        }
+        let expected = ["acme": 2 * pairs, "beta": pairs]
+        await first.store()
+        #expect(try await sent(first) == expected)
+        #expect(try await sent(node(0, MemoryQueue(store.contents))) == expected)
+    }
+
     @Test("mail through another tenant's alias counts for that tenant, without the sender's mailing")
     func forward() async throws {
         let node = node(0)

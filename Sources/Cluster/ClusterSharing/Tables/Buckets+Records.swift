@@ -1,6 +1,6 @@
 /// The content of a `ReplicatedTable`.
 extension Buckets<TableRecord> {
-    var records: [TableRecord] { entries.flatMap(\.values) }
+    var records: [TableRecord] { entries.flatMap { $0.values } }
 
     func lacks(_ version: TableRecord.Version, of key: UInt64) -> Bool {
         self[key].map { $0.version < version } ?? true

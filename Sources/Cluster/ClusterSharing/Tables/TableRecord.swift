@@ -47,7 +47,7 @@ package struct TableRecord: Sendable, Equatable {
 
 /// Numbers of 64 bits, most significant octet first.
 extension [UInt8] {
-    package init(words: [UInt64]) { self = words.map(\.bigEndian).withUnsafeBytes { Array($0) } }
+    package init(words: [UInt64]) { self = words.map { $0.bigEndian }.withUnsafeBytes { Array($0) } }
 
     package var words: [UInt64] {
         withUnsafeBytes { raw in

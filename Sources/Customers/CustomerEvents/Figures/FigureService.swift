@@ -19,11 +19,28 @@ import Timers
 package final class FigureService: Service, LedgerWatcher {
     private struct Entry: Sendable {
         let run: UInt64
-        /// Grows within a run.
-        let number: UInt64
+        let key: [UInt8]
         let line: [UInt8]
 
-        var key: [UInt8] { FigureService.journalPrefix + [UInt8](words: [run, number]) }
+        /// - Parameter number: Grows within a run.
+        init(run: UInt64, number: UInt64, line: [UInt8]) {
+            (self.run, self.line) = (run, line)
+            key = withUnsafeBytes(of: (run.bigEndian, number.bigEndian)) { FigureService.journalPrefix + $0 }
+        }
+    }
+
+    /// The events that belong to the same row of a tenant's sheet.
+    private struct Sum {
+        struct Key: Hashable {
+            let sheet: SheetKey
+            let row: Row
+            /// `sheet.isSubmitted` has replaced the lowest bit of `sheet.run`.
+            let run: UInt64
+        }
+
+        let key: Key
+        var event: CountedEvent
+        var entries: [Entry]
     }
 
     /// What the next commit stores.
@@ -48,6 +65,8 @@ package final class FigureService: Service, LedgerWatcher {
     static let openRowsMost = 50_000
     /// Reports whose repetition is recognized.
     static let reportsMost = 100_000
+    /// In one step. While the store cannot be read, each retry parses only so many again.
+    static let summedEventsMost = 256
     /// Between two backups. For mail without a copy, a lost disk loses the counts of this time.
     private static let countingPause = Duration.milliseconds(20)
     /// Between two broadcasts. Each member reads each sheet in them, so many sheets lengthen the pause.
@@ -179,9 +198,16 @@ package final class FigureService: Service, LedgerWatcher {
             let (parts, round) = open.withLock { open in
                 close(&open)
                 open.round += 1
-                while let entry = entries.first, (try? count(entry, in: &open, changed: &rows)) != nil {
-                    keys.append(entries.removeFirst().key)
+                var rest: ArraySlice<Sum> = []
+                while rest.isEmpty, !entries.isEmpty {
+                    let next = entries.prefix(Self.summedEventsMost)
+                    entries = entries[next.endIndex...]
+                    rest = sums(of: next, providers: &open.providers, unreadable: &keys)[...]
+                    while let sum = rest.first, (try? count(sum, in: &open, changed: &rows)) != nil {
+                        keys += rest.removeFirst().entries.map(\.key)
+                    }
                 }
+                entries.insert(contentsOf: rest.flatMap(\.entries), at: entries.startIndex)
                 return (rows.map { ($0, open.sheets[$0]?.sheet.part($1) ?? Sheet()) }, open.round)
             }
             unstored.withLock { unstored in
@@ -201,21 +227,43 @@ package final class FigureService: Service, LedgerWatcher {
         }
     }
 
+    /// Adds up the events for each row, in order of arrival. The keys of malformed events go to `unreadable`.
+    private func sums(
+        of entries: ArraySlice<Entry>, providers: inout Providers, unreadable: inout [[UInt8]]
+    ) -> [Sum] {
+        var (sums, indices) = ([Sum](), [Sum.Key: Int]())
+        for entry in entries {
+            guard var event = CountedEvent(entry.line, providers: &providers) else {
+                unreadable.append(entry.key)
+                continue
+            }
+            let (tenant, isSender) = owner(of: entry.line)
+            if !isSender { event.row.mailing = "" }
+            var sheet = SheetKey(
+                Period(.hour, at: event.at), .tenant, tenant ?? "",
+                tenantStart: tenant.flatMap(directory.start), run: entry.run)
+            sheet.isSubmitted = isSender && EventLine.value("forwarded", in: entry.line) == nil
+            let key = Sum.Key(sheet: sheet, row: event.row, run: entry.run)
+            if let index = indices[key] {
+                sums[index].event.counts.add(event.counts)
+                sums[index].entries.append(entry)
+            } else {
+                indices[key] = sums.count
+                sums.append(Sum(key: key, event: event, entries: [entry]))
+            }
+        }
+        return sums
+    }
+
     private func count(
-        _ entry: Entry, in open: inout OpenSheets, changed: inout [SheetKey: Set<Row>]
+        _ sum: Sum, in open: inout OpenSheets, changed: inout [SheetKey: Set<Row>]
     ) throws(StoreError) {
-        guard var event = CountedEvent(entry.line, providers: &open.providers) else { return }
-        let (tenant, isSender) = owner(of: entry.line)
-        if !isSender { event.row.mailing = "" }
-        let hour = Period(.hour, at: event.at)
+        let (event, run) = (sum.event, sum.key.run)
         var addressRow = event.row
         (addressRow.mailing, addressRow.address) = ("", "")
-        let start = tenant.flatMap(directory.start)
-        var tenantKey = SheetKey(hour, .tenant, tenant ?? "", tenantStart: start, run: entry.run)
-        tenantKey.isSubmitted = isSender && EventLine.value("forwarded", in: entry.line) == nil
         let places = [
-            (tenantKey, event.row),
-            (SheetKey(hour, .address, event.row.address, run: entry.run), addressRow),
+            (sum.key.sheet, event.row),
+            (SheetKey(sum.key.sheet.period, .address, event.row.address, run: run), addressRow),
         ]
         for (key, _) in places where open.sheets[key] == nil {
             let stored = try sheets.sheet(at: key) ?? Sheet()
@@ -230,7 +278,7 @@ package final class FigureService: Service, LedgerWatcher {
             open.rowCount += sheet.rows.count - before
             open.sheets[key] = (sheet, open.round)
         }
-        if entry.run == ownRun { metrics.add(event) }
+        if run == ownRun { metrics.add(event) }
     }
 
     /// Mail that passes several owners counts for the last one, because only that one may see the next hop.

@@ -1,3 +1,5 @@
+import MailValues
+
 extension UInt8 {
     var isDigit: Bool { self &- 0x30 < 10 }
     var isLowercase: Bool { self &- 0x61 < 26 }
@@ -13,12 +15,6 @@ extension String {
     static let excerptLongest = 100
 
     var isASCII: Bool { withOctets { $0.reduce(0, |) < 0x80 } }
-
-    /// A loop over these octets is several times faster than one over `utf8`.
-    func withOctets<Value>(_ body: (UnsafeBufferPointer<UInt8>) -> Value) -> Value {
-        var text = self
-        return text.withUTF8(body)
-    }
 
     /// The start of the text, on one line.
     var excerpt: String {

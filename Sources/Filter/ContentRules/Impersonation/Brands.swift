@@ -1,3 +1,4 @@
+import MailValues
 import MessageAnalysis
 
 /// The well-known names that phishing uses, and the domains that may use them.

@@ -1,3 +1,5 @@
+import MailValues
+
 /// Reduces text to how it looks, so that `PayPaI`, `paypa1` and `pаypаl` with Cyrillic letters are equal.
 enum Skeleton {
     /// Only this many words and characters of a name or subject are compared.

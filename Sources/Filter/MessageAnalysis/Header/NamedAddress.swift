@@ -1,3 +1,4 @@
+import MailValues
 import MessageFormat
 
 /// An entry of an address field, read as leniently as mail programs read it.
@@ -9,7 +10,7 @@ package struct NamedAddress: Sendable, Equatable {
     /// Nil if the entry has no domain.
     package var host: HostName?
 
-    package var address: String { host.map { "\(localPart)@\($0.name)" } ?? localPart }
+    package var address: String { host.map { String(localPart, joinedBy: "@", $0.name) } ?? localPart }
 }
 
 extension NamedAddress {

@@ -161,7 +161,10 @@ extension IntakeSession {
         flow.metrics.octetsAccepted.increment(by: envelope.sizeOctets)
         flow.metrics.recipientsAccepted.increment(by: envelope.recipients.count)
         if envelope.repairedLineEnds { flow.metrics.lineEndsRepaired.increment() }
-        return .reply(Reply(250, EnhancedStatus(2, 0, 0), "Ok: queued as \(envelope.id)"))
+        return .reply(
+            Reply(
+                250, EnhancedStatus(2, 0, 0), String("Ok: queued as", joinedBy: " ", envelope.id.description))
+        )
     }
 
     func notStored(_ envelope: Envelope, _ error: StoreError) -> Answer {

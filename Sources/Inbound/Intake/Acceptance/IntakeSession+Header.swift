@@ -116,7 +116,7 @@ extension IntakeSession {
             }
             if !edit.hasMessageID {
                 SubmissionFields.appendMessageID(message.id, host: policy.hostname, to: &head)
-                message.messageID = "\(message.id)@\(policy.hostname)"
+                message.messageID = String(message.id.description, joinedBy: "@", policy.hostname.name)
             }
         }
         for field in bounceFields(of: message, edit, transaction, mailing: self.transaction?.terms.label) {

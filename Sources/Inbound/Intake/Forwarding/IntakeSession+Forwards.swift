@@ -90,7 +90,7 @@ extension IntakeSession {
 
     private func mayBeReplyOrForward(_ header: HeaderEdit, _ transaction: Transaction) -> Bool {
         if policy.relay.rewriting.soleSender != nil { return true }
-        let hasPools = policy.pools.map { $0.names.count > 1 || policy.relay.hasCustomers } ?? false
+        let hasPools = policy.hasSeveralPools || policy.relay.hasCustomers && policy.pools != nil
         guard hasPools || policy.changes != nil || !policy.relay.routes.senderRoutes.isEmpty else {
             return false
         }

@@ -10,7 +10,8 @@ final class FingerprintReader: LeafTaker {
     /// Octets below which a file is nobody's fingerprint: half the world's mail carries the same empty picture.
     static let fileOctetsLeast = 128
 
-    private static let pieceOctets = 4096
+    /// Swift keeps a temporary buffer on the stack only up to this size.
+    private static let pieceOctets = 1024
 
     private var walk = MIMEWalk()
     private var body = NormalisedBody()

@@ -32,4 +32,7 @@ extension IntakeFlow: RecipientFacts {
         context.dropsSuppressed = transaction?.dropsSuppressed == true
         return context
     }
+
+    /// Calls the function above. `inout` avoids a copy of the session's transaction, which does not change.
+    func context(of transaction: inout Transaction?) -> RecipientContext { context(of: transaction) }
 }

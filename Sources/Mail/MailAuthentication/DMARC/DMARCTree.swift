@@ -1,4 +1,6 @@
-/// The DNS tree walks for one message (RFC 9989 §4.10). Each name is looked up once.
+import MailValues
+
+/// The DNS tree walks for one message (RFC 9989 §4.10). Names must be normalized, and each is looked up once.
 struct DMARCTree: Sendable {
     /// Lookups of one walk (RFC 9989 §4.10).
     static let lookupsMost = 8
@@ -26,9 +28,10 @@ struct DMARCTree: Sendable {
     }
 
     private mutating func highestRecord(from domain: String) async throws(Outcome) -> (String, DMARCRecord)? {
-        let labels = Self.labels(domain)
-        let parents = labels.indices.dropFirst().suffix(Self.lookupsMost - 1).map {
-            labels[$0...].joined(separator: ".")
+        let parents = domain.withOctets { name in
+            name.indices.dropLast().filter { name[$0] == 0x2E }.suffix(Self.lookupsMost - 1).map {
+                String(decoding: name[($0 + 1)...], as: UTF8.self)
+            }
         }
         var highest: (String, DMARCRecord)?
         for name in [domain] + parents {

@@ -18,13 +18,15 @@ package struct AddedField: Sendable, Equatable {
         octets.append(name)
         octets.append(": ")
         var column = octets.count
-        for octet in value.utf8 {
-            if octet == 0x0A {
-                column = 0
-            } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
-                if column == 0 { octets.append("\r\n ") }
-                octets.append(octet >= 0x20 && octet < 0x7F ? octet : 0x3F)
-                column = max(column, 1) + 1
+        value.withOctets { value in
+            for octet in value {
+                if octet == 0x0A {
+                    column = 0
+                } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
+                    if column == 0 { octets.append("\r\n ") }
+                    octets.append(octet >= 0x20 && octet < 0x7F ? octet : 0x3F)
+                    column = max(column, 1) + 1
+                }
             }
         }
         octets.append("\r\n")

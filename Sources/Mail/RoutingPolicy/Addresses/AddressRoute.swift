@@ -11,9 +11,11 @@ package struct AddressRoute: Sendable, Equatable {
 
 extension RouteTable {
     /// The routes of single addresses in a domain: those of this table, which come first, and the domain's own.
-    package func addressRoutes(in domain: Domain) -> [[String: Route]] {
+    /// With `withClaims`, an unproved domain counts even if this table does not include claims.
+    package func addressRoutes(in domain: Domain, withClaims: Bool = false) -> [[String: Route]] {
         var tables = addresses.value(for: domain).map { [$0] } ?? []
-        if let own = visibleDomain(domain)?.addressRoutes, !own.isEmpty { tables.append(own) }
+        let own = withClaims ? domains.domain(domain) : visibleDomain(domain)
+        if let routes = own?.addressRoutes, !routes.isEmpty { tables.append(routes) }
         return tables
     }
 
@@ -31,13 +33,16 @@ extension RouteTable {
 
     /// The table for the target of a path. If the sender route refuses its domain, that still applies.
     func choosing(_ senderRoute: String?, for target: RecipientPath.Step) -> RouteTable {
-        let (table, recipient) = (
-            (target.owner == nil ? self : withClaims).choosing(senderRoute), target.address
-        )
-        guard let own = table.addressRoute(for: recipient) else { return table }
-        if case .refuse? = senderRoute.flatMap({ senderRoutes[$0]?.routes.value(for: recipient.domain) }) {
-            return table
+        var table = self
+        if target.owner != nil { table.includesClaims = true }
+        if senderRoute != nil { table = table.choosing(senderRoute) }
+        let recipient = target.address
+        if let own = table.addressRoute(for: recipient) {
+            switch senderRoute.flatMap({ senderRoutes[$0]?.routes.value(for: recipient.domain) }) {
+            case .refuse: break
+            case .mx, .smarthost, .lmtp, nil: table = table.choosing(own.name)
+            }
         }
-        return table.choosing(own.name)
+        return consume table
     }
 }

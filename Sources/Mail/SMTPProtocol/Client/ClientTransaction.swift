@@ -71,9 +71,8 @@ struct ClientTransaction: Sendable {
         mayBeDropped = envelope.isOnKeptConnection
         commands = EnvelopeCommands(peer: peer)
         isLMTP = language == .lmtp
-        recipientStates = Array(repeating: .asked, count: envelope.recipients.count)
-        outcomes = Array(
-            repeating: .lost(detail: "not asked", afterDot: false), count: envelope.recipients.count)
+        recipientStates = envelope.recipients.indices.map { _ in .asked }
+        outcomes = envelope.recipients.indices.map { _ in .lost(detail: "not asked", afterDot: false) }
     }
 
     var outcome: [TransactionOutcome.RecipientOutcome] { outcomes }

@@ -187,9 +187,9 @@ extension ReplyParser {
         guard (5...9).contains(word.count), let first = word.first, [0x32, 0x34, 0x35].contains(first) else {
             return (nil, line)
         }
-        let parts = word.split(separator: 0x2E, omittingEmptySubsequences: false)
-        guard parts.count == 3, parts[0].count == 1, let subject = number(parts[1]),
-            let detail = number(parts[2])
+        let rest = word[(word.startIndex + 2)...]
+        guard word[word.startIndex + 1] == 0x2E, let dot = rest.firstIndex(of: 0x2E),
+            let subject = number(rest[..<dot]), let detail = number(rest[(dot + 1)...])
         else {
             return (nil, line)
         }

@@ -121,7 +121,8 @@ package enum Question: Sendable, Equatable {
     /// EHLO or HELO, with the name as the client gave it (bounded printable ASCII).
     case hello(String, isExtended: Bool)
     case authenticate(AuthenticationStep)
-    case mail(MailCommand)
+    /// Indirect, because each action of a session would otherwise be as large as this command.
+    indirect case mail(MailCommand)
     case recipient(RecipientCommand)
     /// Everything of the message has been handed over as `.content`: take it, and answer only when it is
     /// durable.

@@ -79,7 +79,7 @@ extension DispatchState {
             let domain = scheduler.domain(index)
             guard names.contains(domain.isASCII ? domain : domain.aLabel ?? domain) else { continue }
             rerouted.insert(index)
-            if !settings.routes.withClaims.addressRoutes(in: domain).isEmpty
+            if !settings.routes.addressRoutes(in: domain, withClaims: true).isEmpty
                 || scheduler.route(index).map(AddressRoute.isName) == true
                 || settings.hasProof(domain)
                     && !settings.routes.isClaimed(domain, route: scheduler.route(index))
@@ -200,8 +200,8 @@ extension DeliverySettings {
     }
 
     fileprivate func routesAddressesElsewhere(_ domain: Domain, than other: DeliverySettings) -> Bool {
-        let new = routes.withClaims.addressRoutes(in: domain)
-        return new != other.routes.withClaims.addressRoutes(in: domain)
+        let new = routes.addressRoutes(in: domain, withClaims: true)
+        return new != other.routes.addressRoutes(in: domain, withClaims: true)
             || !new.isEmpty && routes.separators != other.routes.separators
     }
 

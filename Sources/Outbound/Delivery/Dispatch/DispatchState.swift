@@ -190,13 +190,13 @@ struct DispatchState: ~Copyable, Sendable {
         let recipients = envelope.recipients
         if settings.needsOneEntry(for: envelope) {
             var first: EntryStart?
-            for recipient in recipients where recipient.progress.state == .waiting {
-                first.join(recipient.progress)
+            for index in recipients.indices where recipients[index].progress.state == .waiting {
+                first.join(recipients[index].progress)
             }
             guard let first else { return }
-            terms.route = settings.routeName(envelope.route, for: recipients[0], of: envelope)
-            let slot = add(
-                envelope, terms, recipients[0], first, now: now, ahead: ahead, ready: &ready)
+            let recipient = recipients[0]
+            terms.route = settings.routeName(envelope.route, for: recipient, of: envelope)
+            let slot = add(envelope, terms, recipient, first, now: now, ahead: ahead, ready: &ready)
             keep(envelope, content, slots: [slot])
             return
         }

@@ -382,6 +382,7 @@ extension Dispatcher {
 extension Envelope {
     /// The recipients of an entry that still wait, by place.
     func waitingIndices(of work: Work) -> [Int] {
+        let recipients = recipients
         if let part = work.recipients { return part.filter { recipients[$0].progress.state == .waiting } }
         let domain = work.domain
         if recipients.count == 1 {
@@ -402,7 +403,7 @@ extension Envelope {
         for indices: [Int], _ preflight: Preflight, peer: PeerCapabilities
     ) -> OutboundTransaction {
         // RFC 6531 §3.2: without SMTPUTF8, VERP cannot name every alias. It must not name the target instead.
-        let tagged = reversePath(for: recipients[indices[0]].written)
+        let tagged = verp == nil ? reversePath : reversePath(for: recipients[indices[0]].written)
         let fits = verp == nil || preflight.smtpUTF8 || tagged.mailbox?.hasASCIIForm == true
         return OutboundTransaction(
             reversePath: fits ? tagged : reversePath,

@@ -26,10 +26,11 @@ extension DeliverySettings {
     func needsOneEntry(for envelope: Envelope) -> Bool {
         guard let first = envelope.recipients.first else { return true }
         let (domain, receiver) = (first.mailbox.domain, first.approach?.receiver)
-        return envelope.recipients.allSatisfy {
-            $0.mailbox.domain == domain && !$0.isAliasTarget && $0.approach?.receiver == receiver
-        }
-            && routes.withClaims.addressRoutes(in: domain).isEmpty
+        return !first.isAliasTarget
+            && envelope.recipients.dropFirst().allSatisfy {
+                $0.mailbox.domain == domain && !$0.isAliasTarget && $0.approach?.receiver == receiver
+            }
+            && routes.addressRoutes(in: domain, withClaims: true).isEmpty
             && (first.approach != nil || !hasProof(domain))
     }
 

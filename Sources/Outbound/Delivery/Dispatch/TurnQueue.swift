@@ -64,7 +64,7 @@ struct TurnQueue: Sendable, Sequence {
     var hasUrgentMail: Bool { early.contains { self[$0].mayGoEarly } }
 
     private subscript(number: UInt16) -> Tenant {
-        get { number == 0 ? ownerless : tenants[number] ?? Tenant() }
+        _read { if number == 0 { yield ownerless } else { yield tenants[number] ?? Tenant() } }
         _modify { if number == 0 { yield &ownerless } else { yield &tenants[number, default: Tenant()] } }
     }
 

@@ -23,26 +23,24 @@ struct AttemptPlace: Sendable, Equatable {
     ) -> Event {
         let recipients = indices.map { envelope.shownAddress(of: envelope.recipients[$0]) }
         let to: Event.Value = recipients.count == 1 ? .text(recipients[0]) : .list(recipients)
-        var fields: [(name: StaticString, value: Event.Value)] = []
-        fields.reserveCapacity(12)
-        fields.append(("from", .text(envelope.reversePath.description)))
-        fields.append(("to", to))
-        fields.append(("rcpt_to", .list(recipients)))
-        if let host { fields.append(("host", .text(host))) }
-        if let address { fields.append(("address", .text(address))) }
-        if let source { fields.append(("source", .text(source.description))) }
-        if let pool { fields.append(("source_pool", .text(pool))) }
-        if let tls { fields.append(("tls", .text(tls))) }
-        if let tlsPolicy { fields.append(("tls_policy", .text(tlsPolicy))) }
-        fields.append(("reply", .text(reply.eventText)))
-        fields.append(("attempt", .number(Int64(attempts))))
-        fields.append(("age_ms", .number((now - envelope.acceptedAt).wholeMilliseconds)))
+        var event = Event(kind, at: now, message: envelope.id)
+        event.add("from", .text(envelope.reversePath.description))
+        event.add("to", to)
+        event.add("rcpt_to", .list(recipients))
+        event.add("host", host)
+        event.add("address", address)
+        if let source { event.add("source", .text(source.description)) }
+        event.add("source_pool", pool)
+        event.add("tls", tls)
+        event.add("tls_policy", tlsPolicy)
+        event.add("reply", .text(reply.eventText))
+        event.add("attempt", .number(Int64(attempts)))
+        event.add("age_ms", .number((now - envelope.acceptedAt).wholeMilliseconds))
         if let start = envelope.notBefore, start > envelope.acceptedAt {
-            fields.append(("scheduled_ms", .number((start - envelope.acceptedAt).wholeMilliseconds)))
+            event.add("scheduled_ms", .number((start - envelope.acceptedAt).wholeMilliseconds))
         }
-        if let bounceClass { fields.append(("class", .text(bounceClass.rawValue))) }
-        if isReused { fields.append(("reused", .flag(true))) }
-        var event = Event(kind, at: now, message: envelope.id, fields: fields)
+        if let bounceClass { event.add("class", .text(bounceClass.rawValue)) }
+        if isReused { event.add("reused", .flag(true)) }
         guard !indices.contains(where: { envelope.isArchiveCopy($0) }) else {
             event.add("archive_copy", .flag(true))
             event.add("message_id", envelope.labels?.messageID)

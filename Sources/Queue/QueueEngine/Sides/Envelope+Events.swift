@@ -3,10 +3,7 @@ package import Telemetry
 
 extension Recipient {
     /// Whether its path has several owners.
-    package var changesOwner: Bool {
-        guard let approach, let first = approach.firstOwner else { return false }
-        return approach.receiver ?? first != first || approach.aliases.contains { $0.owner ?? first != first }
-    }
+    package var changesOwner: Bool { approach?.changesOwner == true }
 
     /// Whether an alias of another owner than the sender leads to it.
     package var isHiddenFromSender: Bool {
@@ -34,8 +31,8 @@ extension Envelope {
 
     /// Whether a client's message passes from one owner to another.
     package var changesOwner: Bool {
-        guard let first = recipients.first, origin.client != nil else { return false }
-        return first.approach == nil ? hidesTargets : first.changesOwner
+        guard !recipients.isEmpty, origin.client != nil else { return false }
+        return recipients[0].approach?.changesOwner ?? hidesTargets
     }
 
     package func eventPath(of recipient: Recipient) -> EventPath {
