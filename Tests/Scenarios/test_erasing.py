@@ -198,14 +198,18 @@ def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_
     wait_for(lambda: node.run("queue", "ls", "--held-by", "host", "-q").stdout.strip(), "the hold")
     for address in PERSON, boss:
         assert "ask the provider" in visitor.request("POST", "/v1/erasures/address", {"address": address, "reason": "scenario"})[1]
-    wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasures")
+        wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasure")
     changes = node.get("customers/changes")["changes"][:3]
     assert [each["objects"] for each in changes[:2]] == [["erase address within acme"]] * 2
     assert {each["by"] for each in changes} == {f"web:{boss}"} and PERSON in json.dumps(changes[2])
 
-    [entry] = node.json("dropped", "ls", "--tenant", "acme")["entries"]
-    time = re.search(r"within acme at ([^,]+)", entry["reason"])[1]
-    node.must("dropped", "recover", "--asked-by", "erasure", "--matching", time, "--reason", "scenario")
+    # Both erasures cover the message. Undoing the first must not undo the second.
+    times = []
+    for address in PERSON, boss:
+        [entry] = wait_for(lambda: node.json("dropped", "ls", "--tenant", "acme")["entries"], f"the drop for {address}")
+        times += re.findall(r"within acme at ([^,]+)", entry["reason"])
+        node.must("dropped", "recover", "--asked-by", "erasure", "--matching", times[-1], "--reason", "scenario")
+    assert len(times) == 2 and times[0] < times[1]
     assert entry["id"] in node.must("queue", "ls", "--held-by", "before-erasure", "-q")
 
     world.mailboxes.resume()
