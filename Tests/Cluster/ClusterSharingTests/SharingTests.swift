@@ -1,5 +1,6 @@
 import ClusterInterface
 import MailValues
+import Synchronization
 import TestSupport
 import Testing
 
@@ -51,6 +52,17 @@ struct SharingTests {
         broadcast.send([[2]])
         if failure == .busy { #expect(await calls.next() == [[1]]) }
         #expect(await calls.next() == [[2]])
+    }
+
+    @Test("a broadcast gives up on a member that stays busy")
+    func alwaysBusy() async {
+        let calls = Mutex(0)
+        cluster[1].answer("b") { _, _ throws(CallFailure) in
+            calls.withLock { $0 += 1 }
+            throw .busy
+        }
+        await Broadcast("b", cluster: cluster[0]).call(cluster[1].ownMember.id, with: [], pause: .zero)
+        #expect(calls.withLock { $0 } == Broadcast.attemptsMost)
     }
 
     @Test("a backup goes only to the next living member", arguments: [3, 8, 16])

@@ -11,6 +11,7 @@ package final class Broadcast: Sendable {
     /// For each member. Further records are dropped until it has caught up.
     static let backlogOctetsMost = 8 << 20
     package static let batchOctets = CallLimits.octetsLongest / 2
+    static let (attemptsMost, busyPause) = (100, Duration.milliseconds(100))
 
     private let name: String
     private let cluster: any ClusterAccess
@@ -80,17 +81,20 @@ package final class Broadcast: Sendable {
                 while let next = rest.first, batch.count + next.count <= Self.batchOctets {
                     batch += rest.removeFirst()
                 }
-                // A call that is refused as busy has not run, so it may be repeated.
-                let (attemptsMost, pause) = (100, Duration.milliseconds(100))
-                for _ in 0..<attemptsMost {
-                    do throws(CallFailure) {
-                        _ = try await cluster.call(name, on: member, batch, timeout: timeout)
-                        break
-                    } catch {
-                        guard error == .busy else { break }
-                        try? await Task.sleep(for: pause)
-                    }
-                }
+                await call(member, with: batch)
+            }
+        }
+    }
+
+    /// A call that is refused as busy has not run, so it may be repeated.
+    func call(_ member: NodeID, with batch: [UInt8], pause: Duration = busyPause) async {
+        for _ in 0..<Self.attemptsMost {
+            do throws(CallFailure) {
+                _ = try await cluster.call(name, on: member, batch, timeout: timeout)
+                return
+            } catch {
+                guard error == .busy else { return }
+                try? await Task.sleep(for: pause)
             }
         }
     }
