@@ -6,7 +6,7 @@ import Synchronization
 /// it starts and when it ends.
 package final class ThreadExecutor: SerialExecutor, TaskExecutor {
     private struct State {
-        var jobs: [UnownedJob] = []
+        var jobs: [@Sendable () -> Void] = []
         var timer: (end: ContinuousClock.Instant, action: @Sendable () -> Void)?
         var isAsleep = false
         var isStopping = false
@@ -20,8 +20,13 @@ package final class ThreadExecutor: SerialExecutor, TaskExecutor {
 
     package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        change { $0.jobs.append(job) }
+        run { [self] in
+            job.runSynchronously(isolatedTo: asUnownedSerialExecutor(), taskExecutor: asUnownedTaskExecutor())
+        }
     }
+
+    /// Jobs run in the order of these calls.
+    package func run(_ job: @escaping @Sendable () -> Void) { change { $0.jobs.append(job) } }
 
     /// Replaces the timer. The action runs on the thread, between two jobs.
     package func setTimer(until end: ContinuousClock.Instant, action: @escaping @Sendable () -> Void) {
@@ -46,10 +51,7 @@ package final class ThreadExecutor: SerialExecutor, TaskExecutor {
                 state.isAsleep = state.jobs.isEmpty
                 return (exchange(&state.jobs, with: []), state.timer?.end, state.isStopping)
             }
-            for job in jobs {
-                job.runSynchronously(
-                    isolatedTo: asUnownedSerialExecutor(), taskExecutor: asUnownedTaskExecutor())
-            }
+            for job in jobs { job() }
             guard jobs.isEmpty else { continue }
             if isStopping { return }
             if let end { semaphore.wait(atMost: max(.zero, end - .now)) } else { semaphore.wait() }

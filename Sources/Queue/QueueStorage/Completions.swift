@@ -10,6 +10,7 @@ struct Completions {
     }
 
     private var lanes: [(lane: any Lane, told: [Told])] = []
+    private let answerer = Answerer()
 
     mutating func add(
         _ lane: any Lane, _ completion: @escaping StoreCompletion, _ result: Result<Void, StoreError>
@@ -23,9 +24,18 @@ struct Completions {
     }
 
     mutating func deliver() {
-        for (lane, told) in lanes {
-            lane.run { for each in told { each.completion(each.result) } }
+        let lanes = exchange(&lanes, with: [])
+        guard !lanes.isEmpty else { return }
+        answerer.run(completions: lanes.reduce(0) { $0 + $1.told.count }) {
+            for (lane, told) in lanes {
+                lane.run { for each in told { each.completion(each.result) } }
+            }
         }
-        lanes.removeAll(keepingCapacity: true)
+    }
+
+    /// Returns when each lane has got its completions.
+    mutating func close() {
+        deliver()
+        answerer.close()
     }
 }

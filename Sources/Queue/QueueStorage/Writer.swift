@@ -84,7 +84,7 @@ final class Writer: @unchecked Sendable {
         }
         if !health.isWell { closeSick() }
         backlog.refuse(.sick(detail: "the store is closing"), into: &completions)
-        completions.deliver()
+        completions.close()
     }
 
     /// How long to wait for more: for ever, unless something is left to do.
