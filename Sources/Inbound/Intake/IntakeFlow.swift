@@ -34,6 +34,8 @@ package final class IntakeFlow: MailReceiverFactory {
     package let queueRefusal = Hook<RecipientPath, Reply?> { _ in nil }
     /// Looks for the proof of a domain. Nil if no check is due.
     package let proofCheck = Hook<Domain, Task<Void, Never>?> { _ in nil }
+    /// Returns how long a message can wait without leaving a core idle.
+    package let coreSlack = Hook<Void, Duration> { .zero }
     package let clock: @Sendable () -> Timestamp
     let refusals: RefusalLedger
     let signatures: SigningBatch

@@ -15,7 +15,7 @@ package final class CopyService: Service {
     private static let tick = Duration.milliseconds(250)
     /// The ends of messages wait this long for new mail, so that both share a call. A crash in that time repeats them.
     ///
-    /// A new message waits too, if its `NewMessage.patience` allows that.
+    /// A new message waits too, if its `NewMessage.patience` allows that. With `NewMessage.slack`, both wait longer.
     static let linger = Duration.milliseconds(5)
 
     private final class Link: Sendable {
@@ -184,6 +184,11 @@ package final class CopyService: Service {
         let step: @Sendable () async -> Bool = { [self] in
             defer { progress.changed() }
             guard !isWithdrawn.load(ordering: .relaxed) else { return false }
+            let now = context.uptime()
+            guard !store.link(index, { $0.isGathering(at: now) }) else {
+                lingering.request()
+                return false
+            }
             return await store.stepWithWindow(index, wakeup: link.wakeup) {
                 progress.changed()
                 return link.rivals.load(ordering: .relaxed) == 0 && !isWithdrawn.load(ordering: .relaxed)
@@ -195,7 +200,14 @@ package final class CopyService: Service {
 
     private func wakeLinks() async {
         try? await Task.sleep(for: Self.linger)
-        wake { $0.hasWork && !$0.term.isFailing }
+        var isGathering = false
+        let now = context.uptime()
+        wake { link in
+            guard link.isGathering(at: now) else { return link.hasWork && !link.term.isFailing }
+            isGathering = true
+            return false
+        }
+        if isGathering { lingering.request() }
         changes.request()
     }
 

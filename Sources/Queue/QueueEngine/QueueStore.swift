@@ -7,13 +7,17 @@ package struct NewMessage: Sendable {
     package var content: [[UInt8]]
     /// How long the store may wait for other commits, so that they share one sync.
     package var patience: Duration
+    /// The part of `patience` during which the cores have other work. Its copy and removals may wait as long.
+    package var slack: Duration
     /// `content` as a `PackingStore` has compressed it. Empty if that does not pay.
     package var packed: [UInt8]?
 
-    package init(envelope: Envelope, content: [[UInt8]], patience: Duration = .zero) {
+    package init(envelope: Envelope, content: [[UInt8]], patience: Duration = .zero, slack: Duration = .zero)
+    {
         self.envelope = envelope
         self.content = content
         self.patience = patience
+        self.slack = slack
     }
 }
 
@@ -115,6 +119,7 @@ package protocol QueueStore: AnyObject, Sendable {
     /// Writes and syncs all changes in one batch, then runs `completion` on `lane`. `accept` is refused with
     /// `full` while intake is stopped. Commits take effect in the order they are given, but that new mail may
     /// overtake others: an id that was removed is not accepted anew before the removal is complete.
+    /// Later batches may be written before `completion` runs.
     func commit(_ changes: [QueueChange], lane: any Lane, completion: @escaping StoreCompletion)
 
     /// Takes back the commit that accepts `id`, if it has only waited so far: its completion then runs with

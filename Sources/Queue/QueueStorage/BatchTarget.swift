@@ -7,7 +7,7 @@ struct BatchTarget {
     /// Larger batches save little more.
     static let commitsMost = 32
     static let waitPerCommit: Duration = .microseconds(500)
-    /// The most that waiting adds to the time until a 250.
+    /// The most that this wait adds to the time until a 250.
     static let waitLongest: Duration = .milliseconds(5)
 
     private(set) var commits = 1

@@ -14,11 +14,13 @@ final class Inbox: Sendable {
         var completion: StoreCompletion
         /// Until then it may wait for other commits. Nil if it may not.
         var dueAt: ContinuousClock.Instant?
+        fileprivate var allowance: RemovalAllowance?
 
         init(changes: [QueueChange], epoch: UInt64, lane: any Lane, completion: @escaping StoreCompletion) {
             (self.changes, self.lane, self.completion) = (changes, lane, completion)
             if case .accept(let message) = changes.first, message.patience > .zero {
                 dueAt = .now + message.patience
+                if message.slack > .zero { allowance = RemovalAllowance(message) }
             } else {
                 dueAt = nil
             }
@@ -29,17 +31,17 @@ final class Inbox: Sendable {
 
         mutating func dropChanges() { (changes, envelopes) = ([], []) }
 
-        /// Whether it only records that messages are finished.
-        var isRemoval: Bool {
-            var removes = false
+        /// The finished message, if the commit records nothing else.
+        var removed: QueueID? {
+            var removed: QueueID?
             for change in changes {
                 switch change {
-                case .remove: removes = true
+                case .remove(let id, _, _): removed = id
                 case .ledger, .note, .copyRecord: break
-                case .accept, .progress, .amend, .copyContent, .removeCopyContent: return false
+                case .accept, .progress, .amend, .copyContent, .removeCopyContent: return nil
                 }
             }
-            return removes
+            return removed
         }
 
         func accepts(_ id: QueueID) -> Bool {
@@ -88,6 +90,8 @@ final class Inbox: Sendable {
         var lingerEnd: ContinuousClock.Instant?
         /// When the patience of the latest patient message ends.
         var messageDueAt: ContinuousClock.Instant?
+        /// Set if that message has slack.
+        var allowance: RemovalAllowance?
 
         var isWorthWaking: Bool {
             guard isWriterAsleep else { return false }
@@ -115,14 +119,16 @@ final class Inbox: Sendable {
 
     /// While patient messages arrive, a removal waits too. Otherwise each delivery would end their wait.
     func put(_ commit: Commit) -> Bool {
-        let now: ContinuousClock.Instant? = commit.isRemoval ? .now : nil
+        let removed = commit.removed
+        let now: ContinuousClock.Instant? = removed == nil ? nil : .now
         return change { state in
             let index = state.waiting.commits.count
             state.waiting.commits.append(commit)
             if let end = commit.dueAt {
-                state.messageDueAt = end
-            } else if let now, let end = state.messageDueAt {
-                state.waiting.commits[index].dueAt = min(now, end) + removalPatience
+                (state.messageDueAt, state.allowance) = (end, commit.allowance)
+            } else if let removed, let now, let end = state.messageDueAt {
+                let patience = max(removalPatience, state.allowance?.patience(for: removed) ?? .zero)
+                state.waiting.commits[index].dueAt = min(now, end) + patience
             }
         }
     }
@@ -218,4 +224,19 @@ final class Inbox: Sendable {
             return false
         }
     }
+}
+
+/// How long a removal may wait while the cores have other work.
+private struct RemovalAllowance {
+    /// A connection waits for its removals. So if delivery is further behind intake than this, they get no extra time.
+    static let lagLongest = Duration.seconds(1)
+
+    private let patience: Duration
+    private let oldest: Timestamp
+
+    init(_ latest: NewMessage) {
+        (patience, oldest) = (latest.slack, latest.envelope.id.time - Self.lagLongest)
+    }
+
+    func patience(for id: QueueID) -> Duration { id.time < oldest ? .zero : patience }
 }

@@ -44,6 +44,39 @@ extension CopyTests {
         #expect(answer.isAccepted == true && holder.service.hasCopy(of: Self.id))
     }
 
+    @Test("copies gather until the slack ends, a client cannot wait, or the batch is large")
+    func gathering() async throws {
+        let slack = Duration.milliseconds(40)
+        _ = try await accept(patience: slack, slack: slack)
+        func isSent(after time: Duration = .zero, _ change: (inout HolderLink) -> Void = { _ in }) -> Bool {
+            var link = store.link(self.link) { $0 }
+            link.window = CallWindow(round: 1, conditions: store.conditions)
+            change(&link)
+            return link.takeBatch(laterAtMost: 1, now: cluster.clock.now + time) != nil
+        }
+        let ends = (1..<CallWindow.gatheredJobsMost).map { QueueID(high: 3, low: UInt64($0)) }
+        #expect(!isSent(after: slack / 2) { $0.later += ends.dropLast() })
+        #expect(isSent { $0.later += ends })
+        #expect(isSent(after: slack - CopyService.linger))
+        #expect(isSent { $0.urgent.append(.init(id: ends[0])) })
+        for id in ends.prefix(2) {
+            _ = try await accept(
+                [Array(repeating: 7, count: CopyCall.batchOctets / 2)], id: id, patience: slack, slack: slack)
+        }
+        #expect(isSent())
+    }
+
+    @Test("a copy with slack starts the timer, also behind a call in flight")
+    func gatheringBehindCall() async throws {
+        _ = try await accept()
+        store.openWindow(link)
+        #expect(store.takeBatch(link) != nil)
+        let woken = Mutex<[Int?]>([])
+        store.wake.set { index in woken.withLock { $0.append(index) } }
+        _ = try await accept(id: QueueID(high: 3, low: 1), patience: .seconds(1), slack: .seconds(1))
+        #expect(woken.withLock { $0 } == [nil])
+    }
+
     @Test("calls that wait at the holder share one commit, and its failure", arguments: [true, false])
     func sharedCommit(isStored: Bool) async throws {
         let answers = try await accept(batches: 3)

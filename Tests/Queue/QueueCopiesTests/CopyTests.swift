@@ -99,7 +99,8 @@ struct CopyTests {
     }
 
     func accept(
-        _ pieces: [[UInt8]] = [[1, 2, 3]], id: QueueID = Self.id, patience: Duration = .zero
+        _ pieces: [[UInt8]] = [[1, 2, 3]], id: QueueID = Self.id, patience: Duration = .zero,
+        slack: Duration = .zero
     ) async throws -> Answer {
         let recipients = ["anna", "bob"].map {
             Recipient(mailbox: Mailbox(localPart: $0, domain: Domain("example.org")))
@@ -114,7 +115,7 @@ struct CopyTests {
         }
         let answer = Answer()
         owner.service.store.commit(
-            [.accept(NewMessage(envelope: envelope, content: [pieces[0]], patience: patience))],
+            [.accept(NewMessage(envelope: envelope, content: [pieces[0]], patience: patience, slack: slack))],
             lane: StoreThreadLane()
         ) {
             result in answer.result.withLock { $0 = result }

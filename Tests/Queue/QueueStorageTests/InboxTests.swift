@@ -62,6 +62,24 @@ struct InboxTests {
         #expect(waiting.dueAt ?? .now <= .now + Self.hour)
     }
 
+    @Test(
+        "a removal gets the slack of new mail, unless delivery lags",
+        arguments: [(1_000, true), (1_001, false)])
+    func slack(lagMilliseconds: Int, waits: Bool) throws {
+        let inbox = Inbox()
+        var message = Sample.message(lagMilliseconds)
+        (message.patience, message.slack) = (Self.hour * 2, Self.hour * 2)
+        for change: QueueChange in [
+            .accept(message), .remove(Sample.id(0), chunkCount: 0, recipientCount: 1),
+        ] {
+            #expect(inbox.put(Inbox.Commit(changes: [change], epoch: 1, lane: InlineLane()) { _ in }))
+        }
+        var waiting = Inbox.Waiting()
+        inbox.take(into: &waiting, patience: .zero)
+        let dueAt = try #require(waiting.dueAt)
+        #expect((dueAt > .now + Self.hour) == waits)
+    }
+
     @Test("a full batch does not wait")
     func fullBatch() async {
         let count = await Self.taken { inbox in

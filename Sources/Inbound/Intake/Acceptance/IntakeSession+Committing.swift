@@ -16,11 +16,13 @@ extension IntakeSession {
         var counter = TenantCount.Counter(for: envelope)
         event.add(counter.counts(of: envelope, isStopped: envelope.isQuarantined))
         let line = event.encoded()
-        let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
+        let (patience, slack) = takePatience()
         message.phase = .committing
         flow.store.commit(
             [
-                .accept(NewMessage(envelope: envelope, content: message.firstPiece, patience: patience)),
+                .accept(
+                    NewMessage(
+                        envelope: envelope, content: message.firstPiece, patience: patience, slack: slack)),
                 .ledger(LedgerLine(id: envelope.id, at: envelope.acceptedAt, line: line)),
             ], lane: end.asker.lane
         ) { [self, envelope] result in
@@ -29,6 +31,10 @@ extension IntakeSession {
             if incoming === message { incoming = nil }
             end.asker.answer(end.ticket, stored(envelope, content, line, result, end.asker.lane))
         }
+    }
+
+    func takePatience() -> (patience: Duration, slack: Duration) {
+        syncPatience.take(now: flow.clock(), sessionCount: flow.census.total, coreSlack: flow.coreSlack(()))
     }
 
     func envelope(

@@ -19,7 +19,7 @@ extension IntakeSession {
         whole.markRepeatedLegs(order: splits.lazy.flatMap(\.group.recipients))
         var counter = TenantCount.Counter(for: whole)
         let hasOtherOwners = splits.count > 1 && !whole.recipients.haveSameOwners
-        let patience = syncPatience.take(now: flow.clock(), sessionCount: flow.census.total)
+        let (patience, slack) = takePatience()
         var changes: [QueueChange] = []
         changes.reserveCapacity(2 * splits.count)
         for split in splits {
@@ -27,7 +27,7 @@ extension IntakeSession {
             var new = NewMessage(
                 envelope: split.envelope(from: whole, tagOctets: tags.count),
                 content: split.content?.firstPiece ?? message.firstPiece,
-                patience: patience)
+                patience: patience, slack: slack)
             guard new.envelope.head.sizeOctets <= Envelope.Head.octetsLongest else {
                 return refuse(message, .policy(Self.headTooLong), judgement)
             }

@@ -12,6 +12,8 @@ struct SyncPatience {
     static let sessionsLeast = 8
     /// The same three for later messages, whose wait is a fraction of the time since the previous one.
     static let later = (longest: Duration.milliseconds(5), divisor: 10, sessionsLeast: 16)
+    /// These fractions limit the wait while the cores have other work.
+    static let slackDivisors = (first: 2, later: 4)
 
     private var since: Timestamp
     private var isFirst = true
@@ -19,11 +21,16 @@ struct SyncPatience {
     init(connectedAt: Timestamp) { since = connectedAt }
 
     /// Call it once for each message.
-    mutating func take(now: Timestamp, sessionCount: @autoclosure () -> Int) -> Duration {
+    mutating func take(
+        now: Timestamp, sessionCount: @autoclosure () -> Int, coreSlack: @autoclosure () -> Duration = .zero
+    ) -> (patience: Duration, slack: Duration) {
         let (longest, divisor, sessionsLeast) =
             isFirst ? (Self.longest, Self.divisor, Self.sessionsLeast) : Self.later
-        let wait = (now - since).wholeMilliseconds * 1000 / Int64(divisor)
+        let slackDivisor = isFirst ? Self.slackDivisors.first : Self.slackDivisors.later
+        let age = Int((now - since).wholeMilliseconds) * 1000
         (since, isFirst) = (now, false)
-        return wait > 0 && sessionCount() >= sessionsLeast ? min(.microseconds(wait), longest) : .zero
+        guard age > 0, sessionCount() >= sessionsLeast else { return (.zero, .zero) }
+        let slack = min(.microseconds(age / slackDivisor), coreSlack())
+        return (max(min(.microseconds(age / divisor), longest), slack), slack)
     }
 }

@@ -35,6 +35,7 @@ extension RelayNode {
         services.add(restriction: campaignWatch)
         services.add(restriction: removedDomains)
         services.add(restriction: sourceWatch)
+        intake.coreSlack.set { CoreSlack.current }
         intake.restrictions.set { [services] new in services.restrictions.compactMap { $0.hold(forNew: new) }
         }
         services.add(ClockService(context, store: store), stops: .afterDelivery)

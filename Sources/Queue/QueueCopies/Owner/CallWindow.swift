@@ -17,6 +17,8 @@ struct CallWindow {
     static let batchesFirst = 4
     /// A batch that is not full follows the last one no sooner, because a call costs more than a small copy.
     static let spacingLeast = Duration.milliseconds(5)
+    /// This many jobs end the gathering. The ends of messages count too, because a crash would repeat them.
+    static let gatheredJobsMost = 32
 
     /// See `CopyRequest.round`.
     let round: UInt64
@@ -45,6 +47,12 @@ extension HolderLink {
         window.map { $0.hasRoom && ($0.batches.isEmpty || $0.nextAt <= now || hasFullBatch) } ?? true
     }
 
+    /// Whether the link waits for more jobs, because all its clients have the time.
+    func isGathering(at now: Timestamp) -> Bool {
+        !urgent.isEmpty && urgent.count + later.count < CallWindow.gatheredJobsMost
+            && urgent.allSatisfy { now < $0.dueAt } && !hasFullBatch && !term.hasWork
+    }
+
     /// The next batch of the window, if one may begin now.
     mutating func takeBatch(laterAtMost limit: Int, now: Timestamp) -> CallWindow.Batch? {
         let isFull = hasFullBatch
@@ -54,7 +62,7 @@ extension HolderLink {
         }
         // Content that must be unpacked may need parts, which must not mix.
         if !takesPacked, urgent.contains(where: { $0.ready?.isPacked == true }) { window?.isOpen = false }
-        guard isBatchDue(at: now), var window = window.take() else { return nil }
+        guard isBatchDue(at: now), !isGathering(at: now), var window = window.take() else { return nil }
         defer { self.window = window }
         var jobs: [Job] = []
         if !window.batches.contains(where: \.isSerial) {

@@ -146,7 +146,9 @@ package final class CopyingStore: QueueStore {
                 markUnsure(ids, lane, completion)
             }
         }
-        let jobs = ready.map { HolderLink.Job(id: $0.id, ready: $0, waiter: waiter) }
+        // The service looks at a gathering link once in each `linger`.
+        let dueAt = now + (changes.first?.slack ?? .zero) - CopyService.linger
+        let jobs = ready.map { HolderLink.Job(id: $0.id, ready: $0, waiter: waiter, dueAt: dueAt) }
         let choice = state.withLock { state -> (Int, HolderName, Bool)? in
             guard state.isActive,
                 let link = state.goodLink(to: sender, zone: context.zone ?? "", now: now)
@@ -164,7 +166,7 @@ package final class CopyingStore: QueueStore {
             return follow(changes, CommitEffect(accepted: ids), lane, completion)
         }
         let isPatient = ready.count == ids.count && changes.first?.canLinger == true
-        if !ready.isEmpty, isDue { wake(isPatient ? nil : link) }
+        if !ready.isEmpty, isDue || now < dueAt { wake(isPatient ? nil : link) }
         waitingClients.request()
         let names = ids.map { HolderName.change($0, to: name) }
         let large = ids.count == ready.count ? [] : ids.filter { id in !ready.contains { $0.id == id } }
@@ -329,6 +331,8 @@ extension QueueChange {
     fileprivate var canLinger: Bool {
         if case .accept(let message) = self { message.patience >= CopyService.linger } else { false }
     }
+
+    fileprivate var slack: Duration { if case .accept(let message) = self { message.slack } else { .zero } }
 
     /// For a message with little patience, which the wait for the holder uses up.
     fileprivate var impatient: QueueChange {

@@ -9,6 +9,8 @@ struct HolderLink {
         /// The operation, if it needs no read.
         var ready: CopyOperation?
         var waiter: Countdown?
+        /// Until then it may wait for other jobs, so that they share a call.
+        var dueAt = Timestamp.longAgo
 
         var octets: Int { ready?.octetsExpected ?? 0 }
         /// It needs no read, and fits into one call.

@@ -13,7 +13,7 @@ struct SyncPatienceTests {
     func first(age: Int, sessionCount: Int, milliseconds: Int) {
         var patience = SyncPatience(connectedAt: start)
         let wait = patience.take(now: start + .milliseconds(age), sessionCount: sessionCount)
-        #expect(wait == .milliseconds(milliseconds))
+        #expect(wait == (.milliseconds(milliseconds), .zero))
     }
 
     @Test(
@@ -23,6 +23,18 @@ struct SyncPatienceTests {
         var patience = SyncPatience(connectedAt: start)
         _ = patience.take(now: start + .seconds(1), sessionCount: 1)
         let wait = patience.take(now: start + .milliseconds(1000 + gap), sessionCount: sessionCount)
-        #expect(wait == .milliseconds(milliseconds))
+        #expect(wait == (.milliseconds(milliseconds), .zero))
+    }
+
+    @Test(
+        "busy cores allow half of the session's age, and then a quarter of the gap",
+        arguments: [(40, 16, 20, 10), (1_000, 16, 30, 30), (40, 8, 20, 0), (40, 7, 0, 0)])
+    func busyCores(gap: Int, sessionCount: Int, first: Int, later: Int) {
+        var patience = SyncPatience(connectedAt: start)
+        for (time, wanted) in [(gap, first), (2 * gap, later)] {
+            let wait = patience.take(
+                now: start + .milliseconds(time), sessionCount: sessionCount, coreSlack: .milliseconds(30))
+            #expect(wait == (.milliseconds(wanted), .milliseconds(wanted)))
+        }
     }
 }

@@ -1,0 +1,81 @@
+import Glibc
+import Synchronization
+
+/// How long work may wait for other work without leaving a core idle.
+///
+/// The time grows while the node's cores, or those of the whole machine, are busy. It halves whenever they have been idle.
+package struct CoreSlack: Sendable {
+    /// The times that a group of cores has had, and has left unused, since some start.
+    struct Use {
+        var all = Duration.zero
+        var idle = Duration.zero
+
+        var isBusy: Bool { all > .zero && idle * 100 < all * idlePercentMost }
+
+        static func - (new: Use, old: Use) -> Use { Use(all: new.all - old.all, idle: new.idle - old.idle) }
+    }
+
+    struct Sample {
+        var node = Use()
+        /// Stays zero if `/proc/stat` is hidden, as in the systemd unit.
+        var machine = Use()
+
+        func isBusy(since old: Sample) -> Bool {
+            let (node, machine) = (node - old.node, machine - old.machine)
+            return node.isBusy
+                || machine.isBusy && (node.all - node.idle) * 100 >= machine.all * ownPercentLeast
+        }
+    }
+
+    static let interval = Duration.milliseconds(100)
+    static let (step, longest) = (Duration.milliseconds(5), Duration.milliseconds(40))
+    static let idlePercentMost = 5
+    /// If the node has a smaller share of a busy machine, the load is that of its neighbours.
+    static let ownPercentLeast = 25
+
+    private static let shared = Mutex(CoreSlack())
+
+    private var last = Sample()
+    private var lastAt = Duration.zero
+    private var slack = Duration.zero
+
+    package static var current: Duration {
+        let now = time(of: CLOCK_MONOTONIC)
+        return shared.withLock {
+            $0.value(at: now) {
+                let all = now * Cores.usable.count
+                return Sample(
+                    node: Use(all: all, idle: all - time(of: CLOCK_PROCESS_CPUTIME_ID)),
+                    machine: use(inStat: ControlGroups.read("/proc/stat")))
+            }
+        }
+    }
+
+    mutating func value(at now: Duration, sample: () -> Sample) -> Duration {
+        guard now - lastAt >= Self.interval else { return slack }
+        let new = sample()
+        if new.isBusy(since: last) {
+            slack = min(slack + Self.step, Self.longest)
+        } else {
+            slack = slack <= Self.step || now - lastAt > Self.interval * 2 ? .zero : slack / 2
+        }
+        (last, lastAt) = (new, now)
+        return slack
+    }
+
+    /// The first line has the ticks for user, nice, system, idle, iowait, irq, softirq and steal; see proc(5).
+    ///
+    /// Niced processes would give way to the node, so their time counts as idle.
+    static func use(inStat text: String) -> Use {
+        let ticks = text.prefix { $0 != "\n" }.split(separator: " ").compactMap { Int($0) }
+        guard ticks.count >= 8 else { return Use() }
+        let times = ticks.prefix(8).map { Duration.milliseconds(10) * $0 }
+        return Use(all: times.reduce(.zero, +), idle: times[1] + times[3] + times[4])
+    }
+
+    private static func time(of clock: clockid_t) -> Duration {
+        var time = timespec()
+        clock_gettime(clock, &time)
+        return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+    }
+}
