@@ -49,7 +49,23 @@ struct OutgoingLinksTests {
         #expect(links.handle(.established(endpoint: "tcp://10.0.0.9:1"), now: .start).isEmpty)
     }
 
-    @Test("who stays is left alone, who moves is connected anew, who goes is parted from")
+    @Test("the next tick follows the first deadline as links connect, fail and go")
+    func nextTick() {
+        var (links, _) = links()
+        let (timing, later) = (LinkTiming(), Uptime.start + .milliseconds(1))
+        _ = links.replace([Self.anna: address(), Self.bert: address("10.0.0.2")], now: later)
+        #expect(links.nextTick == .start + timing.silence)
+        connect(&links)
+        #expect(links.nextTick == later + timing.silence)
+        _ = links.replace([Self.anna: address()], now: later)
+        #expect(links.nextTick == nil)
+        _ = links.unroutable(Self.anna, now: later)
+        #expect(links.nextTick == later + timing.renewal)
+        #expect(links.tick(now: .start + timing.renewal).isEmpty)
+        #expect(links.tick(now: later + timing.renewal).first == .disconnect(endpoint: Self.endpoint))
+    }
+
+    @Test("a link stays while its member keeps the address, and closes if the member moves or goes")
     func replace() {
         var (links, route) = links()
         connect(&links)

@@ -69,10 +69,16 @@ struct OutgoingLinks {
     private var peers: [NodeID: PeerAddress] = [:]
     /// Where links stand on demand.
     private var wants: [NodeID: Want] = [:]
-    private var links: [NodeID: Link] = [:]
+    private var links: [NodeID: Link] = [:] {
+        didSet { updateLinksDue() }
+    }
     private var nodes: [String: NodeID] = [:]
     /// Members that gave an address which another one gave too; they wait for their turn there.
-    private var rivals: [String: [NodeID: PeerAddress]] = [:]
+    private var rivals: [String: [NodeID: PeerAddress]] = [:] {
+        didSet { updateLinksDue() }
+    }
+    /// The first deadline of any link. The transport needs it after each frame, and links seldom change.
+    private var linksDue: Uptime?
     private(set) var connectionCount: UInt64 = 0
 
     init(_ channel: Channel, timing: LinkTiming) {
@@ -247,14 +253,14 @@ struct OutgoingLinks {
 
     /// The library has no such route, although we thought that it stands.
     mutating func unroutable(_ node: NodeID, now: Uptime) -> [Action] {
-        guard let link = links[node], link.isUp else { return [] }
-        links[node]?.isUp = false
-        links[node]?.downSince = now
-        links[node]?.renewal = now + timing.renewal
+        guard var link = links[node], link.isUp else { return [] }
+        (link.isUp, link.downSince, link.renewal) = (false, now, now + timing.renewal)
+        links[node] = link
         return [.tell(.down(node, channel))]
     }
 
     mutating func tick(now: Uptime) -> [Action] {
+        guard let nextTick, nextTick <= now else { return [] }
         var actions: [Action] = []
         tickWants(now: now, &actions)
         for node in links.keys.sorted() {
@@ -270,7 +276,16 @@ struct OutgoingLinks {
 
     /// When `tick` has something to do.
     var nextTick: Uptime? {
-        (links.values.flatMap { [due($0), turn($0)] }.compactMap { $0 } + wants.values.map { due($0) }).min()
+        wants.values.reduce(linksDue) { Self.earlier($0, due($1)) }
+    }
+
+    private mutating func updateLinksDue() {
+        linksDue = links.values.reduce(nil) { Self.earlier($0, Self.earlier(due($1), turn($1))) }
+    }
+
+    private static func earlier(_ one: Uptime?, _ other: Uptime?) -> Uptime? {
+        guard let one, let other else { return one ?? other }
+        return min(one, other)
     }
 
     private func due(_ link: Link) -> Uptime? {
