@@ -118,8 +118,12 @@ package final class SharedCluster: ClusterAccess {
     package func member(responsibleFor task: String) -> MemberIdentity {
         let roster = roster.withLock { $0 }
         func rank(_ member: MemberIdentity) -> [UInt8] { SHA256.digest(of: member.id.octets + task.utf8) }
-        return roster.others.filter { $0.isAlive && !roster.older.contains($0.id) }
-            .reduce(roster.own) { rank($0).lexicographicallyPrecedes(rank($1)) ? $0 : $1 }
+        let able = roster.others.filter { $0.isAlive && !roster.older.contains($0.id) }
+        guard !able.isEmpty else { return roster.own }
+        return able.map { (member: $0, rank: rank($0)) }
+            .reduce((member: roster.own, rank: rank(roster.own))) {
+                $0.rank.lexicographicallyPrecedes($1.rank) ? $0 : $1
+            }.member
     }
 
     // MARK: Tables

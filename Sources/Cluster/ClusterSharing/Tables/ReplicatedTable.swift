@@ -219,7 +219,8 @@ package final class ReplicatedTable: Sendable {
     private func write() async -> StoreError? {
         if count > capacity + capacity / 16 { trim() }
         push()
-        let unstored = changes.withLock { exchange(&$0.unstored, with: []) }
+        // The store inserts sorted keys faster.
+        let unstored = changes.withLock { exchange(&$0.unstored, with: []) }.sorted()
         guard !unstored.isEmpty else { return nil }
         do {
             try await store.commit(
