@@ -34,20 +34,25 @@ package struct CoreSlack: Sendable {
     static let ownPercentLeast = 25
 
     private static let shared = Mutex(CoreSlack())
+    private static let latest = Mutex(Duration.zero)
 
     private var last = Sample()
     private var lastAt = Duration.zero
     private var slack = Duration.zero
 
+    /// Reading `/proc/stat` takes longer with more cores. Meanwhile other threads get the previous value.
     package static var current: Duration {
         let now = time(of: CLOCK_MONOTONIC)
-        return shared.withLock {
+        let new = shared.withLockIfAvailable {
             $0.value(at: now) {
-                let all = now * Cores.usable.count
-                return Sample(
-                    node: Use(all: all, idle: all - time(of: CLOCK_PROCESS_CPUTIME_ID)),
+                Sample(
+                    node: use(of: .usable, in: now, used: time(of: CLOCK_PROCESS_CPUTIME_ID)),
                     machine: use(inStat: ControlGroups.read("/proc/stat")))
             }
+        }
+        return latest.withLock {
+            $0 = new ?? $0
+            return $0
         }
     }
 
@@ -61,6 +66,11 @@ package struct CoreSlack: Sendable {
         }
         (last, lastAt) = (new, now)
         return slack
+    }
+
+    static func use(of cores: Cores, in time: Duration, used: Duration) -> Use {
+        let all = time * cores.capacity
+        return Use(all: all, idle: all - used)
     }
 
     /// The first line has the ticks for user, nice, system, idle, iowait, irq, softirq and steal; see proc(5).

@@ -18,7 +18,10 @@ package struct Cores: Sendable, Equatable {
 
     private static var stated: String? { getenv(variable).map { String(cString: $0) } }
 
-    package let count: Int
+    /// A quota can allow part of a core.
+    let capacity: Double
+
+    package var count: Int { Int(capacity.rounded(.up)) }
 
     package var eventLoops: Int { count }
     /// DNS is about a sixth of a gateway's work.
@@ -38,7 +41,7 @@ package struct Cores: Sendable, Equatable {
 
     init?(stated: String) {
         guard let count = Int(stated), Self.allowed.contains(count) else { return nil }
-        self.count = count
+        capacity = Double(count)
     }
 
     /// - Parameter read: The text of a file; empty if it is missing.
@@ -47,13 +50,13 @@ package struct Cores: Sendable, Equatable {
         let affinity = mask?.drop { $0 != ":" }.reduce(0) { $0 + ($1.hexDigitValue?.nonzeroBitCount ?? 0) }
         let quotas = ControlGroups.values(
             of: "cpu", version1: ["cpu.cfs_quota_us", "cpu.cfs_period_us"], version2: ["cpu.max"], read: read)
-        count = max(1, quotas.compactMap(Self.cores).reduce(min(online, affinity ?? online), min))
+        capacity = quotas.compactMap(Self.cores).reduce(Double(max(1, min(online, affinity ?? online))), min)
     }
 
-    /// A quota divided by its period, rounded up.
-    private static func cores(in words: [Substring]) -> Int? {
+    /// A quota divided by its period.
+    private static func cores(in words: [Substring]) -> Double? {
         guard words.count == 2, let quota = Int(words[0]), let period = Int(words[1]), quota > 0, period > 0
         else { return nil }
-        return (quota - 1) / period + 1
+        return Double(quota) / Double(period)
     }
 }

@@ -30,6 +30,13 @@ struct CoreSlackTests {
         #expect(sample.isBusy(since: CoreSlack.Sample()) == isBusy)
     }
 
+    @Test("a node that uses up a quota of 2.5 cores is busy", arguments: [(230, false), (245, true)])
+    func quota(usedSeconds: Int, isBusy: Bool) {
+        let files = ["/proc/self/cgroup": "0::/", "/sys/fs/cgroup/cpu.max": "250000 100000\n"]
+        let cores = Cores(online: 8) { files[$0] ?? "" }
+        #expect(CoreSlack.use(of: cores, in: .seconds(100), used: .seconds(usedSeconds)).isBusy == isBusy)
+    }
+
     @Test("waiting for the disk and niced work count as idle, and guests count once")
     func machine() {
         let use = CoreSlack.use(inStat: "cpu  100 200 400 800 1600 0 3200 6400 50 50\ncpu0 1 1 1 1 1 1 1 1\n")
