@@ -221,3 +221,18 @@ def test_a_tenant_erases_neither_its_changes_nor_a_hold_nor_the_mail_of_a_moved_
 
     assert moved.accepted and program.accepted
     wait_for(have_arrived, "the mail of the moved domain")
+
+
+def test_held_mail_that_is_recovered_is_dropped_again_if_a_later_erasure_covers_it(world):
+    [node] = world.cluster(1)
+    sender = "alice@demo.example"
+    world.remote.defer()
+    sent = node.send_until_final(PERSON, sender, source=HOST)
+    wait_for(lambda: node.run("queue", "hold", sent.id, "--reason", "scenario").returncode == 0, "the hold")
+    for address in PERSON, sender:
+        node.run("erase", "address", address, "--reason", "scenario", "--yes")
+        wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasure")
+    [first] = node.json("dropped", "ls")["entries"]
+    node.must("dropped", "recover", "--asked-by", "erasure", "--reason", "scenario")
+    [second] = wait_for(lambda: node.json("dropped", "ls")["entries"], "the second drop")
+    assert second["reason"] != first["reason"] and not node.run("queue", "ls", "-q").stdout.strip()

@@ -188,7 +188,9 @@ final class ErasureService: Service, MailRestriction, LedgerWatcher {
         guard !book.isEmpty else { return nil }
         let erasures = erasures
         guard let latest = erasures.latest, let id = EventLine.value("id", in: line).flatMap({ QueueID($0) }),
-            id.time <= latest, erasures.mayConcern(line)
+            id.time <= latest,
+            // The event of a recovery names no address, and held mail has no attempt that would ask.
+            EventLine.value("operation", in: line) == "recover" || erasures.mayConcern(line)
         else { return nil }
         return ([], { self.addDue(id) })
     }
