@@ -2,26 +2,35 @@
 
 import smtplib
 import socket
+import struct
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import tinydns
+import yaml
 from harness import HOST, PATIENCE, STRANGER, letter, wait_for
+from harness.node import PlainDumper, merged
 from spaces import run
+
+SO_TIMESTAMP = 29  # socket(7)
 
 
 class DistantResolver:
     def __init__(self, zone):
-        self.zone, self.delay, self.dead = zone, 0, None
+        self.zone, self.delay, self.dead, self.dropped_at = zone, 0, None, []
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
         self.socket.bind((HOST, 5353))
         threading.Thread(target=self.serve, daemon=True).start()
 
     def serve(self):
         while True:
-            query, peer = self.socket.recvfrom(4096)
+            query, [(_, _, arrival)], _, peer = self.socket.recvmsg(4096, 64)
             if not self.dead or tinydns.name(self.dead) not in query.lower():
                 threading.Timer(self.delay, self.socket.sendto, (tinydns.answer(query, self.zone), peer)).start()
+            else:
+                seconds, microseconds = struct.unpack("ll", arrival)
+                self.dropped_at.append(seconds + microseconds / 1e6)
 
 
 def test_a_burst_waits_for_its_checks_but_not_for_a_dead_list(world):
@@ -78,3 +87,20 @@ def test_a_full_filter_refuses_strangers_at_the_greeting_and_checks_all_waiting_
     assert {client.getreply()[0] for client in clients} == {250}
     wait_for(lambda: sum("spf=pass" in str(each.get("authentication")) for each in node.events()) == len(clients), "SPF results for all")
     assert greeting(STRANGER)[0] == 220
+
+
+def test_a_refused_proposal_does_not_shorten_the_wait_for_the_forwarder(world):
+    resolver = DistantResolver(world.dns)
+    (node,) = world.cluster(1, f'dns: {{forward: ["{HOST}:5353"]}}')
+    # The scenario's network has no way to the root servers.
+    proposal = node.write("next.yaml", yaml.dump(merged(node.settings, "dns: {forward: []}"), Dumper=PlainDumper))
+    done = node.run("config", "apply", proposal, "--restart")
+    assert done.returncode != 0 and "dns.forward: a test lookup" in done.stderr, done
+
+    # The quick answers for the includes bring the timeout down to its minimum.
+    for number in range(9):
+        world.dns[f"step{number}.example"] = {"A": [STRANGER], "TXT": [f"v=spf1 include:step{number + 1}.example -all"]}
+    resolver.dead = "step9.example"
+    node.send(sender="sam@step0.example", body="\n".join(f"https://site{link}.example/" for link in range(19)))
+    wait_for(lambda: len(resolver.dropped_at) > 1, "a repeated query")
+    assert resolver.dropped_at[1] - resolver.dropped_at[0] > 0.7
