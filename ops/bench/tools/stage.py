@@ -39,6 +39,7 @@ class Stage:
         self.site = Site(self.work, sink_port, self.world.key.pem, verdict)
         self.traffic = stack.enter_context(
             running(self.work / "traffic", str(sink_port), cwd=self.work, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.processes = [self.traffic.pid]
 
     def write_incoming(self, mail: Iterator[bytes], count: int) -> None:
         (self.work / "incoming").write_bytes(self.world.incoming(mail, count))
@@ -49,10 +50,18 @@ class Stage:
     def start_dns(self, *arguments: str | int) -> None:
         """Takes the arguments of slowdns.c. The server has the senders of the incoming mail that is written by now."""
         server = self.stack.enter_context(running(self.work / "slowdns", *map(str, arguments), stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.processes.append(server.pid)
         with server.stdin:
             server.stdin.write(self.world.zone())
         if not server.stdout.readline():
             sys.exit("the DNS server did not start")
+
+    def run_when_idle(self, core: int) -> None:
+        """Moves the started programs to one core, where they give way to all other work."""
+        for process in self.processes:
+            for thread in map(int, os.listdir(f"/proc/{process}/task")):
+                os.sched_setaffinity(thread, {core})
+                os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
 
     def send(self, to: Contender, first: int, count: int, sessions: int) -> tuple[float, float]:
         """Returns how many messages arrived, and after how many seconds."""
