@@ -70,7 +70,7 @@ final class Keeper: Sendable {
 
     /// Notes how long the manifest is, once that much of it is on the disk for certain.
     func witnessManifest() {
-        guard let name = try? directory.currentManifest(among: directory.files),
+        guard let name = try? directory.currentManifest(),
             let number = StoreDirectory.number(of: name)
         else { return }
         manifestSeen.withLock { seen in

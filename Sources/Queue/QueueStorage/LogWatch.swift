@@ -5,19 +5,21 @@ import Glibc
 /// It belongs to the writer's thread, which alone makes the log grow.
 struct LogWatch: ~Copyable {
     private let directory: StoreDirectory
+    private var newestLog: NewestLog
     private var file: Int32 = -1
     private var number: UInt64 = 0
     private var octets = 0
 
-    init(_ directory: StoreDirectory) { self.directory = directory }
+    init(_ directory: StoreDirectory) {
+        self.directory = directory
+        newestLog = NewestLog(directory)
+    }
 
     deinit { if file >= 0 { close(file) } }
 
-    /// The log after a batch was synced; nil: it cannot be told.
+    /// The end of the log after a synced batch, or nil if it is unknown.
     ///
-    /// - Parameter isSure: false where something else was written as well since the last time, so that a log
-    /// that
-    ///   has grown need not be the one that is written now.
+    /// - Parameter isSure: False after other writes since the last call. A log that has grown may then be an old one.
     mutating func look(isSure: Bool) -> Witness.Note? {
         if !isSure || !hasGrown() {
             openNewest()
@@ -39,8 +41,8 @@ struct LogWatch: ~Copyable {
     }
 
     private mutating func openNewest() {
-        guard let name = directory.files.last(where: { $0.hasSuffix(".log") }),
-            let newest = StoreDirectory.number(of: name), newest != number || file < 0
+        guard let name = newestLog.name(), let newest = StoreDirectory.number(of: name),
+            newest != number || file < 0
         else { return }
         if file >= 0 { close(file) }
         file = open("\(directory.path)/\(name)", O_RDONLY | O_CLOEXEC)

@@ -40,7 +40,7 @@ struct OpenExamination {
         var last: StoreOpenError?
         for _ in 0..<Self.manifestTries {
             do throws(StoreOpenError) {
-                return try directory.manifest(named: try directory.currentManifest(among: directory.files))
+                return try directory.manifest(named: try directory.currentManifest())
             } catch {
                 last = error
             }

@@ -25,7 +25,7 @@ extension RocksQueue {
         do throws(StoreOpenError) {
             let files = directory.files
             guard !files.isEmpty, try directory.inspect(mayCreate: false) != nil else { return result }
-            manifest = try directory.manifest(named: try directory.currentManifest(among: files))
+            manifest = try directory.manifest(named: try directory.currentManifest())
         } catch {
             guard case .damaged(let file, let detail) = error else { throw error }
             result.findings.append(StoreFinding(file: file, detail: detail))

@@ -67,7 +67,7 @@ struct StoreDirectory: Sendable {
             if !mayCreate { throw .missing(directory: path) }
             return nil
         }
-        let manifest = try manifest(named: try currentManifest(among: files))
+        let manifest = try manifest(named: try currentManifest())
         try checkFormats(of: manifest.fileNames)
         if let finding = endDamages(of: manifest).first { throw StoreOpenError(finding) }
         try inspectLogs(of: manifest, among: files)
@@ -83,7 +83,7 @@ struct StoreDirectory: Sendable {
     }
 
     /// The name of the manifest that CURRENT names.
-    func currentManifest(among files: [String]) throws(StoreOpenError) -> String {
+    func currentManifest() throws(StoreOpenError) -> String {
         let text: String
         do {
             text = try FileContent("\(path)/CURRENT").withOctets { String(decoding: $0, as: UTF8.self) }
@@ -95,8 +95,8 @@ struct StoreDirectory: Sendable {
             throw .damaged(file: "CURRENT", detail: "it names no manifest")
         }
         let witnessed = Witness.notes(in: path).manifest
-        guard files.contains(name), witnessed.map({ number >= $0.number }) ?? true else {
-            // Which of the two is wrong, the other manifests tell.
+        guard size(of: name) != nil, witnessed.map({ number >= $0.number }) ?? true else {
+            // The other manifests show whether CURRENT is wrong or its manifest is missing.
             let others = files.filter { $0.hasPrefix("MANIFEST-") }
             guard others.isEmpty else {
                 throw .damaged(file: "CURRENT", detail: "it names \(name), but \(others.last!) exists")

@@ -116,7 +116,7 @@ extension StoreDirectory {
     ) throws(StoreOpenError) -> (Manifest?, complaint: String?) {
         var complaint: String?
         do throws(StoreOpenError) {
-            return (try manifest(named: try currentManifest(among: files)), nil)
+            return (try manifest(named: try currentManifest()), nil)
         } catch {
             if case .unsupported = error { throw error }
             if case .damaged(let file, let detail) = error {
