@@ -7,20 +7,24 @@ struct Completions {
     private struct Told {
         let completion: StoreCompletion
         let result: Result<Void, StoreError>
+        /// Only kept so that another thread than the writer frees it.
+        let written: Inbox.Commit.Payload?
     }
 
     private var lanes: [(lane: any Lane, told: [Told])] = []
     private let answerer = Answerer()
 
     mutating func add(
-        _ lane: any Lane, _ completion: @escaping StoreCompletion, _ result: Result<Void, StoreError>
+        _ lane: any Lane, _ completion: @escaping StoreCompletion, _ result: Result<Void, StoreError>,
+        freeing written: Inbox.Commit.Payload? = nil
     ) {
+        let told = Told(completion: completion, result: result, written: written)
         // A node has a handful of lanes: looking through them beats hashing.
         for index in lanes.indices where lanes[index].lane === lane {
-            lanes[index].told.append(Told(completion: completion, result: result))
+            lanes[index].told.append(told)
             return
         }
-        lanes.append((lane, [Told(completion: completion, result: result)]))
+        lanes.append((lane, [told]))
     }
 
     mutating func deliver() {

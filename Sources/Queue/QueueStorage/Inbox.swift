@@ -6,6 +6,8 @@ import Threads
 /// The writer's input queue.
 final class Inbox: Sendable {
     struct Commit: Sendable {
+        typealias Payload = (changes: [QueueChange], envelopes: [[UInt8]])
+
         private(set) var changes: [QueueChange]
         /// The stored form of each accepted envelope. The caller's thread encodes it, because there is only one writer.
         private(set) var envelopes: [[UInt8]] = []
@@ -29,7 +31,9 @@ final class Inbox: Sendable {
             }
         }
 
-        mutating func dropChanges() { (changes, envelopes) = ([], []) }
+        mutating func takePayload() -> Payload {
+            (exchange(&changes, with: []), exchange(&envelopes, with: []))
+        }
 
         /// The finished message, if the commit records nothing else.
         var removed: QueueID? {

@@ -176,7 +176,7 @@ final class Writer: @unchecked Sendable {
     private func fill(from index: Int, _ database: Database) -> Int {
         if let refusal = refusal(of: waiting.commits[index].changes, database) {
             completions.add(waiting.commits[index].lane, waiting.commits[index].completion, .failure(refusal))
-            waiting.commits[index].dropChanges()
+            _ = waiting.commits[index].takePayload()
             waiting.commits[index].completion = Self.told
             return 0
         }
@@ -286,7 +286,9 @@ final class Writer: @unchecked Sendable {
 
     private func answer(_ places: some Sequence<Int>, _ result: Result<Void, StoreError>) {
         for index in places {
-            completions.add(waiting.commits[index].lane, waiting.commits[index].completion, result)
+            let payload = waiting.commits[index].takePayload()
+            let completion = exchange(&waiting.commits[index].completion, with: Self.told)
+            completions.add(waiting.commits[index].lane, completion, result, freeing: payload)
         }
         completions.deliver()
     }
