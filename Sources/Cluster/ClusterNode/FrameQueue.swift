@@ -51,7 +51,9 @@ final class FrameQueue: Sendable {
     /// Adds a frame. Returns true if the driver must be notified.
     func put(_ frame: LinkFrame) -> Bool {
         state.withLock { state in
-            var backlog = state.backlogs[frame.peer] ?? Backlog()
+            // Taken out, so that appending does not copy the frames.
+            var backlog = state.backlogs.removeValue(forKey: frame.peer) ?? Backlog()
+            defer { state.backlogs[frame.peer] = backlog }
             guard backlog.frames.count - backlog.taken < Self.framesMost,
                 backlog.octets + frame.octets.count <= Self.octetsMost
             else {
@@ -61,7 +63,6 @@ final class FrameQueue: Sendable {
             if backlog.isEmpty { backlog.spent = max(backlog.spent, state.level) }
             backlog.frames.append(frame)
             backlog.octets += frame.octets.count
-            state.backlogs[frame.peer] = backlog
             defer { state.isSignalled = true }
             return !state.isSignalled
         }
@@ -70,7 +71,7 @@ final class FrameQueue: Sendable {
     /// The next frame of the member that has used the least time, if any.
     func take() -> LinkFrame? {
         state.withLock { state in
-            let waiting = state.backlogs.filter { !$0.value.isEmpty }
+            let waiting = state.backlogs.lazy.filter { !$0.value.isEmpty }
             guard let peer = waiting.min(by: { ($0.value.spent, $0.key) < ($1.value.spent, $1.key) })?.key
             else {
                 state.isSignalled = false

@@ -128,7 +128,7 @@ final class ShareKeeper: Sendable {
     }
 
     private func store(_ book: ShareBook) async {
-        guard state.withLock({ $0.stored?.note != book.note }) else { return }
+        guard state.withLock({ $0.stored?.hasSameNote(as: book) != true }) else { return }
         let note = QueueChange.note(key: ShareBook.noteKey, value: book.note)
         let isStored = (try? await seams.context.store.commit([note])) != nil
         state.withLock { $0.stored = isStored ? book : nil }

@@ -203,6 +203,11 @@ struct ShareTests {
         let note = Array("\(first)\n1800000000000\n\(first)\n60000 \(first) \(second)".utf8)
         let book = try #require(ShareBook(note: note))
         #expect(book.note == note)
+        var changed = book
+        changed.confirm(1000, by: book.own)
+        #expect(changed != book && changed.hasSameNote(as: book))
+        changed.confirm(Rate.day, by: book.own)
+        #expect(changed.note != note && !changed.hasSameNote(as: book))
         #expect(
             pacer(PaceLimits(connections: 2, rates: [daily]), book).limits(for: key, now: now)
                 == PaceLimits(connections: 2, rates: [Rate(50, milliseconds: Rate.day)]))

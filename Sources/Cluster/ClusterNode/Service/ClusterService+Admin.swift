@@ -45,6 +45,7 @@ extension ClusterService {
         let claims = Dictionary(
             await member.driver.claims.map { ($0.node, $0.incarnation) }, uniquingKeysWith: max)
         let hasSections = loads.values.allSatisfy { !$0.sections.isEmpty }
+        let names = member.book.names(departed: member.gone)
         var rows: [MemberRow] = []
         for admission in member.book.all {
             let node = admission.node
@@ -65,7 +66,7 @@ extension ClusterService {
             if !isSelf { shown?.ageSeconds = reports.first { $0.origin == node }?.age.components.seconds }
             rows.append(
                 MemberRow(
-                    node: node.hex, name: name(of: node), isSelf: isSelf,
+                    node: node.hex, name: names[node] ?? node.hex, isSelf: isSelf,
                     state: state,
                     address: contact.map { "\(SocketEndpoint(address: $0.address, port: $0.controlPort))" },
                     load: shown,

@@ -57,6 +57,7 @@ extension ClusterService {
         guard !participation.isEvicted else { return problems }
         let loads = Dictionary(
             await member.driver.all(MemberLoad.self).map { ($0.origin, $0.value) }, uniquingKeysWith: { $1 })
+        let names = member.book.names(departed: member.gone)
         var others: [MemberHealth] = []
         for node in member.book.members.sorted() where node != member.me {
             if let problem = refusalProblem(of: node) {
@@ -65,7 +66,8 @@ extension ClusterService {
             }
             others.append(
                 MemberHealth(
-                    name: name(of: node), state: await member.driver.state(of: node), load: loads[node],
+                    name: names[node] ?? node.hex, state: await member.driver.state(of: node),
+                    load: loads[node],
                     contact: member.directory.introduction(of: node)?.contact,
                     unlinkedSince: member.linked.missing(node, now: WallClock.now()),
                     isBulkFailing: member.linked.contains(node) && member.withoutBulk.contains(node),

@@ -101,6 +101,10 @@ package struct ShareBook: Sendable, Equatable {
 extension ShareBook {
     package static let noteKey = Array("shares".utf8)
 
+    package func hasSameNote(as other: ShareBook) -> Bool {
+        (own, lostAt, members, former) == (other.own, other.lostAt, other.members, other.former)
+    }
+
     package var note: [UInt8] {
         let lines =
             [[own.hex], lostAt.map { ["\($0.milliseconds)"] } ?? [], members.map(\.hex)]
