@@ -21,27 +21,6 @@ extension Database {
             .sorted { $0.first.lexicographicallyPrecedes($1.first) }
     }
 
-    /// The family's tables with their first and last keys. A later table has a higher number.
-    func tables(of family: Family) -> [(number: UInt64, first: [UInt8], last: [UInt8], entries: Int)] {
-        guard let files = rocksdb_livefiles(raw) else { return [] }
-        defer { rocksdb_livefiles_destroy(files) }
-        return (0..<rocksdb_livefiles_count(files)).compactMap { place in
-            let owner = rocksdb_livefiles_column_family_name(files, place).map { String(cString: $0) }
-            guard owner == family.name else { return nil }
-            // With a slash in front.
-            let name = String(cString: rocksdb_livefiles_name(files, place)).drop { $0 == "/" }
-            var counts = (first: 0, last: 0)
-            let first = rocksdb_livefiles_smallestkey(files, place, &counts.first)
-            let last = rocksdb_livefiles_largestkey(files, place, &counts.last)
-            return (
-                number: StoreDirectory.number(of: String(name)) ?? 0,
-                first: [UInt8](UnsafeRawBufferPointer(start: first, count: counts.first)),
-                last: [UInt8](UnsafeRawBufferPointer(start: last, count: counts.last)),
-                entries: Int(clamping: rocksdb_livefiles_entries(files, place))
-            )
-        }
-    }
-
     /// Writes the contents between two keys anew, each that is still needed, so that their old files can go.
     func rewriteContents(from first: [UInt8], to last: [UInt8]) {
         let options = rocksdb_compactoptions_create()

@@ -50,6 +50,7 @@ enum DatabaseError: Error, CustomStringConvertible {
 /// options once made.
 final class Database: @unchecked Sendable {
     let raw: OpaquePointer
+    let directory: String
     private let handles: [OpaquePointer]
     private let settings: DatabaseSettings
     private let readOptions: OpaquePointer
@@ -59,6 +60,8 @@ final class Database: @unchecked Sendable {
     let blobAgeCutoff = Mutex(DatabaseSettings.blobAgeCutoff)
     /// The ledger's age limit that is in force; 0 for none.
     let ledgerSeconds = Atomic<Int64>(0)
+    let ledgerList = Mutex<TableList?>(nil)
+    let ledgerLookup = LedgerLookup()
 
     /// On the calling thread: RocksDB counts each comparison of two keys for who asks for it, and nobody does.
     static func countNoComparisons() { rocksdb_set_perf_level(Int32(rocksdb_disable)) }
@@ -81,7 +84,7 @@ final class Database: @unchecked Sendable {
     init(directory: String, options: StoreOptions, recovery: RecoveryMode) throws(DatabaseError) {
         try Self.checkWrites(in: directory)
         let settings = try DatabaseSettings(options, recovery: recovery)
-        self.settings = settings
+        (self.directory, self.settings) = (directory, settings)
         let names = ["default"] + Family.allCases.map(\.name)
         var families: [OpaquePointer?] = Array(repeating: nil, count: names.count)
         var failure: UnsafeMutablePointer<CChar>?
@@ -155,12 +158,13 @@ final class Database: @unchecked Sendable {
     /// would read and check all of it again. A walk to the end leaves the cache to others.
     /// In the ledger, two bounds must belong to one message, because its tables can have prefix filters.
     func walk(
-        _ family: Family, from start: [UInt8] = [], to end: [UInt8]? = nil,
+        _ family: Family, from start: [UInt8] = [], to end: [UInt8]? = nil, isMemoryOnly: Bool = false,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(DatabaseError) {
         let options = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
         rocksdb_readoptions_set_verify_checksums(options, 1)
+        if isMemoryOnly { rocksdb_readoptions_set_read_tier(options, 3) }  // `kMemtableTier`
         // A walk over everything reads ahead; one over a single id should not.
         if end == nil {
             rocksdb_readoptions_set_total_order_seek(options, 1)
@@ -178,45 +182,14 @@ final class Database: @unchecked Sendable {
         try walk(family, from: start, options, body)
     }
 
-    /// From the last key that is not above `start` to the first.
-    func walkBack(
-        _ family: Family, before start: [UInt8],
-        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
-    ) throws(DatabaseError) {
-        let options = rocksdb_readoptions_create()
-        defer { rocksdb_readoptions_destroy(options) }
-        rocksdb_readoptions_set_fill_cache(options, 0)
-        rocksdb_readoptions_set_total_order_seek(options, 1)
-        try walk(family, from: start, options, isBackward: true, body)
-    }
-
-    /// Walks over the entries that are in no table yet.
-    func walkMemory(
-        _ family: Family, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Void
-    ) throws(DatabaseError) {
-        let options = rocksdb_readoptions_create()
-        defer { rocksdb_readoptions_destroy(options) }
-        rocksdb_readoptions_set_total_order_seek(options, 1)
-        rocksdb_readoptions_set_read_tier(options, 3)  // `kMemtableTier`
-        try walk(family, from: [], options) {
-            body($0, $1)
-            return true
-        }
-    }
-
     private func walk(
-        _ family: Family, from start: [UInt8], _ options: OpaquePointer?, isBackward: Bool = false,
+        _ family: Family, from start: [UInt8], _ options: OpaquePointer?,
         _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) throws(DatabaseError) {
         guard let iterator = rocksdb_create_iterator_cf(raw, options, self[family]) else { return }
         defer { rocksdb_iter_destroy(iterator) }
         start.withUnsafeBytes {
-            let key = $0.baseAddress?.assumingMemoryBound(to: CChar.self)
-            if isBackward {
-                rocksdb_iter_seek_for_prev(iterator, key, $0.count)
-            } else {
-                rocksdb_iter_seek(iterator, key, $0.count)
-            }
+            rocksdb_iter_seek(iterator, $0.baseAddress?.assumingMemoryBound(to: CChar.self), $0.count)
         }
         while rocksdb_iter_valid(iterator) != 0 {
             var keyCount = 0
@@ -227,7 +200,7 @@ final class Database: @unchecked Sendable {
                 UnsafeRawBufferPointer(start: key, count: keyCount),
                 UnsafeRawBufferPointer(start: value, count: valueCount))
             guard goOn else { return }
-            if isBackward { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
+            rocksdb_iter_next(iterator)
         }
         // A damaged block ends a walk like the end of the data does: only this tells them apart.
         var failure: UnsafeMutablePointer<CChar>?

@@ -19,37 +19,49 @@ final class LedgerIndexes: Sendable {
     private let space: DiskSpace
     /// `LedgerIndex.first` by label. The table's own first id is often that of a retry, days earlier.
     private let firstIDs = Mutex<[[UInt8]: QueueID]>([:])
+    private let indexedTables = Mutex<[UInt64]?>(nil)
 
     init(directory: StoreDirectory, database: OpenDatabase, space: DiskSpace) {
         (self.directory, self.database, self.space) = (directory, database, space)
     }
 
     func tables(in database: Database) -> [Table] {
-        database.tables(of: .ledger).compactMap { table in
-            guard let first = table.first.withUnsafeBytes(Key.id),
-                let last = table.last.withUnsafeBytes(Key.id)
-            else { return nil }
+        database.ledgerTables.map { table in
             let label = table.first + table.last + table.entries.bigEndianOctets
             return Table(
                 name: Examination.name(ofTable: table.number),
-                first: firstIDs.withLock { $0[label] } ?? first,
-                last: last, label: label)
+                first: firstIDs.withLock { $0[label] } ?? table.ids.lowerBound,
+                last: table.ids.upperBound, label: label)
         }
     }
 
     func isMissing(for table: Table) -> Bool { directory.size(of: table.indexName) == nil }
 
+    /// Calls `update`, unless it has finished for the same tables. Under load, a few indexes may stay missing.
+    func followTables(isOpen: () -> Bool, isQuiet: () -> Bool) {
+        guard let numbers = try? database.read({ $0.ledgerTables.map(\.number) }),
+            numbers != indexedTables.withLock({ $0 }),
+            update({ isOpen() && ($0 >= RocksQueue.indexesMissingMost || isQuiet()) })
+        else { return }
+        indexedTables.withLock { $0 = numbers }
+    }
+
     /// Removes the indexes of dropped tables, and builds the missing ones. Calls `goOn` after each.
-    func update(_ goOn: () -> Bool) {
+    ///
+    /// - Returns: Whether each table has an index now.
+    @discardableResult
+    func update(_ goOn: (_ missing: Int) -> Bool) -> Bool {
         let files = Set(directory.files.filter { $0.hasSuffix(".index") || $0.contains(".index.") })
-        guard let tables = try? database.read({ tables(in: $0) }) else { return }
+        guard let tables = try? database.read({ tables(in: $0) }) else { return false }
         for name in files.subtracting(tables.map(\.indexName)) { unlink("\(directory.path)/\(name)") }
         let labels = Set(tables.map(\.label))
         firstIDs.withLock { $0 = $0.filter { labels.contains($0.key) } }
-        for table in tables where !files.contains(table.indexName) && space.mayTakeMail {
+        let missing = tables.filter { !files.contains($0.indexName) }
+        for (place, table) in missing.enumerated() where space.mayTakeMail {
             // `Examiner` reports a damaged table.
-            if (try? build(for: table)) != nil, !goOn() { return }
+            if (try? build(for: table)) != nil, !goOn(missing.count - place - 1) { break }
         }
+        return !missing.contains(where: isMissing)
     }
 
     func candidates(
@@ -67,18 +79,13 @@ final class LedgerIndexes: Sendable {
 
     /// Nil if RocksDB has dropped the table meanwhile.
     func reading<R>(_ table: Table, _ body: (TableFile) throws -> R) throws(DatabaseError) -> R? {
-        do {
-            return try body(TableFile(FileWindow("\(directory.path)/\(table.name)")))
-        } catch let error as FileContent.Failure {
-            if error.isMissing { return nil }
-            throw .other("\(table.name): \(error)")
-        } catch {
-            throw .damaged("\(table.name): \(error)")
-        }
+        try TableFile.reading(table.name, in: directory.path, body)
     }
 
     private func build(for table: Table) throws(DatabaseError) -> [UInt8]? {
-        let file = try reading(table) { try LedgerIndex.file(for: $0, label: table.label) }
+        let file = try reading(table) {
+            try LedgerIndex.file(for: $0, label: table.label)
+        }
         if let file, space.mayTakeMail {
             try? SmallFile("\(directory.path)/\(table.indexName)").replace(with: file)
         }

@@ -19,7 +19,9 @@ extension RocksQueue {
         statistics.format = format + (options.packsContent ? StoredState.packingOffset : 0)
         _ = try? database.read { (database) throws(DatabaseError) in
             for family in Family.allCases {
-                statistics.tableOctets += database.property("rocksdb.total-sst-files-size", family)
+                // The total includes replaced tables. The ledger replaces none, and its total is slow to count.
+                let kind = family == .ledger ? "live" : "total"
+                statistics.tableOctets += database.property("rocksdb.\(kind)-sst-files-size", family)
                 statistics.blobOctets += database.property("rocksdb.total-blob-file-size", family)
             }
         }

@@ -5,13 +5,16 @@ import StoreFiles
 extension RocksQueue: IndexedLedger {
     /// A search builds this many missing indexes itself. With more, a scan gives its first results sooner.
     static let indexesMissingMost = 3
+    /// A scan of a long history takes longer, so one more index may be missing for this many tables.
+    static let tablesPerMissingIndex = 64
 
     package func ledger(
         before id: QueueID, matching terms: [Term], _ body: (QueueID, UnsafeRawBufferPointer) -> Bool
     ) throws(StoreError) -> Bool {
         try reading { database throws(DatabaseError) in
-            guard indexes.tables(in: database).count(where: indexes.isMissing) <= Self.indexesMissingMost
-            else { return false }
+            let tables = indexes.tables(in: database)
+            let missingMost = Self.indexesMissingMost + tables.count / Self.tablesPerMissingIndex
+            guard tables.count(where: indexes.isMissing) <= missingMost else { return false }
             var walk = IndexWalk(indexes: indexes, query: LedgerGrams.Query(terms), end: id)
             try walk.run(database, body)
             return true
@@ -40,19 +43,17 @@ private struct IndexWalk {
         _ database: Database, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool
     ) throws(DatabaseError) {
         // Memory first: a flush between the two steps then repeats lines, and hides none.
-        try database.walkMemory(.ledger) { add($0, $1) }
+        try database.walk(.ledger, isMemoryOnly: true) {
+            add($0, $1)
+            return true
+        }
         pending += indexes.tables(in: database).filter { $0.first < end }.map { ($0.last, .max, .table($0)) }
         sort()
         let isRewritten = try database.get(.state, Key.notePrefix + Key.rewrittenNote) { _ in true } ?? false
         while let (id, order, item) = pending.popLast() {
             var line: [UInt8] = if case .line(let line) = item { line } else { [] }
             if isRewritten, !line.isEmpty {
-                let key =
-                    id.octets
-                    + withUnsafeBytes(of: order.bigEndian) {
-                        Array($0.suffix(Key.ledgerOctets - Key.idOctets))
-                    }
-                line = try database.get(.ledger, key) { Array($0.dropFirst()) } ?? []
+                line = Array(try database.ledgerEntry(LedgerKey(id: id, order: order)).line)
             }
             guard id >= end || line.withUnsafeBytes({ body(id, $0) }) else { return }
             let count = pending.count
@@ -80,10 +81,9 @@ private struct IndexWalk {
     }
 
     private mutating func add(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
-        guard key.count == Key.ledgerOctets, let id = Key.id(key), id < end,
+        guard let key = LedgerKey(key), key.id < end,
             let line = try? StoredValue.body(of: value), grams.line(line, mayMatch: query)
         else { return }
-        let order = UInt128(bigEndian: key.suffix(16).loadUnaligned(as: UInt128.self))
-        pending.append((id, order, .line(Array(line))))
+        pending.append((key.id, key.order, .line(Array(line))))
     }
 }

@@ -36,7 +36,7 @@ extension RocksQueue {
             reach.octets = database.property("rocksdb.live-sst-files-size", .ledger)
             reach.isFull = reach.octets + options.ledgerBufferOctets > options.ledgerOctets
             // The first key of a table can be that of a line which another member wrote long before a handover.
-            if let table = database.tables(of: .ledger).min(by: { $0.number < $1.number }) {
+            if let table = database.oldestLedgerTable {
                 reach.since = (reach.isFull ? table.last : table.first).withUnsafeBytes(Key.time(ofLedger:))
                 return
             }

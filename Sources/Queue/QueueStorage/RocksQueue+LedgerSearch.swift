@@ -15,16 +15,10 @@ extension RocksQueue {
             if id != ids.last, Self.contains(text, in: line) { ids.append(id) }
             return true
         }
-        if !terms.isEmpty, try ledger(before: QueueID(high: .max, low: .max), matching: terms, collect) {
-            return ids.reversed()
-        }
-        try reading { database throws(DatabaseError) in
-            try database.walk(.ledger) { key, value in
-                guard key.count == Key.ledgerOctets, let id = Key.id(key) else { return true }
-                return collect(id, value)
-            }
-        }
-        return ids
+        let end = QueueID(high: .max, low: .max)
+        let isServed = terms.isEmpty ? false : try ledger(before: end, matching: terms, collect)
+        if !isServed { try ledger(before: end, collect) }
+        return ids.reversed()
     }
 
     /// Shows the ledger lines of the messages before an id to `body`, last first, until it returns false.
@@ -32,11 +26,9 @@ extension RocksQueue {
         before id: QueueID, _ body: (QueueID, UnsafeRawBufferPointer) -> Bool
     ) throws(StoreError) {
         try reading { database throws(DatabaseError) in
-            try database.walkBack(.ledger, before: id.octets) { key, value in
-                guard key.count == Key.ledgerOctets, let id = Key.id(key),
-                    let line = try? StoredValue.body(of: value)
-                else { return true }
-                return body(id, line)
+            let scan = try LedgerScan(before: id, in: database, mayFlush: space.mayTakeMail)
+            while let entry = try scan.next(in: database) {
+                guard entry.line.withUnsafeBytes({ body(entry.key.id, $0) }) else { return }
             }
         }
     }

@@ -57,20 +57,12 @@ extension RocksQueue {
 
     package func ledger(_ id: QueueID) throws(StoreError) -> [LedgerLine] {
         var lines: [LedgerLine] = []
-        var damage: String?
-        try reading(id) { database throws(DatabaseError) in
-            try database.walk(.ledger, from: id.octets, to: Key.end(of: id)) { key, value in
-                guard let at = Key.time(ofLedger: key) else { return true }
-                do throws(StoredValueError) {
-                    let text = try StoredValue.body(of: value)
-                    lines.append(LedgerLine(id: id, at: at, line: [UInt8](text)))
-                } catch {
-                    damage = "ledger of \(id): \(error)"
-                }
-                return true
-            }
+        for entry in try reading(id, { database throws(DatabaseError) in try database.history(of: id) }) {
+            do {
+                let text = try entry.value.withUnsafeBytes { [UInt8](try StoredValue.body(of: $0)) }
+                lines.append(LedgerLine(id: id, at: entry.key.time, line: text))
+            } catch { throw told("ledger of \(id): \(error)", id) }
         }
-        if let damage { throw told(damage, id) }
         return lines
     }
 

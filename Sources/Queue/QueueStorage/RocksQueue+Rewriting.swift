@@ -28,7 +28,6 @@ package struct Rewrite: Sendable {
 extension RocksQueue {
     /// Returns the new lines of a message, in the same order. Nil deletes all.
     package typealias HistoryEdit = (QueueID, [[UInt8]]) -> [[UInt8]]?
-    private typealias History = (id: QueueID, keys: [[UInt8]], lines: [[UInt8]])
 
     /// Bounds the time for which a rewrite delays new mail.
     private static let rewritesPerCommit = 500
@@ -49,12 +48,13 @@ extension RocksQueue {
 
     /// Edits the histories of all messages up to a time, or until the task is cancelled. Reads on the caller's thread.
     package func rewriteHistories(until end: Timestamp, _ edit: HistoryEdit) async throws(StoreError) {
-        var start: [UInt8] = []
-        while !Task.isCancelled {
-            let found = try histories(from: start, to: nil).filter { $0.id.time <= end }
-            guard let last = found.last else { return }
-            try await commit(rewrites: Self.rewrites(of: found, edit))
-            start = Key.end(of: last.id)
+        let after = QueueID(at: end + .milliseconds(1), entropyHigh: 0, entropyLow: 0)
+        let scan = try reading { database throws(DatabaseError) in
+            try LedgerScan(before: after, in: database, mayFlush: space.mayTakeMail)
+        }
+        while !Task.isCancelled, let ids = try nextIDs(of: scan, changedBy: edit) {
+            // This reads them again, because the scan misses the lines that have arrived since its start.
+            try await rewriteHistories(of: ids, edit)
             await Task.yield()
         }
     }
@@ -62,35 +62,34 @@ extension RocksQueue {
     package func rewriteHistories(of ids: Set<QueueID>, _ edit: HistoryEdit) async throws(StoreError) {
         var all: [Rewrite] = []
         for id in ids.sorted() {
-            all += Self.rewrites(of: try histories(from: id.octets, to: Key.end(of: id)), edit)
+            let history = try reading { database throws(DatabaseError) in try database.history(of: id) }
+            all += Self.rewrites(of: history.filter(\.isReadable), edit)
         }
         try await commit(rewrites: all)
     }
 
-    private func histories(from start: [UInt8], to end: [UInt8]?) throws(StoreError) -> [History] {
-        var found: [History] = []
+    /// Nil at the end of the scan.
+    private func nextIDs(of scan: LedgerScan, changedBy edit: HistoryEdit) throws(StoreError) -> Set<QueueID>?
+    {
+        var histories: [[LedgerEntry]] = []
         try reading { database throws(DatabaseError) in
-            try database.walk(.ledger, from: start, to: end) { key, value in
-                guard let id = Key.id(key), let line = try? StoredValue.body(of: value) else { return true }
-                if id != found.last?.id {
-                    guard found.count < Self.historiesPerStep else { return false }
-                    found.append((id, [], []))
-                }
-                found[found.count - 1].keys.append(Array(key))
-                found[found.count - 1].lines.append(Array(line))
-                return true
+            while histories.count < Self.historiesPerStep {
+                let history = try scan.nextMessage(in: database)
+                guard !history.isEmpty else { break }
+                histories.append(history)
             }
         }
-        return found
+        guard !histories.isEmpty else { return nil }
+        return Set(histories.filter { !Self.rewrites(of: $0, edit).isEmpty }.map(\.[0].key.id))
     }
 
     /// The first line of a message comes last, because an edit needs it again after a crash.
-    private static func rewrites(of histories: [History], _ edit: HistoryEdit) -> [Rewrite] {
-        histories.flatMap { id, keys, lines in
-            let new = edit(id, lines)
-            return lines.indices.reversed().filter { new?[$0] != lines[$0] }.map {
-                Rewrite(family: .ledger, key: keys[$0], old: lines[$0], new: new?[$0])
-            }
+    private static func rewrites(of history: [LedgerEntry], _ edit: HistoryEdit) -> [Rewrite] {
+        guard let id = history.first?.key.id else { return [] }
+        let lines = history.map { Array($0.line) }
+        let new = edit(id, lines)
+        return lines.indices.reversed().filter { new?[$0] != lines[$0] }.map {
+            Rewrite(family: .ledger, key: history[$0].key.octets, old: lines[$0], new: new?[$0])
         }
     }
 }

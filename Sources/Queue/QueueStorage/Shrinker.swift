@@ -37,8 +37,7 @@ final class Shrinker: Sendable {
         var pace = ShrinkPace(quietOctets: options.quietOctetsPerSecond)
         while pause(options.shrinkPause) {
             let wasQuiet = isQuiet(&pace)
-            // Under load, one table in each round.
-            indexes.update { wasQuiet && pause(.zero) && isQuiet(&pace) }
+            indexes.followTables(isOpen: { pause(.zero) }, isQuiet: { wasQuiet && isQuiet(&pace) })
             // What is removed from here on counts for the next time.
             let now = health.statistics
             guard health.isWell, wasQuiet, stored >= options.shrinkOctetsLeast,

@@ -74,16 +74,18 @@ package struct TableBlock {
         }
     }
 
-    /// The blocks that an index names, in order; its values have no length of their own, and may be told by
-    /// what changed.
-    var handles: [Handle]? {
+    /// The blocks that an index names, in order. A value has no length, and may be a difference from the previous one.
+    func handles(eachKey: ([UInt8]) -> Void) -> [Handle]? {
         octets.withUnsafeBytes { octets in
             var reader = OctetReader(UnsafeRawBufferPointer(rebasing: octets[..<entriesEnd]))
-            var handles: [Handle] = []
+            var (handles, key) = ([Handle](), [UInt8]())
             while !reader.isAtEnd {
-                guard let shared = reader.size(), let fresh = reader.size(), reader.take(fresh) != nil else {
-                    return nil
-                }
+                guard let shared = reader.size(), let fresh = reader.size(), shared <= key.count,
+                    let rest = reader.take(fresh)
+                else { return nil }
+                key.removeSubrange(shared...)
+                key.append(contentsOf: rest)
+                eachKey(key)
                 if shared == 0 {
                     guard let handle = Handle(&reader) else { return nil }
                     handles.append(handle)

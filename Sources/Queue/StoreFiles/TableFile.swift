@@ -52,13 +52,19 @@ package final class TableFile {
         return properties
     }
 
-    /// The blocks of entries, in order.
-    package func dataBlocks() throws(Fault) -> [TableBlock.Handle] {
+    /// The blocks of entries, in order. `eachKey` gets the key that separates each from the next.
+    package func dataBlocks(eachKey: ([UInt8]) -> Void = { _ in }) throws(Fault) -> [TableBlock.Handle] {
         let index = if let index = footer.index { index } else { try handle(named: "rocksdb.index") }
-        guard let handles = try block(index, "its index").handles else {
+        guard let handles = try block(index, "its index").handles(eachKey: eachKey) else {
             throw .damaged("its index is damaged")
         }
         return handles
+    }
+
+    /// Nil if the table has no Bloom filter that can be read. RocksDB never compresses one.
+    func filter() -> [UInt8]? {
+        let stored = try? stored(handle(named: "fullfilter.rocksdb.BuiltinBloomFilter"), "its filter")
+        return stored.map { [UInt8]($0.dropLast(TableBlock.trailerOctets)) }
     }
 
     private func handle(named name: String) throws(Fault) -> TableBlock.Handle {

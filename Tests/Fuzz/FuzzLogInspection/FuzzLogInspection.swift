@@ -1,3 +1,5 @@
+import MailValues
+
 @testable import QueueStorage
 @testable import StoreFiles
 
@@ -20,7 +22,7 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     precondition(entries.unreadableOctets <= count, "no octet is unreadable twice")
     if var batch = BatchReader(octets) { while batch.next() != nil {} }
     if let block = TableBlock(stored: octets) {
-        _ = block.handles
+        _ = block.handles { _ in }
         _ = block.forEach { key, value in _ = StoredEntry(internalKey: key, value: value) }
     }
     _ = try? TableFooter(octets, at: count)
@@ -36,5 +38,9 @@ public func fuzz(_ data: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     var grams = LedgerGrams()
     _ = grams.line(octets, mayMatch: query)
     _ = LedgerIndex(octets, label: [], query: query)
+    let filter: [UInt8] = octets.prefix(count / 64 * 64) + [255, 0, octets.last ?? 0, 0, 0]
+    for each in [Array(octets), filter] {
+        _ = PrefixFilter(each)?.mayContain(QueueID(high: UInt64(count) << 24, low: 0))
+    }
     return 0
 }

@@ -98,16 +98,41 @@ import Testing
         #expect(try find("@a.example", "from", in: queue) == nil)
         #expect(
             try queue.ids(withLedgerText: Array("to1@b".utf8), matching: [("to1@b", ["to"])]) == [Self.id(1)])
-        queue.indexes.update { false }
+        queue.indexes.update { _ in false }
         #expect(files(of: queue).count == 1)
-        queue.indexes.update { true }
+        queue.indexes.update { _ in true }
         let paths = files(of: queue)
         let size = try ScratchDirectory.read(paths[0]).count
         #expect(truncate(paths[0], 120) == 0 && truncate(paths[0], size) == 0)
         #expect(rename(paths[1], paths[2]) == 0 && rename(paths[3], scratch.store + "/999999.index") == 0)
         #expect(try find("@a.example", "from", in: queue) == Array(numbers.reversed()))
-        queue.indexes.update { true }
+        queue.indexes.update { _ in true }
         #expect(files(of: queue) == paths)
+    }
+
+    @Test("a search of a longer history builds more of the missing indexes itself")
+    func missingShare() throws {
+        let queue = try open()
+        defer { queue.close() }
+        for number in 0..<RocksQueue.tablesPerMissingIndex { try write([number], to: queue) }
+        queue.indexes.update { $0 > RocksQueue.indexesMissingMost + 2 }
+        #expect(try find("sender0@a.example", "from", in: queue) == nil)
+        queue.indexes.update { _ in false }
+        #expect(try find("sender0@a.example", "from", in: queue) == [0])
+    }
+
+    @Test("under load, one round builds so many indexes that a search also serves the next table")
+    func underLoad() throws {
+        let queue = try open()
+        defer { queue.close() }
+        for number in 0..<10 { try write([number], to: queue) }
+        queue.indexes.followTables(isOpen: { true }, isQuiet: { false })
+        #expect(files(of: queue).count == 11 - RocksQueue.indexesMissingMost)
+        for count in 11...12 {
+            try write([count], to: queue)
+            queue.indexes.followTables(isOpen: { true }, isQuiet: { true })
+            #expect(files(of: queue).count == count)
+        }
     }
 
     @Test(

@@ -91,6 +91,7 @@ TRIALS = [
     Trial("leaving", "CHAPPE_TRIAL={LeavingTrial}", small="--messages 2000 --new 20"),
     Trial("lists-and-relays", root=True),
     Trial("logins", root=True, commands="slapd ldapadd chromedriver oathtool"),
+    Trial("long-history", small="--tables 300 --seconds 1", busy=True),
     Trial("loop-time", small="--rounds 3", release=True, modules="dkim", busy=True),
     Trial("many-domains", small="--domains 100 --entries 300"),
     Trial("many-sites", small="--sites 500 --messages 2000 --rounds 1", root=True, commands="perf", busy=True),
