@@ -13,10 +13,6 @@ package struct CampaignCounts: Sendable {
         package var traps = 0
         /// Of the spam. At most `sourcesLeast` are kept.
         package var sources: [UInt32] = []
-        /// This node's messages that the other members have not been sent.
-        fileprivate var unsent = 0
-        /// Those of them that count against a campaign.
-        fileprivate var unsentNonSpam = 0
     }
 
     /// A new count replaces the oldest.
@@ -25,20 +21,15 @@ package struct CampaignCounts: Sendable {
     /// The mail of one service looks alike too, whatever its score is.
     static let sourcesLeast = 3
     static let trapsLeast = 3
-    /// Good mail that is kept back lowers the spam that a burst needs by at most a fifth.
-    static let nonSpamDivisor = 5
 
     /// The spam messages that make a campaign.
     package var spamLeast = 20
-    /// Including this node.
-    package var memberCount = 1
 
     private var tallies: [Tally?] = []
     private var nextSlot = 0
     private var slots: [Fingerprint: Int] = [:]
     /// For each band of a sketch and each of its values: the slot that had it last.
     private var bands: [UInt16] = []
-    private var unsentSlots: Set<Int> = []
 
     package init() {}
 
@@ -47,8 +38,8 @@ package struct CampaignCounts: Sendable {
         case ignored
         /// The time of the first message with one of its fingerprints.
         ///
-        /// `isUrgent`: another member may need this node's unsent messages to decide about a campaign.
-        case counted(since: Timestamp, isUrgent: Bool = false)
+        /// `isGrowing`: one of them was in repeated spam or at a trap, so a campaign may be beginning.
+        case counted(since: Timestamp, isGrowing: Bool = false)
         case campaign(Tally)
     }
 
@@ -62,53 +53,21 @@ package struct CampaignCounts: Sendable {
             // A message with the same attachment twice is one message.
             if !counted.contains(slot) { counted.append(slot) }
         }
-        for slot in counted {
-            tallies[slot]?.add(sighting)
-            guard isOwn else { continue }
-            unsentSlots.insert(slot)
-            tallies[slot]?.unsent += 1
-            if sighting.rating == .good || sighting.rating == .doubtful {
-                tallies[slot]?.unsentNonSpam += 1
-            }
-        }
+        for slot in counted { tallies[slot]?.add(sighting) }
         let all = counted.compactMap { tallies[$0] }
         guard let since = all.map(\.first).min() else { return .ignored }
         guard isOwn, sighting.rating != .good, let tally = all.first(where: isCampaign) else {
-            return .counted(since: since, isUrgent: all.contains(where: isUrgent))
+            return .counted(since: since, isGrowing: all.contains { $0.spam > 1 || $0.traps > 0 })
         }
         // One campaign is reported under one fingerprint.
         for slot in counted { remove(slot) }
         return .campaign(tally)
     }
 
-    /// Call it when all of this node's sightings are sent to the other members.
-    package mutating func markSent() {
-        for slot in exchange(&unsentSlots, with: []) {
-            tallies[slot]?.unsent = 0
-            tallies[slot]?.unsentNonSpam = 0
-        }
-    }
-
     private func isCampaign(_ tally: Tally) -> Bool {
-        tally.traps >= Self.trapsLeast || spamMissing(tally) <= 0
-    }
-
-    /// The fewest further spam messages that can make it a campaign.
-    private func spamMissing(_ tally: Tally) -> Int {
-        max(spamLeast - tally.spam, tally.messages - 2 * tally.spam, Self.sourcesLeast - tally.sources.count)
-    }
-
-    /// Once spam repeats, each member keeps back less than its share of what is missing for a campaign.
-    private func isUrgent(_ tally: Tally) -> Bool {
-        guard tally.unsent > 0, tally.traps > 0 || tally.spam > 1 else { return false }
-        // Other members ignore good mail with this fingerprint until they get a first sighting.
-        if tally.traps > 0 || tally.unsent == tally.messages { return true }
-        let missing = spamMissing(tally)
-        // A burst of spam can reach another member before this node's good mail does.
-        // `harmless` is the number of further good messages that do not raise the spam needed.
-        let harmless = max(spamLeast, tally.spam) - (tally.messages - tally.spam)
-        return tally.unsent * memberCount >= missing
-            || tally.unsentNonSpam * memberCount > max(harmless, missing / Self.nonSpamDivisor)
+        tally.traps >= Self.trapsLeast
+            || tally.spam >= spamLeast && 2 * tally.spam >= tally.messages
+                && tally.sources.count >= Self.sourcesLeast
     }
 
     private mutating func slot(of fingerprint: Fingerprint, now: Timestamp) -> Int? {

@@ -24,70 +24,17 @@ struct CampaignCountsTests {
             now: Self.start + .seconds(seconds))
     }
 
-    @Test("a member sends at once at a trap, for new repeated spam, and at its share of the missing spam")
-    func urgency() {
+    @Test("a count is growing from its second spam message or its first trap, also for good mail")
+    func growing() {
         var counts = CampaignCounts()
-        counts.memberCount = 3
-        let urgent = (1...19).filter { number in
-            guard add([Self.file(1)], .spam, to: &counts, source: number).isUrgent else { return false }
-            counts.markSent()
-            return true
-        }
-        #expect(urgent == [2, 7, 11, 14, 16, 17, 18, 19])
-        #expect(!add([Self.file(1)], .good, to: &counts, isOwn: false).isUrgent)
-        #expect(add([Self.file(1)], .good, to: &counts).isUrgent)
-        #expect(add([Self.file(2)], .trap, to: &counts).isUrgent)
-    }
-
-    @Test(
-        "a member keeps back only as much good mail as cannot change the result of a burst elsewhere, or its share of a fifth",
-        arguments: [(0, 5), (12, 2), (20, 1), (142, 10)])
-    func goodMailKeptBack(known: Int, keptBack: Int) {
-        var counts = CampaignCounts()
-        counts.memberCount = 3
-        for number in 0..<2 + known {
-            _ = add([Self.file(1)], number < 2 ? .spam : .good, to: &counts, isOwn: false)
-        }
-        #expect((0..<99).first { _ in add([Self.file(1)], .good, to: &counts).isUrgent } == keptBack)
-    }
-
-    @Test(
-        "without delays on the links, members recognise a campaign at the same message as a single node",
-        arguments: [2, 3, 8, 32])
-    func sameAsOneNode(memberCount: Int) {
-        var random = SplitMix(seed: UInt64(memberCount))
-        var (single, member) = (CampaignCounts(), CampaignCounts())
-        member.memberCount = memberCount
-        var members = Array(repeating: member, count: memberCount)
-        var unsent = Array(repeating: [Sighting](), count: memberCount)
-        func send(from sender: Int) {
-            members[sender].markSent()
-            var urgent: Set<Int> = []
-            for sighting in exchange(&unsent[sender], with: []) {
-                for other in members.indices where other != sender {
-                    if members[other].add(sighting, isOwn: false, now: Self.start).isUrgent {
-                        urgent.insert(other)
-                    }
-                }
-            }
-            urgent.sorted().forEach(send)
-        }
-        for file in 0..<40 {
-            let goodShare = Double.random(in: 0..<0.6, using: &random)
-            for number in 0..<100 {
-                let isGood = number > 1 && Double.random(in: 0..<1, using: &random) < goodShare
-                let source = "\(Int.random(in: 0..<4, using: &random))"
-                let sighting = Sighting([Self.file(file)], isGood ? .good : .spam, source: source)
-                // A count begins with two spam messages on one member.
-                let own = number > 1 ? Int.random(in: members.indices, using: &random) : 0
-                let outcome = members[own].add(sighting, isOwn: true, now: Self.start)
-                let expected = single.add(sighting, isOwn: true, now: Self.start)
-                #expect(
-                    outcome.tally?.messages == expected.tally?.messages, "file \(file), message \(number)")
-                if outcome != .ignored { unsent[own].append(sighting) }
-                if outcome.isUrgent { send(from: own) }
-                if expected.tally != nil || outcome.tally != nil { break }
-            }
+        let steps: [(Int, Sighting.Rating, Bool)] = [
+            (1, .doubtful, false), (1, .spam, false), (1, .good, false), (1, .spam, true), (1, .good, true),
+            (2, .trap, true),
+        ]
+        for (file, rating, isGrowing) in steps {
+            #expect(
+                add([Self.file(file)], rating, to: &counts)
+                    == .counted(since: Self.start, isGrowing: isGrowing))
         }
     }
 
@@ -158,10 +105,6 @@ struct CampaignCountsTests {
 }
 
 extension CampaignCounts.Outcome {
-    fileprivate var isUrgent: Bool {
-        if case .counted(_, let isUrgent) = self { isUrgent } else { false }
-    }
-
     fileprivate var tally: CampaignCounts.Tally? {
         if case .campaign(let tally) = self { tally } else { nil }
     }

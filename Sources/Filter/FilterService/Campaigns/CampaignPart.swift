@@ -31,7 +31,7 @@ final class CampaignPart: FilterPart {
     private let state = Mutex(State())
     private let broadcast: Broadcast?
     private let reports: StoredReports?
-    /// Sightings are sent once a second, and at once if they may decide about a campaign.
+    /// Sightings are sent once a second, and at once while a campaign may be beginning.
     private let (sending, alerting) = (Wakeup(), Wakeup())
     private let recognised: Counter
 
@@ -48,7 +48,7 @@ final class CampaignPart: FilterPart {
             for sighting in records.compactMap(Sighting.init(octets:)) {
                 let now = environment.clock()
                 let outcome = self?.state.withLock { $0.counts.add(sighting, isOwn: false, now: now) }
-                if case .counted(_, isUrgent: true) = outcome { self?.alerting.request() }
+                if case .counted(_, isGrowing: true) = outcome { self?.alerting.request() }
             }
         }
     }
@@ -75,13 +75,7 @@ final class CampaignPart: FilterPart {
         }
     }
 
-    private func sendSightings() {
-        let sightings = state.withLock { state in
-            state.counts.markSent()
-            return exchange(&state.unsent, with: [])
-        }
-        broadcast?.send(sightings)
-    }
+    private func sendSightings() { broadcast?.send(state.withLock { exchange(&$0.unsent, with: []) }) }
 
     /// Returns the approximate fingerprints of the message, and how long it should wait for the cluster to see more.
     func count(_ assessment: Assessment) -> (fingerprints: [Fingerprint], delay: Duration?) {
@@ -101,9 +95,8 @@ final class CampaignPart: FilterPart {
         }
         let sighting = Sighting(counted, rating, source: assessment.source)
         let now = environment.clock()
-        let (octets, memberCount) = (sighting.octets, environment.cluster?.members.count ?? 1)
+        let octets = sighting.octets
         let outcome = state.withLock { state in
-            state.counts.memberCount = memberCount
             let outcome = state.counts.add(sighting, isOwn: true, now: now)
             if outcome != .ignored, state.unsent.count < Self.unsentMost {
                 state.unsent.append(octets)
@@ -115,7 +108,7 @@ final class CampaignPart: FilterPart {
         case .campaign(let tally):
             report(tally, assessment, settings, now: now)
             alerting.request()
-        case .counted(_, let isUrgent): (isUrgent ? alerting : sending).request()
+        case .counted(_, let isGrowing): (isGrowing ? alerting : sending).request()
         }
         guard case .counted(let since, _) = outcome, settings.mode == .on, settings.wait > .zero,
             now - since < Self.newFor,
