@@ -3,6 +3,7 @@
 import http.client
 import json
 import ssl
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import HOST, PATIENCE, STRANGER, wait_for
@@ -95,3 +96,12 @@ def test_the_page_finds_mail_of_another_node_and_only_an_administrator_may_hold_
     assert second.get("status")["queue"]["held"] == 0
     assert visitor.log_in("anna") == visitor.request(*hold)[0] == 200
     assert second.get("status")["queue"]["held"] == 1
+
+
+def test_many_requests_at_once_get_the_answers_of_all_members(world):
+    """A member answers only 16 calls of another at a time, and the comparisons of tables use them too."""
+    nodes = world.cluster(2, etcd=False)
+    wait_for(lambda: nodes[0].get("quarantine")["unanswered"] == [], "the answers of both members")
+    with ThreadPoolExecutor(40) as pool:
+        pages = list(pool.map(nodes[0].get, ["quarantine"] * 120))
+    assert [page["unanswered"] for page in pages] == [[]] * 120

@@ -11,8 +11,12 @@ package final class Slots: Sendable {
     package var waitingCount: Int { state.withLock { $0.waiting.count } }
 
     /// Takes a slot, which the caller frees by opening the latch. Nil if none was free in time, or the task is cancelled.
-    package func take(within wait: Duration) async -> Latch? {
-        if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire() }) { return nil }
+    ///
+    /// - Parameter goesFirst: The task passes those that wait already.
+    package func take(within wait: Duration, goesFirst: Bool = false) async -> Latch? {
+        if !acquireIfFree(), await !Timeout.run(within: wait, { await self.acquire(goesFirst: goesFirst) }) {
+            return nil
+        }
         return Latch { self.release() }
     }
 
@@ -45,9 +49,11 @@ package final class Slots: Sendable {
         }
     }
 
-    private func acquire() async -> Bool {
+    private func acquire(goesFirst: Bool = false) async -> Bool {
         let turn: AsyncStream<Void>? = state.withLock { state in
-            guard state.free > 0 else { return AsyncStream { state.waiting.append($0) } }
+            guard state.free > 0 else {
+                return AsyncStream { state.waiting.insert($0, at: goesFirst ? 0 : state.waiting.count) }
+            }
             state.free -= 1
             return nil
         }

@@ -20,6 +20,26 @@ struct SlotsTests {
         #expect(counts.count == 200 && counts.allSatisfy { $0 <= 3 })
     }
 
+    @Test("a task can pass those that wait already")
+    func goesFirst() async throws {
+        let slots = Slots(1)
+        let (order, turns) = AsyncStream.makeStream(of: Int.self)
+        let taken = try #require(await slots.take(within: never))
+        await withDiscardingTaskGroup { group in
+            for number in 1...3 {
+                group.addTask {
+                    let slot = await slots.take(within: never, goesFirst: number == 3)
+                    turns.yield(number)
+                    slot?.open()
+                }
+                while slots.waitingCount < number { await Task.yield() }
+            }
+            taken.open()
+        }
+        turns.finish()
+        #expect(await order.reduce([]) { $0 + [$1] } == [3, 1, 2])
+    }
+
     @Test("a pause delays a task until it ends, or until the limit of the wait")
     func pause() async {
         var polls = 0

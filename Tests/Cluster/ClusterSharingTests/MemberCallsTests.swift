@@ -1,5 +1,6 @@
 import ClusterInterface
 import MailValues
+import Membership
 import TestSupport
 import Testing
 
@@ -71,12 +72,50 @@ struct MemberCallsTests {
         }
         let calls = (1...MemberCalls.concurrentMost).map { _ in Task { await call("hang") } }
         for await _ in started.prefix(calls.count) {}
-        #expect(await call() == CallFailure.busy.description)
+        #expect(await call(timeout: .milliseconds(20)) == CallFailure.busy.description)
         #expect(await call(CallLimits.urgentName) == CallFailure.unsupported.description)
         one.connect(to: two, isAlive: false)
         for call in calls { #expect(await call.value == CallFailure.unreachable.description) }
         one.connect(to: two)
         #expect(await call() == CallFailure.busy.description)
+    }
+
+    /// Calls of which each has been sent or waits for a place when `start` returns.
+    private struct Crowd {
+        let calls = MemberCalls(roomWaitLongest: .seconds(600))
+        let peer: MemberIdentity
+        let sent = AsyncStream.makeStream(of: CallFrame.self)
+
+        func start(_ name: String) -> Task<[UInt8], any Error> {
+            Task.immediate {
+                try await calls.call(name, on: peer.id, [], timeout: .seconds(1200)) {
+                    sent.continuation.yield($0)
+                    return true
+                }
+            }
+        }
+
+        func answer(_ request: CallFrame) {
+            calls.receive(CallFrame(.answer, number: request.number, body: [1]), from: peer) { _ in }
+        }
+    }
+
+    @Test("a call beyond the limit waits, and is sent when an earlier one ends")
+    func waitsForPlace() async throws {
+        let crowd = Crowd(peer: two.ownMember)
+        let tasks = (0...MemberCalls.concurrentMost).map { _ in crowd.start("greet") }
+        for await request in crowd.sent.stream.prefix(tasks.count) { crowd.answer(request) }
+        for task in tasks { #expect(try await task.value == [1]) }
+    }
+
+    @Test("a call that waits for a place is not sent after its member has failed")
+    func failsWhileWaiting() async {
+        let crowd = Crowd(peer: two.ownMember)
+        let tasks = (1...MemberCalls.concurrentMost).map { _ in crowd.start("early") } + [crowd.start("late")]
+        crowd.calls.keepCalls(to: [])
+        for task in tasks { await #expect(throws: CallFailure.unreachable) { try await task.value } }
+        crowd.sent.continuation.finish()
+        #expect(await crowd.sent.stream.allSatisfy { $0.name == "early" })
     }
 
     @Test("members agree on the responsible one, which is never down or of an older version")

@@ -12,6 +12,8 @@ final class MemberCalls: Sendable {
     static let concurrentMost = 16
     /// Room for urgent calls whose caller has timed out.
     private static let urgentSpare = 2
+    /// Calls with no longer timeout, such as the renewal of a lease, pass the others that wait.
+    static let shortTimeout = Duration.seconds(1)
     private static let failureLongest = 400
 
     private typealias Outcome = Result<[UInt8], CallFailure>
@@ -31,11 +33,16 @@ final class MemberCalls: Sendable {
     private struct State {
         var handlers: [String: ClusterAccess.Handler] = [:]
         var waiting: [NodeID: [UInt64: AsyncStream<Outcome>.Continuation]] = [:]
-        var calling: [Share: Int] = [:]
+        var places: [Share: Slots] = [:]
         var running: [Share: Int] = [:]
     }
 
     private let state = Mutex(State())
+    /// A call waits for room for half of its timeout, but no longer than this. All tables are compared at the same
+    /// moment, which can use all places for a short time.
+    private let roomWaitLongest: Duration
+
+    init(roomWaitLongest: Duration = .seconds(2)) { self.roomWaitLongest = roomWaitLongest }
 
     func answer(_ name: String, with handler: @escaping ClusterAccess.Handler) {
         state.withLock { $0.handlers[name] = handler }
@@ -47,32 +54,40 @@ final class MemberCalls: Sendable {
         try Self.checkSize(of: body, "request")
         // Random, so that an answer to this node's previous process matches no call.
         var request = CallFrame(.request, number: .random(in: 1 ... .max), body: body)
-        (request.name, request.timeoutMilliseconds) = (name, UInt32(clamping: timeout.wholeMilliseconds))
         let (outcomes, inbox) = AsyncStream.makeStream(of: Outcome.self, bufferingPolicy: .bufferingOldest(1))
-        let share = Share(member, name)
-        let count = state.withLock {
-            $0.waiting[member, default: [:]][request.number] = inbox
-            $0.calling[share, default: 0] += 1
-            return $0.calling[share, default: 0]
-        }
-        defer {
-            state.withLock {
-                $0.waiting[member]?[request.number] = nil
-                $0.calling[share]? -= 1
-            }
-        }
-        guard count <= share.room, send(request) else { throw .busy }
-        if let outcome = await Timeout.run(within: timeout, { await outcomes.first { _ in true } }) {
+        state.withLock { $0.waiting[member, default: [:]][request.number] = inbox }
+        defer { state.withLock { $0.waiting[member]?[request.number] = nil } }
+        let start = ContinuousClock.now
+        let place = await takePlace(in: Share(member, name), timeout: timeout)
+        defer { place?.open() }
+        guard state.withLock({ $0.waiting[member]?[request.number] != nil }) else { throw .unreachable }
+        guard place != nil else { throw Task.isCancelled ? .cancelled : .busy }
+        let rest = max(.zero, timeout - start.duration(to: .now))
+        (request.name, request.timeoutMilliseconds) = (name, UInt32(clamping: rest.wholeMilliseconds))
+        guard send(request) else { throw .busy }
+        if let outcome = await Timeout.run(within: rest, { await outcomes.first { _ in true } }) {
             return try outcome.get()
         }
-        throw CallFailure(
-            Task.isCancelled
-                ? "the request was cancelled" : "no answer within \(timeout.wholeMilliseconds) ms")
+        throw Task.isCancelled ? .cancelled : CallFailure("no answer within \(timeout.wholeMilliseconds) ms")
     }
 
-    /// Ends the calls to all other members, which would only time out.
+    /// The caller of urgent calls limits them itself, so they do not wait.
+    private func takePlace(in share: Share, timeout: Duration) async -> Latch? {
+        let places = state.withLock { state in
+            let places = state.places[share] ?? Slots(share.room)
+            state.places[share] = places
+            return places
+        }
+        let wait = share.isUrgent ? .zero : min(timeout / 2, roomWaitLongest)
+        return await places.take(within: wait, goesFirst: timeout <= Self.shortTimeout)
+    }
+
+    /// Ends the calls to all other members, which would only time out. Those that wait for a place are not sent.
     func keepCalls(to living: Set<NodeID>) {
-        for (member, calls) in state.withLock({ $0.waiting }) where !living.contains(member) {
+        let ended = state.withLock { state in
+            Set(state.waiting.keys).subtracting(living).compactMap { state.waiting.removeValue(forKey: $0) }
+        }
+        for calls in ended {
             for call in calls.values { call.yield(.failure(.unreachable)) }
         }
     }
@@ -136,5 +151,6 @@ extension CallFailure {
         "the node runs an older version that cannot answer this request; upgrade it")
     static let unsupported = CallFailure("the node does not have this feature, or has it switched off")
     static let witness = CallFailure("a witness only votes; use another member")
+    static let cancelled = CallFailure("the request was cancelled")
     static let busy = CallFailure("too many requests are in progress; try again")
 }
