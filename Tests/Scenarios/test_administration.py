@@ -99,8 +99,8 @@ def test_the_page_finds_mail_of_another_node_and_only_an_administrator_may_hold_
 
 
 def test_many_requests_at_once_get_the_answers_of_all_members(world):
-    """A member answers only 16 calls of another at a time, and the comparisons of tables use them too."""
-    nodes = world.cluster(2, etcd=False)
+    """A member answers only 16 calls from each other member at a time, so further calls must wait."""
+    nodes = world.cluster(2)
     wait_for(lambda: nodes[0].get("quarantine")["unanswered"] == [], "the answers of both members")
     with ThreadPoolExecutor(40) as pool:
         pages = list(pool.map(nodes[0].get, ["quarantine"] * 120))

@@ -80,9 +80,9 @@ struct MemberCallsTests {
         #expect(await call() == CallFailure.busy.description)
     }
 
-    /// Calls of which each has been sent or waits for a place when `start` returns.
+    /// When `start` returns, the call has been sent or is waiting for a place.
     private struct Crowd {
-        let calls = MemberCalls(roomWaitLongest: .seconds(600))
+        var calls = MemberCalls(roomWaitLongest: .seconds(600))
         let peer: MemberIdentity
         let sent = AsyncStream.makeStream(of: CallFrame.self)
 
@@ -106,6 +106,14 @@ struct MemberCallsTests {
         let tasks = (0...MemberCalls.concurrentMost).map { _ in crowd.start("greet") }
         for await request in crowd.sent.stream.prefix(tasks.count) { crowd.answer(request) }
         for task in tasks { #expect(try await task.value == [1]) }
+    }
+
+    @Test("a call with a long timeout fails as busy when its wait for a place reaches the limit")
+    func waitIsLimited() async {
+        let crowd = Crowd(calls: MemberCalls(roomWaitLongest: .milliseconds(1)), peer: two.ownMember)
+        let early = (1...MemberCalls.concurrentMost).map { _ in crowd.start("early") }
+        await #expect(throws: CallFailure.busy) { try await crowd.start("late").value }
+        for task in early { task.cancel() }
     }
 
     @Test("a call that waits for a place is not sent after its member has failed")

@@ -12,7 +12,7 @@ final class MemberCalls: Sendable {
     static let concurrentMost = 16
     /// Room for urgent calls whose caller has timed out.
     private static let urgentSpare = 2
-    /// Calls with no longer timeout, such as the renewal of a lease, pass the others that wait.
+    /// If a call's timeout is at most this, it goes before the other waiting calls. The renewal of a lease is such a call.
     static let shortTimeout = Duration.seconds(1)
     private static let failureLongest = 400
 
@@ -38,8 +38,8 @@ final class MemberCalls: Sendable {
     }
 
     private let state = Mutex(State())
-    /// A call waits for room for half of its timeout, but no longer than this. All tables are compared at the same
-    /// moment, which can use all places for a short time.
+    /// If all places are in use, a call waits for half of its timeout, but no longer than this. Background work, such as
+    /// the comparison of tables, can use them all for a moment.
     private let roomWaitLongest: Duration
 
     init(roomWaitLongest: Duration = .seconds(2)) { self.roomWaitLongest = roomWaitLongest }
@@ -71,7 +71,7 @@ final class MemberCalls: Sendable {
         throw Task.isCancelled ? .cancelled : CallFailure("no answer within \(timeout.wholeMilliseconds) ms")
     }
 
-    /// The caller of urgent calls limits them itself, so they do not wait.
+    /// An urgent call does not wait, because its caller already limits the number of such calls.
     private func takePlace(in share: Share, timeout: Duration) async -> Latch? {
         let places = state.withLock { state in
             let places = state.places[share] ?? Slots(share.room)

@@ -26,6 +26,14 @@ import Testing
         #expect(try bound(mebibytes: 4096).warnings.isEmpty)
     }
 
+    @Test("the bound includes a scan's copy of the history's three write buffers")
+    func scanCopy() throws {
+        // A buffer is a quarter of a small history, and the open tables need a 64th of it.
+        let small = try bound(mebibytes: nil, "queue: {ledger-size: 32MiB}")
+        let large = try bound(mebibytes: nil, "queue: {ledger-size: 64MiB}")
+        #expect(large.octets - small.octets == 3 * (8 << 20) + (32 << 20) / 64)
+    }
+
     @Test("a larger setting raises the bound, and causes a warning if it does not fit")
     func settings() throws {
         let larger = "limits: {octets-in-flight: 1GiB}"
