@@ -10,27 +10,18 @@ package enum Base64 {
         return values
     }()
 
-    package static func encode(_ octets: some Collection<UInt8>) -> [UInt8] {
-        var text: [UInt8] = []
+    package static func encode(_ octets: some Collection<UInt8>) -> [UInt8] { encode(array: Array(octets)) }
+
+    /// Other modules call the generic function unspecialised, and a generic iterator is many times slower than an array.
+    private static func encode(array octets: [UInt8]) -> [UInt8] {
         let alphabet = alphabet
-        text.reserveCapacity((octets.count + 2) / 3 * 4)
-        var bits: UInt32 = 0
-        var held = 0
-        // Other modules call this unspecialised, and a generic iterator is many times slower than an array.
-        for octet in Array(octets) {
-            bits = bits << 8 | UInt32(octet)
-            held += 1
-            guard held == 3 else { continue }
-            for shift in [18, 12, 6, 0] { text.append(alphabet[Int(bits >> UInt32(shift) & 63)]) }
-            bits = 0
-            held = 0
+        var text = [UInt8](repeating: 0x3D, count: (octets.count + 2) / 3 * 4)
+        for group in 0..<text.count / 4 {
+            let count = min(3, octets.count - 3 * group)
+            var bits = 0
+            for index in 0..<count { bits |= Int(octets[3 * group + index]) &<< (16 - 8 * index) }
+            for index in 0...count { text[4 * group + index] = alphabet[bits &>> (18 - 6 * index) & 63] }
         }
-        guard held > 0 else { return text }
-        bits <<= UInt32(8 * (3 - held))
-        text.append(alphabet[Int(bits >> 18 & 63)])
-        text.append(alphabet[Int(bits >> 12 & 63)])
-        text.append(held == 2 ? alphabet[Int(bits >> 6 & 63)] : 0x3D)
-        text.append(0x3D)
         return text
     }
 

@@ -2,7 +2,8 @@ import Synchronization
 
 /// Lets one task wait for the first of several events. Any thread may open it, and it stays open.
 package final class Latch: Sendable {
-    private let state = Mutex<(isOpen: Bool, waiter: CheckedContinuation<Void, Never>?)>((false, nil))
+    /// `open` removes the waiter under the lock, so it is resumed only once. A checked continuation would cost an allocation.
+    private let state = Mutex<(isOpen: Bool, waiter: UnsafeContinuation<Void, Never>?)>((false, nil))
     private let action: (@Sendable () -> Void)?
 
     /// - Parameter action: Runs once, on the thread that opens the latch.
@@ -19,7 +20,7 @@ package final class Latch: Sendable {
     /// Cancelling the task opens the latch.
     package func wait() async {
         await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
+            await withUnsafeContinuation { continuation in
                 let isOpen = state.withLock { state in
                     precondition(state.waiter == nil, "two tasks wait for one latch")
                     if !state.isOpen { state.waiter = continuation }

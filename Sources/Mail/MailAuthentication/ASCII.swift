@@ -10,7 +10,13 @@ extension UInt8 {
 
 extension ArraySlice<UInt8> {
     var text: String { String(decoding: self, as: UTF8.self) }
-    var lowerCaseText: String { String(decoding: map { $0.loweredASCII }, as: UTF8.self) }
+
+    var lowerCaseText: String {
+        String(unsafeUninitializedCapacity: count) { room in
+            for (index, octet) in enumerated() { room[index] = octet.loweredASCII }
+            return count
+        }
+    }
 
     var trimmed: ArraySlice<UInt8> {
         var rest = drop { $0.isFoldingSpace }

@@ -4,16 +4,21 @@ package import MessageFormat
 extension AuthenticationResults {
     /// The Authentication-Results field (RFC 8601 §2.2). Results other than `pass` and `none` have a reason.
     package func field(serviceID: String) -> AddedField {
-        var lines = [serviceID]
+        var text = serviceID
+        text.reserveCapacity(512)
         for entry in entries {
             var status = entry.outcome.status
             if entry.method == "arc" && status == .temperror { status = .fail }  // RFC 8617 §5.2.1
-            let hasReason = status != .pass && status != .absent
-            let reason = hasReason ? " reason=\(Self.value(entry.outcome.reason))" : ""
-            let fold = hasReason && !entry.properties.isEmpty ? "\n" : ""
-            lines.append("\(entry.method)=\(status.rawValue)\(reason)\(fold)\(entry.properties)")
+            text += ";\n\(entry.method)="
+            text += status.rawValue
+            if status != .pass && status != .absent {
+                text += " reason="
+                text += Self.value(entry.outcome.reason)
+                if !entry.properties.isEmpty { text += "\n" }
+            }
+            text += entry.properties
         }
-        return AddedField("Authentication-Results", lines.joined(separator: ";\n"))
+        return AddedField("Authentication-Results", text)
     }
 
     /// One line per result, with its reason, for events.
@@ -66,8 +71,15 @@ extension AuthenticationResults {
     ///
     /// Delimiters are replaced and not escaped, because many readers only search the field for `dkim=pass`.
     private static func value(_ text: String) -> String {
-        if text.utf8.allSatisfy({ $0.isAlphanumeric(or: "-_.") }) { return text }
-        let safe: [UInt8] = text.utf8.map { "\"\\;=()".utf8.contains($0) ? 0x3F : $0 }
+        if text.withOctets({ $0.allSatisfy { $0.isAlphanumeric(or: "-_.") } }) { return text }
+        let safe: [UInt8] = text.withOctets { octets in
+            octets.map { octet in
+                switch Unicode.Scalar(octet) {
+                case "\"", "\\", ";", "=", "(", ")": 0x3F
+                default: octet
+                }
+            }
+        }
         return "\"\(safe[...].text)\""
     }
 }

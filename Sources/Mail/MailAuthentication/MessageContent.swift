@@ -3,7 +3,9 @@ import MailValues
 package import MessageFormat
 
 /// A message as it was received, with CRLF line ends. The body is read only if a signature needs it.
-package struct MessageContent: Sendable {
+///
+/// A class, because the task of each check would copy it.
+package final class MessageContent: Sendable {
     private let header: HeaderEdit
     private let fieldsByName: [String: [ArraySlice<UInt8>]]
     private let laterPieces: Range<Int>

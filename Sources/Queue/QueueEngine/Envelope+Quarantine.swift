@@ -62,17 +62,27 @@ package struct QuarantineRecord: Sendable, Equatable {
     }
 
     package var stored: String {
-        var fields = [
-            "reason=\(reason)", "release=\(isAdministratorOnly ? "administrator" : "recipient")",
-            "score=\(score)", "subject=\(subject)", "author=\(author)",
-        ]
-        if let forward { fields.append("forward=\(forward.rawValue)") }
-        return (fields + findings.map { "finding=\($0)" }).joined(separator: "\t")
+        var text = ""
+        text.reserveCapacity(400)
+        func add(_ start: String, _ value: String) {
+            text += start
+            text += value
+        }
+        add("reason=", reason)
+        add("\trelease=", isAdministratorOnly ? "administrator" : "recipient")
+        add("\tscore=", score.description)
+        add("\tsubject=", subject)
+        add("\tauthor=", author)
+        if let forward { add("\tforward=", forward.rawValue) }
+        for finding in findings { add("\tfinding=", finding) }
+        return text
     }
 
     /// Replaces what could start a line, control a terminal or reverse the direction of writing.
     package static func line(_ text: String) -> String {
-        if text.utf8.count <= textLongest, text.utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return text }
+        if text.utf8.count <= textLongest, text.withOctets({ $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F } }) {
+            return text
+        }
         var line = ""
         for scalar in text.unicodeScalars.prefix(textLongest) {
             switch scalar.properties.generalCategory {

@@ -49,8 +49,8 @@ final class RuleMessage {
         links = view.links.filter { $0.source != .image && $0.source != .resource && $0.isWeb } + fileLinks
         var names: Set<String> = []
         var hosts: [HostName] = []
-        for link in links {
-            guard let host = link.host, host.name != hosts.last?.name else { continue }
+        for index in links.indices {
+            guard let host = links[index].host, host.name != hosts.last?.name else { continue }
             if names.insert(host.name).inserted { hosts.append(host) }
         }
         linkHosts = hosts

@@ -60,6 +60,12 @@ struct PDFImage {
         let (shades, depth) = (shades(bits: min(bits, 8), isInk: components == 4), min(bits, 8))
         // Green stands for red, green and blue, and black for the four inks.
         let (step, first) = (components * bits, (components == 4 ? 3 : components / 2) * bits)
+        if depth == 8 {
+            return Bitmap(width: width, height: height) {
+                [samples, step = step / 8, first = first / 8] x, y in
+                shades[Int(samples[y &* row &+ x &* step &+ first])]
+            }
+        }
         return Bitmap(width: width, height: height) { x, y in
             let bit = x * step + first
             return shades[Int(samples[y * row + bit / 8]) >> (8 - depth - bit % 8) & (shades.count - 1)]

@@ -16,7 +16,7 @@ struct MessageSubjects {
     private let client: IPAddress?
     private var hosts: [HostName] = []
     /// Those of `hosts` that the reader can go to.
-    private let linkHosts: [HostName]
+    private var linkHosts: [HostName] = []
     private var addresses: [String] = []
 
     init(_ message: ExaminedMessage) {
@@ -30,12 +30,22 @@ struct MessageSubjects {
                 addresses.append(sender.description)
             }
         }
-        let links = view.allLinks.filter { $0.source != .image }
-        linkHosts = links.filter(\.isWeb).compactMap(\.host)
-        hosts += links.compactMap(\.host)
-        hosts += view.links.filter { $0.source == .image }.compactMap(\.host)
-        for link in view.links where link.scheme == "mailto" {
-            if let user = link.user, let host = link.host { addresses.append("\(user)@\(host.name)") }
+        // A link is large, so the loops copy only its host. Most links have the host of the one before.
+        func add(_ host: HostName?, to list: inout [HostName]) {
+            if let host, host != list.last { list.append(host) }
+        }
+        let (all, inTexts) = (view.allLinks, view.links)
+        for index in all.indices where all[index].source != .image {
+            add(all[index].host, to: &hosts)
+            if all[index].isWeb { add(all[index].host, to: &linkHosts) }
+        }
+        for index in inTexts.indices {
+            if inTexts[index].source == .image { add(inTexts[index].host, to: &hosts) }
+            if inTexts[index].scheme == "mailto", let user = inTexts[index].user,
+                let host = inTexts[index].host
+            {
+                addresses.append("\(user)@\(host.name)")
+            }
         }
     }
 
@@ -49,7 +59,7 @@ struct MessageSubjects {
         skipping skipped: Set<Domain>
     ) -> (subjects: [ListSubject], hostNames: [ListSubject], leftOut: [String]) {
         let names = hosts.filter { !skipped.contains(Domain($0.name)) }.map(\.registrableDomain)
-        let domains = Self.unique(names).filter { $0.contains(".") && !skipped.contains(Domain($0)) }
+        let domains = Self.unique(names).filter { $0.utf8.contains(0x2E) && !skipped.contains(Domain($0)) }
             .compactMap { ListSubject(domain: $0) }
         var subjects = Array(domains.prefix(Self.domainsMost) + mailAddresses.prefix(Self.addressesMost))
         if let client, client.isPubliclyDialable { subjects.insert(.host(client), at: 0) }

@@ -1,3 +1,4 @@
+import MailValues
 import MessageFormat
 
 /// How header fields and the body are normalised before they are hashed (RFC 6376 §3.4).
@@ -7,17 +8,16 @@ enum Canonicalization: String, Sendable {
     /// The canonical form of a header field. Input and output have no final CRLF.
     func field(_ octets: ArraySlice<UInt8>) -> [UInt8] {
         guard self == .relaxed, let colon = octets.firstIndex(of: 0x3A) else { return Array(octets) }
-        var result = octets[..<colon].trimmed.map { $0.loweredASCII }
-        result.reserveCapacity(octets.count)
-        result.append(0x3A)
-        for octet in octets[(colon + 1)...].trimmed {
-            if !octet.isFoldingSpace {
-                result.append(octet)
-            } else if result.last != 0x20 {
-                result.append(0x20)
+        return [UInt8](atMost: octets.count) { room in
+            var count = 0
+            func put(_ octet: UInt8) { (room[count], count) = (octet, count + 1) }
+            for octet in octets[..<colon].trimmed { put(octet.loweredASCII) }
+            put(0x3A)
+            for octet in octets[(colon + 1)...].trimmed {
+                if !octet.isFoldingSpace { put(octet) } else if room[count - 1] != 0x20 { put(0x20) }
             }
+            return count
         }
-        return result
     }
 }
 

@@ -13,23 +13,28 @@ package struct AddedField: Sendable, Equatable {
 
     /// - Parameter value: is folded at each LF. Blank lines are left out.
     package init(_ name: StaticString, _ value: String) {
-        var octets: [UInt8] = []
-        octets.reserveCapacity(name.utf8CodeUnitCount + value.utf8.count + 16)
-        octets.append(name)
-        octets.append(": ")
-        var column = octets.count
-        value.withOctets { value in
-            for octet in value {
-                if octet == 0x0A {
-                    column = 0
-                } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
-                    if column == 0 { octets.append("\r\n ") }
-                    octets.append(octet >= 0x20 && octet < 0x7F ? octet : 0x3F)
-                    column = max(column, 1) + 1
+        octets = value.withOctets { value in
+            // At worst, LF and an octet become CRLF, a space and that octet. ": " and the last CRLF add 4.
+            [UInt8](atMost: name.utf8CodeUnitCount + 2 * value.count + 4) { room in
+                var count = 0
+                func put(_ text: StaticString) {
+                    count = text.withUTF8Buffer { room[count...].initialize(fromContentsOf: $0) }
                 }
+                put(name)
+                put(": ")
+                var column = count
+                for octet in value {
+                    if octet == 0x0A {
+                        column = 0
+                    } else if column == 0 ? !octet.isBlank : column < Self.lineOctetsLongest {
+                        if column == 0 { put("\r\n ") }
+                        room[count] = octet >= 0x20 && octet < 0x7F ? octet : 0x3F
+                        (count, column) = (count + 1, max(column, 1) + 1)
+                    }
+                }
+                put("\r\n")
+                return count
             }
         }
-        octets.append("\r\n")
-        self.octets = octets
     }
 }

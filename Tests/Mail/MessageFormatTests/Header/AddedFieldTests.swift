@@ -15,6 +15,12 @@ import Testing
         #expect(AddedField("X", value).octets == Array(field.utf8))
     }
 
+    @Test("a value that is folded before each octet stays complete")
+    func manyFolds() {
+        let field = AddedField("X", String(repeating: "\na", count: 1000))
+        #expect(field.octets == Array("X: \(String(repeating: "\r\n a", count: 1000))\r\n".utf8))
+    }
+
     @Test("a long line is cut")
     func longLine() {
         #expect(
