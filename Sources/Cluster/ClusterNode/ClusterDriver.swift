@@ -126,7 +126,7 @@ package actor ClusterDriver: FactPublisher {
         let (inputs, inbox) = AsyncStream.makeStream(of: Input.self)
         let queue = FrameQueue()
         transport = try GossipTransport(settings.transport, linkKey: linkKey) { event in
-            // Handovers and calls bypass the machine, so that they cannot delay failure detection.
+            // Handovers and calls bypass the machine, so that probes do not queue behind them.
             if case .frame(let frame) = event, frame.channel == .bulk {
                 callbacks.bulk(frame)
                 return

@@ -169,6 +169,10 @@ package final class SharedCluster: ClusterAccess {
 
     package func answer(_ name: String, with handler: @escaping Handler) { calls.answer(name, with: handler) }
 
+    func answerQuickly(_ name: String, with handler: @escaping Handler) {
+        calls.answer(name, isQuick: true, with: handler)
+    }
+
     package func allowWitnesses(toCall prefix: String) { witnessCalls.withLock { _ = $0.insert(prefix) } }
 
     private func allows(_ name: String, between own: MemberIdentity, and other: MemberIdentity) -> Bool {

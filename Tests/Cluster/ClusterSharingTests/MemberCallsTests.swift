@@ -1,8 +1,10 @@
 import ClusterInterface
+import Glibc
 import MailValues
 import Membership
 import TestSupport
 import Testing
+import Threads
 
 @testable import ClusterSharing
 
@@ -124,6 +126,25 @@ struct MemberCallsTests {
         for task in tasks { await #expect(throws: CallFailure.unreachable) { try await task.value } }
         crowd.sent.continuation.finish()
         #expect(await crowd.sent.stream.allSatisfy { $0.name == "early" })
+    }
+
+    @Test(
+        "only a short request to a quick handler runs on the thread that receives it",
+        arguments: [true, false], [0, 1])
+    func quickHandler(isQuick: Bool, excess: Int) async {
+        let (places, inbox) = AsyncStream.makeStream(of: Bool.self)
+        let receiver = WorkerThread(name: "receiver") {
+            let own = pthread_self()
+            Broadcast("note", cluster: two).receive(isQuick: isQuick) { _ in
+                inbox.yield(pthread_self() == own)
+            }
+            let body = [UInt8](repeating: 0, count: MemberCalls.quickOctetsLongest + excess)
+            var request = CallFrame(.request, number: 1, body: body)
+            request.name = "note"
+            two.receive(request.octets, from: one.ownMember.id, age: .zero)
+        }
+        #expect(await places.first { _ in true } == (isQuick && excess == 0))
+        receiver.join()
     }
 
     @Test("members agree on the responsible one, which is never down or of an older version")

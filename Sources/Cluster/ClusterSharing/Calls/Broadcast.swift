@@ -28,10 +28,18 @@ package final class Broadcast: Sendable {
     }
 
     /// Sets the function that gets the records of other members. They are untrusted input.
-    package func receive(with handler: @escaping @Sendable ([[UInt8]]) -> Void) {
-        cluster.answer(name) { batch, _ in
+    ///
+    /// - Parameter isQuick: The handler needs microseconds for a record and takes only short locks. It then gets small
+    ///   batches on the transport's thread, which saves two context switches. A slow one would delay failure detection.
+    package func receive(isQuick: Bool = false, with handler: @escaping @Sendable ([[UInt8]]) -> Void) {
+        let answer: ClusterAccess.Handler = { batch, _ in
             handler(Self.records(in: batch))
             return []
+        }
+        if isQuick, let cluster = cluster as? SharedCluster {
+            cluster.answerQuickly(name, with: answer)
+        } else {
+            cluster.answer(name, with: answer)
         }
     }
 

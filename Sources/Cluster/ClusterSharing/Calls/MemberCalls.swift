@@ -14,6 +14,8 @@ final class MemberCalls: Sendable {
     private static let urgentSpare = 2
     /// If a call's timeout is at most this, it goes before the other waiting calls. The renewal of a lease is such a call.
     static let shortTimeout = Duration.seconds(1)
+    /// A longer request goes to the shared pool, even if its handler is quick.
+    static let quickOctetsLongest = 4096
     private static let failureLongest = 400
 
     private typealias Outcome = Result<[UInt8], CallFailure>
@@ -31,7 +33,7 @@ final class MemberCalls: Sendable {
     }
 
     private struct State {
-        var handlers: [String: ClusterAccess.Handler] = [:]
+        var handlers: [String: (run: ClusterAccess.Handler, isQuick: Bool)] = [:]
         var waiting: [NodeID: [UInt64: AsyncStream<Outcome>.Continuation]] = [:]
         var places: [Share: Slots] = [:]
         var running: [Share: Int] = [:]
@@ -44,8 +46,8 @@ final class MemberCalls: Sendable {
 
     init(roomWaitLongest: Duration = .seconds(2)) { self.roomWaitLongest = roomWaitLongest }
 
-    func answer(_ name: String, with handler: @escaping ClusterAccess.Handler) {
-        state.withLock { $0.handlers[name] = handler }
+    func answer(_ name: String, isQuick: Bool = false, with handler: @escaping ClusterAccess.Handler) {
+        state.withLock { $0.handlers[name] = (handler, isQuick) }
     }
 
     func call(
@@ -92,7 +94,7 @@ final class MemberCalls: Sendable {
         }
     }
 
-    /// Returns at once. `reply` gets the result of a request.
+    /// Waits only for a quick handler. `reply` gets the result of a request.
     func receive(
         _ frame: CallFrame, from member: MemberIdentity, reply: @escaping @Sendable (CallFrame) -> Void
     ) {
@@ -120,15 +122,20 @@ final class MemberCalls: Sendable {
             return true
         }
         guard hasRoom else { return reply(request.failed(.busy)) }
-        Task {
+        let respond: @Sendable () async -> Void = { [self] in
             let result: CallFrame
             do throws(CallFailure) {
-                let answer = try await handler(request.body, member)
+                let answer = try await handler.run(request.body, member)
                 try Self.checkSize(of: answer, "answer")
                 result = CallFrame(.answer, number: request.number, body: answer)
             } catch { result = request.failed(error) }
             state.withLock { $0.running[share]? -= 1 }
             reply(result)
+        }
+        if handler.isQuick, request.body.count <= Self.quickOctetsLongest {
+            Task.immediate(operation: respond)
+        } else {
+            Task(operation: respond)
         }
     }
 

@@ -35,8 +35,12 @@ package struct Gossip: Sendable {
     private var urgent: [(counter: UInt64, key: FactKey)] = []
     private var sealedLast: Uptime?
     private var roundNext: Uptime
-    /// Rounds are more frequent until then, because something has changed.
+    /// Rounds are more frequent until then, because links or orders have changed.
     private var stirredUntil: Uptime
+    /// The same after new facts, unless all peers are informed.
+    private var spreadingUntil = Uptime.start
+    /// The peers to which this node has sent a round since the last new fact.
+    private var informed: Set<NodeID> = []
     /// The checksum of the last digest sent.
     private var summaryShown: UInt64?
     private var turn = 0
@@ -92,6 +96,13 @@ package struct Gossip: Sendable {
     /// Makes rounds more frequent for a while.
     package mutating func stir(now: Uptime) {
         stirredUntil = now + settings.stirredFor
+        roundNext = min(roundNext, now + settings.roundInterval)
+    }
+
+    /// As `stir`, but only until each peer has had a round. A busy node has new facts every second.
+    private mutating func spread(now: Uptime) {
+        informed.removeAll(keepingCapacity: true)
+        spreadingUntil = now + settings.stirredFor
         roundNext = min(roundNext, now + settings.roundInterval)
     }
 
@@ -164,7 +175,7 @@ package struct Gossip: Sendable {
         _ key: FactKey, _ changes: [FactChange], now: ClockReading, into actions: inout [ClusterAction]
     ) {
         statistics.said += 1
-        stir(now: now.uptime)
+        spread(now: now.uptime)
         tell(changes, into: &actions)
         guard replica.table[key.kind]?.isUrgent == true,
             let version = replica.version(of: key, by: replica.node)
@@ -184,14 +195,18 @@ package struct Gossip: Sendable {
         let isSealDue = sealedLast.map { now.uptime >= $0 + settings.sealInterval } ?? true
         if !urgent.isEmpty, isSealDue { push(now: now.uptime, into: &actions) }
         guard now.uptime >= roundNext else { return }
-        let interval = now.uptime < stirredUntil ? settings.roundInterval : settings.quietInterval
+        if turns.isEmpty { turns = peers.shuffled(using: &random) }
+        let peer = turns.popLast()
+        if let peer { informed.insert(peer) }
+        let isSpreading = now.uptime < spreadingUntil && !informed.isSuperset(of: peers)
+        let interval =
+            isSpreading || now.uptime < stirredUntil ? settings.roundInterval : settings.quietInterval
         roundNext = max(roundNext + interval, now.uptime)
         var changes: [FactChange] = []
         replica.expire(now: now.uptime, into: &changes)
         tell(changes, into: &actions)
         seal(now: now.uptime)
-        if turns.isEmpty { turns = peers.shuffled(using: &random) }
-        guard let peer = turns.popLast() else { return }
+        guard let peer else { return }
         statistics.rounds += 1
         turn = Int(random.next() & 0xFFFF)
         let digest = replica.digest()
@@ -248,7 +263,7 @@ package struct Gossip: Sendable {
         case .summary(let sum, _):
             let digest = replica.digest()
             guard digest.summary != sum else { return }
-            stir(now: now.uptime)
+            spread(now: now.uptime)
             actions.append(
                 .broadcast(.facts(.digest(digest, asks: true, statements: statements)), to: [peer]))
         case .digest(let digest, let asks, _):
@@ -281,7 +296,7 @@ package struct Gossip: Sendable {
         let (proven, _) = prove(facts, from: peer, into: &actions)
         var changes: [FactChange] = []
         let learnt = replica.apply(pushed: proven, now: now, into: &changes)
-        if learnt.taken > 0 { stir(now: now.uptime) }
+        if learnt.taken > 0 { spread(now: now.uptime) }
         count(learnt, from: peer, into: &actions)
         tell(changes, into: &actions)
     }
@@ -305,7 +320,7 @@ package struct Gossip: Sendable {
             origin: delta.origin, incarnation: delta.incarnation, from: delta.from, to: delta.to, head: head,
             facts: proven)
         let learnt = replica.apply(delta, now: now, into: &changes)
-        if learnt.taken > 0 { stir(now: now.uptime) }
+        if learnt.taken > 0 { spread(now: now.uptime) }
         count(learnt, from: peer, into: &actions)
         tell(changes, into: &actions)
     }

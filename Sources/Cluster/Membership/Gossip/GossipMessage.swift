@@ -26,7 +26,7 @@ package struct GossipSettings: Sendable, Equatable {
     package var roundInterval: Duration = .milliseconds(200)
     /// The same, where nothing was news for a while: all that a round can find then is what was lost.
     package var quietInterval: Duration = .seconds(1)
-    /// How long after news, or a sign that somebody lacks some, rounds follow each other closely.
+    /// The longest time of frequent rounds after a change.
     package var stirredFor: Duration = .seconds(1)
     /// At least so long between two signatures; the first fact after a silence is signed at once.
     package var sealInterval: Duration = .milliseconds(10)

@@ -44,12 +44,17 @@ final class CampaignPart: FilterPart {
         recognised = environment.metrics.counter(
             "chappe_campaigns_recognised_total",
             "Campaigns that this node has recognised, also in watch mode.")
-        broadcast?.receive { [weak self] records in
-            for sighting in records.compactMap(Sighting.init(octets:)) {
-                let now = environment.clock()
-                let outcome = self?.state.withLock { $0.counts.add(sighting, isOwn: false, now: now) }
-                if case .counted(_, isGrowing: true) = outcome { self?.alerting.request() }
+        broadcast?.receive(isQuick: true) { [weak self] in self?.count(received: $0) }
+    }
+
+    private func count(received records: [[UInt8]]) {
+        let now = environment.clock()
+        for sighting in records.compactMap(Sighting.init(octets:)) {
+            let (outcome, hasUnsent) = state.withLock {
+                ($0.counts.add(sighting, isOwn: false, now: now), !$0.unsent.isEmpty)
             }
+            // This node's waiting sightings may belong to the same campaign.
+            if hasUnsent, case .counted(_, isGrowing: true) = outcome { alerting.request() }
         }
     }
 
@@ -58,9 +63,10 @@ final class CampaignPart: FilterPart {
         if settings.mode == .on { settings.mode = configuration.filter.mode }
         let points = configuration.filter.spamPoints
         let ownDomains = configuration.relay.domains
-        state.withLock {
+        // The old directory can be large. It is freed outside the lock, which the transport's thread takes too.
+        _ = state.withLock {
             ($0.settings, $0.spamPoints, $0.counts.spamLeast) = (settings, points, settings.spamLeast)
-            $0.ownDomains = ownDomains
+            return exchange(&$0.ownDomains, with: ownDomains)
         }
     }
 

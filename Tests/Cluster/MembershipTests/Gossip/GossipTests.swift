@@ -82,9 +82,28 @@ struct GossipTests {
             }
         }
         try bench.say(2, about: "a", at: 0)
-        bench.sent.removeAll()
-        bench.run(for: 1_000)
-        #expect(bench.sent.count >= 15, "all who have news tell each other, five times a second")
+        let before = bench.machines.map(\.statistics.rounds)
+        bench.run(for: 400)
+        #expect(bench.machines.map(\.statistics.rounds) == before.map { $0 + 2 })
+        bench.run(for: 200)
+        #expect(Set(bench.machines.map { $0.replica.marks[bench.keys[0].node] }).count == 1)
+    }
+
+    @Test(
+        "after a new fact, frequent rounds end when each peer has had one, or after a second",
+        arguments: [(1, 1), (2, 2), (4, 4), (9, 5)])
+    func frequentRounds(peerCount: Int, rounds: Int) throws {
+        var bench = GossipBench(nodes: peerCount + 1)
+        // Without answers, only the node's own fact causes rounds.
+        bench.loss = 1000
+        // Begin just after the last peer's turn, because a new order of turns can repeat a peer.
+        while bench.now < 3_000 || !bench.machines[0].statistics.rounds.isMultiple(of: peerCount)
+            || bench.machines[0].wakeUp.milliseconds - bench.now < 500
+        { bench.run(for: 10) }
+        let before = bench.machines[0].statistics.rounds
+        try bench.say(1, about: "a", at: 0)
+        bench.run(for: 1_100)
+        #expect(bench.machines[0].statistics.rounds - before == rounds)
     }
 
     @Test("what got lost on its way while nothing else happens comes with the next rounds")

@@ -105,6 +105,22 @@ struct OrderCatchUpTests {
         #expect(members.reports == ["end 1"])
     }
 
+    @Test("a node with one reachable member repeats a lost question several times a second")
+    func lostQuestions() {
+        var members = Members()
+        members.silent = [2]
+        members.handle(.linkDown(members.keys[2].node), at: 0)
+        members.run(for: 15_000)
+        members.silent = [1, 2]
+        members.handle(.catchUp(number: 1), at: 0)
+        let before = members.machines[0].gossip?.statistics.rounds ?? 0
+        members.run(for: 1000)
+        #expect(members.machines[0].gossip?.statistics.rounds == before + 5)
+        members.silent = [2]
+        members.run(for: 250)
+        #expect(members.reports == ["end 1"])
+    }
+
     @Test("a later catch-up replaces the one that is under way")
     func replaced() {
         var members = Members()
