@@ -58,7 +58,7 @@ def test_the_tables_show_the_kept_results_of_the_same_programs(tmp_path):
         (tmp_path / f"{name}.json").write_text(json.dumps({"outcome": outcome, "reason": "", "log": name}))
 
     (tmp_path / "chapped").touch(0o755)
-    keep("scaling-costs.sender", RESULT + json.dumps({"costs": asdict(COSTS), "others": {3: 0.004}, "mail": "public", "checks": []}))
+    keep("scaling-costs.sender", RESULT + json.dumps({"costs": asdict(COSTS), "others": {3: 0.004, 16: -0.01}, "mail": "public", "checks": []}))
     keep("copy-figures.distance", "time  small: 0.91 times that; goal: at least 0.8\ntime  large: 0.52 times that; goal: at least 0.8, missed")
     keep("dns-overload", "drop    600 of 600 messages in 9.0 s, 12 without all checks", "FAILED")
     keep("overload", "relay-1: at most 300 MiB; it states 900 MiB\nrelay-2: at most 100 MiB; it states 900 MiB")
@@ -67,6 +67,7 @@ def test_the_tables_show_the_kept_results_of_the_same_programs(tmp_path):
                             env=os.environ | {"CHAPPE_BIN": str(tmp_path)})
     assert (answer.returncode, answer.stderr) == (1, "")
     for row in ("store-writer | 10.00 % | 6 % | missed", "Dispatcher | 2.50 % | 6 % | met", "0.40 % | 0.5 % | met", "50 KB | 60 KB | met",
+                "-1.00 % | 0.5 % | too noisy",
                 "0.91, 0.52 | 0.8 of that with none | missed", "| 12 | 0 | trial failed", "| 300 MiB; it states 900 MiB |", "not run: --rows webhooks"):
         assert row in " ".join(answer.stdout.split())
     assert "not a measurement" in "".join(ElementTree.parse(tmp_path / "scaling.svg").getroot().itertext())
