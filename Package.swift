@@ -716,7 +716,7 @@ let suites: [Target] = [
     tests("ClusterSimulationTests", on: ["ClusterSimulation"]),
     tests("LimitSimulationTests", on: ["LimitSimulation"]),
     tests("SharingSimulationTests", on: ["SharingSimulation"]),
-    tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport"]),
+    tests("ClusterSharingTests", on: ["ClusterSharing", "TestSupport", "Threads"]),
     tests("BounceServiceTests", on: ["BounceService", "TestSupport", "ConfigurationSupport"]),
     tests("OAuthTests", on: ["OAuth", "TestSupport"]),
     tests("ExternalLoginsTests", on: ["ExternalLogins"]),
