@@ -8,12 +8,13 @@ from dataclasses import asdict, replace
 from xml.etree import ElementTree
 
 import pytest
-from capacity import ALL, RESULT, Costs
+from capacity import ALL, RESULT, Costs, median_costs
 from lockcode import Program
 from nodeprocess import TREE
 
 COSTS = Costs(alone={ALL: 0.001}, pair={ALL: 0.002, "store-writer": 0.0002}, other={ALL: 0.0001}, locks={"Dispatcher": 0.00005},
               size=80_000, written=50_000, between=20_000, memory=2**28)
+DISTURBED = replace(COSTS, pair={ALL: 0.002, "store-writer": 0.0004}, locks={"Dispatcher": 0.0002}, other={ALL: 0.001, "gossip": 0.001}, written=90_000)
 # `cld` marks the places with a lock, and `std` those without.
 LOCKING = """
 _MutexHandleV9_lockSlow: ret
@@ -46,6 +47,10 @@ def test_the_cores_a_thread_a_lock_or_the_other_members_limit_the_rate(cores, no
     assert COSTS.rate(cores, nodes) == pytest.approx(rate)
 
 
+def test_one_disturbed_round_of_three_does_not_change_the_prediction():
+    assert median_costs([DISTURBED, COSTS, COSTS]) == replace(COSTS, other=COSTS.other | {"gossip": 0})
+
+
 def test_the_machines_carry_the_peak_with_one_node_down():
     assert COSTS.machines(200e6) == ["3", "16", "18 GiB", "2,600 GB", "180 MB/s", "2,800 Mbit/s"]
     assert COSTS.machines(220e6)[:2] == ["4", "8"]
@@ -58,7 +63,8 @@ def test_the_tables_show_the_kept_results_of_the_same_programs(tmp_path):
         (tmp_path / f"{name}.json").write_text(json.dumps({"outcome": outcome, "reason": "", "log": name}))
 
     (tmp_path / "chapped").touch(0o755)
-    keep("scaling-costs.sender", RESULT + json.dumps({"costs": asdict(COSTS), "others": {3: 0.004, 16: -0.01}, "mail": "public", "checks": []}))
+    rounds = [asdict(each) for each in (DISTURBED, COSTS, COSTS)]
+    keep("scaling-costs.sender", RESULT + json.dumps({"rounds": rounds, "others": {3: [0.004], 16: [-0.01, 0.02, 0.001]}, "mail": "public", "checks": []}))
     keep("copy-figures.distance", "time  small: 0.91 times that; goal: at least 0.8\ntime  large: 0.52 times that; goal: at least 0.8, missed")
     keep("dns-overload", "drop    600 of 600 messages in 9.0 s, 12 without all checks", "FAILED")
     keep("overload", "relay-1: at most 300 MiB; it states 900 MiB\nrelay-2: at most 100 MiB; it states 900 MiB")
@@ -66,8 +72,8 @@ def test_the_tables_show_the_kept_results_of_the_same_programs(tmp_path):
     answer = subprocess.run([f"{TREE}/ops/bench/scaling", "--rows", "--folder", tmp_path], capture_output=True, text=True,
                             env=os.environ | {"CHAPPE_BIN": str(tmp_path)})
     assert (answer.returncode, answer.stderr) == (1, "")
-    for row in ("store-writer | 10.00 % | 6 % | missed", "Dispatcher | 2.50 % | 6 % | met", "0.40 % | 0.5 % | met", "50 KB | 60 KB | met",
-                "-1.00 % | 0.5 % | too noisy",
+    for row in ("store-writer | 10.00 % (10.00 to 20.00) | 6 % | missed", "Dispatcher | 2.50 % (2.50 to 10.00) | 6 % | met in 2 of 3",
+                "0.40 % | 0.5 % | met |", "50 KB | 60 KB | met", "0.10 % (-1.00 to 2.00) | 0.5 % | too noisy",
                 "0.91, 0.52 | 0.8 of that with none | missed", "| 12 | 0 | trial failed", "| 300 MiB; it states 900 MiB |", "not run: --rows webhooks"):
         assert row in " ".join(answer.stdout.split())
     assert "not a measurement" in "".join(ElementTree.parse(tmp_path / "scaling.svg").getroot().itertext())

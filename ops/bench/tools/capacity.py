@@ -1,7 +1,9 @@
 """Predicts the rate of a cluster from the measured costs of one message, and the machines for a day's mail."""
 
 import math
-from dataclasses import dataclass
+from dataclasses import astuple, dataclass
+from statistics import median
+from typing import Any
 
 CORES, NODES_MOST = (2, 4, 8, 16, 32, 64), 32
 # The assumptions of ops/runbooks/sizing.md.
@@ -60,6 +62,16 @@ class Costs:
                             f"{rounded_up(peak * self.written / working / 1e6)} MB/s",
                             f"{rounded_up(8 * peak * (self.size + self.between) / working / 1e6)} Mbit/s"]
         return [f"over {NODES_MOST}", *[""] * 5]
+
+
+def median_costs(rounds: list[Costs]) -> Costs:
+    """The median of each figure. A thread or lock that a round lacks took no time in it."""
+    def middle(values: tuple[Any, ...]) -> Any:
+        if not isinstance(values[0], dict):
+            return median(values)
+        return {name: median(each.get(name, 0) for each in values) for name in sorted(set().union(*values))}
+
+    return Costs(*map(middle, zip(*map(astuple, rounds), strict=True)))
 
 
 def rounded_up(value: float) -> str:

@@ -115,7 +115,7 @@ TRIALS = [
     Trial("returning"),
     Trial("rolling-upgrade", "--old {old}", small="--rate 5"),
     Trial("same-as-postfix", small="--envelopes 50", root=True),
-    *(Trial(f"scaling-costs.{part}", part, small="--messages 200 --members 4", root=True, release=True,
+    *(Trial(f"scaling-costs.{part}", part, small="--messages 200 --members 4 --rounds 1", root=True, release=True,
             commands="cc perf objdump swift ss qrencode", modules="dkim reportlab", busy=True) for part in ("gateway", "sender", "members")),
     Trial("shared-limits.none", "none", small=FEW_FAULTS, root=True),
     Trial("shared-limits.etcd", "etcd", small=FEW_FAULTS, root=True, commands="etcd"),
