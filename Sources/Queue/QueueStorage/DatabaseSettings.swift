@@ -89,7 +89,9 @@ final class DatabaseSettings: @unchecked Sendable {
         rocksdb_options_set_wal_compression(database, Int32(rocksdb_no_compression))
         rocksdb_options_set_wal_recovery_mode(database, recovery.rawValue)
         rocksdb_options_set_max_total_wal_size(database, UInt64(options.logOctetsLargest))
-        rocksdb_options_set_max_background_jobs(database, Int32(options.backgroundThreads))
+        // † One flush at a time. If the older of two fails, RocksDB 7.8 deletes the newer one's table but still refers to it.
+        rocksdb_options_set_max_background_flushes(database, 1)
+        rocksdb_options_set_max_background_compactions(database, Int32(max(1, options.backgroundThreads - 1)))
         // Every table is opened with the store: an unreadable one shows at start and not at the first
         // attempt.
         rocksdb_options_set_max_open_files(database, -1)

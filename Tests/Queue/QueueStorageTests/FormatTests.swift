@@ -35,11 +35,19 @@ import Testing
     }
 
     /// The file in which the library notes its version and the options of a store.
-    private static func libraryOptions() throws -> [UInt8] {
+    private static func libraryOptions(threads: Int = 2) throws -> [UInt8] {
         let scratch = ScratchDirectory()
-        try RocksQueue.openSample(scratch).close()
+        try RocksQueue.openSample(scratch) { $0.backgroundThreads = threads }.close()
         let name = try #require(scratch.files.last { $0.hasPrefix("OPTIONS-") })
         return try ScratchDirectory.read(scratch.store + "/" + name)
+    }
+
+    @Test("with many threads, only one flush runs at a time")
+    func oneFlush() throws {
+        let lines = String(decoding: try Self.libraryOptions(threads: 16), as: UTF8.self).split {
+            $0.isWhitespace
+        }
+        #expect(lines.contains("max_background_flushes=1") && lines.contains("max_background_compactions=15"))
     }
 
     @Test(
