@@ -87,13 +87,13 @@ package final class CurlClient: WebClient {
         let isCancelled = Atomic(false)
         let result: Result<WebAnswer, WebError> = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                WorkerThread(name: "https") { [self, call] in
+                WorkerThread.detach(name: "https") { [self, call] in
                     let goesOn = { (_: Bool) in
                         !isCancelled.load(ordering: .relaxed) && !self.isClosed.load(ordering: .relaxed)
                     }
                     continuation.resume(
                         returning: Result { () throws(WebError) in try session.send(call, goesOn: goesOn) })
-                }.letGo()
+                }
             }
         } onCancel: {
             isCancelled.store(true, ordering: .relaxed)

@@ -1,10 +1,14 @@
 import Glibc
+import Synchronization
 
-/// A thread of our own, for what blocks: no thread of the cooperative pool and no event loop may.
+/// A thread for blocking work, which must not run on the cooperative pool or on an event loop.
 ///
-/// Whoever starts one joins it or lets it go.
-package final class WorkerThread: @unchecked Sendable {
-    private var handle = pthread_t()
+/// Its owner must call `join` or `letGo`.
+package final class WorkerThread: Sendable {
+    private static let (retryPause, warningPause) = (Duration.milliseconds(250), Duration.seconds(60))
+    private static let nextWarning = Mutex(ContinuousClock.now)
+
+    private let handle: pthread_t
 
     private final class Body {
         let name: String
@@ -15,9 +19,42 @@ package final class WorkerThread: @unchecked Sendable {
         }
     }
 
-    /// `name` is what the system shows, at most fifteen octets of it.
+    /// For the threads that a process starts with. If the system refuses one, the process ends with a message.
+    ///
+    /// The system shows at most 15 octets of `name`.
     package init(name: String, _ run: @escaping @Sendable () -> Void) {
-        let body = Unmanaged.passRetained(Body(name: name, run: run))
+        guard let handle = Self.create(Body(name: name, run: run)) else {
+            Self.report("error: cannot start the thread \(name)")
+            _exit(EX_OSERR)
+        }
+        self.handle = handle
+    }
+
+    /// For a job of a running process. Returns at once. If the system refuses a thread, the job begins when one is free.
+    package static func detach(name: String, _ run: @escaping @Sendable () -> Void) {
+        if detachIfAllowed(name: name, run) { return }
+        let isWarningDue = nextWarning.withLock { next in
+            guard next <= .now else { return false }
+            next = .now + warningPause
+            return true
+        }
+        if isWarningDue { report("warning: work waits, because the thread \(name) cannot start") }
+        Task.detached {
+            try? await Task.sleep(for: retryPause)
+            detach(name: name, run)
+        }
+    }
+
+    /// Returns false if the system refuses a thread.
+    package static func detachIfAllowed(name: String, _ run: @escaping @Sendable () -> Void) -> Bool {
+        guard let handle = create(Body(name: name, run: run)) else { return false }
+        pthread_detach(handle)
+        return true
+    }
+
+    private static func create(_ body: Body) -> pthread_t? {
+        var handle = pthread_t()
+        let retained = Unmanaged.passRetained(body)
         let result = pthread_create(
             &handle, nil,
             { argument in
@@ -25,8 +62,15 @@ package final class WorkerThread: @unchecked Sendable {
                 setName(body.name)
                 body.run()
                 return nil
-            }, body.toOpaque())
-        precondition(result == 0, "a process that may not start its few threads cannot serve mail")
+            }, retained.toOpaque())
+        guard result != 0 else { return handle }
+        retained.release()
+        return nil
+    }
+
+    private static func report(_ problem: String) {
+        let line = "\(problem); raise the limit of threads (TasksMax, pids.max, ulimit -u) or of memory\n"
+        _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 
     package func join() { pthread_join(handle, nil) }

@@ -95,10 +95,10 @@ package final class EtcdService: Sendable {
         guard await viewChanges.wait(until: { state.withLock { $0.view != nil } }) else { return }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                WorkerThread(name: "etcd-supervisor") {
+                WorkerThread.detach(name: "etcd-supervisor") {
                     self.supervise()
                     continuation.resume()
-                }.letGo()
+                }
             }
         } onCancel: {
             stopping.store(true, ordering: .releasing)

@@ -63,7 +63,7 @@ package final class FileInspector: Sendable {
             $0.threadCount += 1
             return (true, true)
         }
-        if needsThread { WorkerThread(name: "inspect-files") { self.work() }.letGo() }
+        if needsThread { WorkerThread.detach(name: "inspect-files") { self.work() } }
         return isQueued
     }
 

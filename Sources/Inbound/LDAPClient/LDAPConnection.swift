@@ -47,13 +47,13 @@ final class LDAPConnection: @unchecked Sendable {
     ) async throws -> Value {
         try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
-                WorkerThread(name: "ldap") { [self] in
+                WorkerThread.detach(name: "ldap") { [self] in
                     continuation.resume(
                         with: Result {
                             if handle == nil { try open() }
                             return try request(self)
                         })
-                }.letGo()
+                }
             }
         } onCancel: {
             socket.withLock { socket in

@@ -5,13 +5,23 @@ package struct Cores: Sendable, Equatable {
     package static let variable = "CHAPPE_CORES"
     package static let allowed = 1...1024
 
+    /// A core needs about 4 threads and 8 files. The rest is for requests and connections.
+    static let (threadsEach, filesEach) = (8, 32)
+
+    package static let usable = offered.withinLimits(read: ControlGroups.read)
+
     /// The value of `CHAPPE_CORES`, or else the lowest of the CPU affinity and the quotas of the cgroups.
-    package static let usable =
+    private static let offered =
         stated.flatMap(Cores.init(stated:))
         ?? Cores(online: sysconf(CInt(_SC_NPROCESSORS_ONLN)), read: ControlGroups.read)
 
-    /// Why `CHAPPE_CORES` is ignored, if it is.
+    /// Why cores stay unused, or `CHAPPE_CORES` is ignored.
     package static var warning: String? {
+        guard usable == offered else {
+            return "the node uses only \(usable.count) of \(offered.count) cores; allow it at least "
+                + "\(offered.count * threadsEach) threads (TasksMax, pids.max, ulimit -u) "
+                + "and \(offered.count * filesEach) open files (LimitNOFILE, ulimit -n)"
+        }
         guard let stated, Cores(stated: stated) == nil else { return nil }
         return "\(variable) is ignored: set it to a whole number from 1 to \(allowed.upperBound)"
     }
@@ -19,7 +29,7 @@ package struct Cores: Sendable, Equatable {
     private static var stated: String? { getenv(variable).map { String(cString: $0) } }
 
     /// A quota can allow part of a core.
-    let capacity: Double
+    private(set) var capacity: Double
 
     package var count: Int { Int(capacity.rounded(.up)) }
 
@@ -51,6 +61,24 @@ package struct Cores: Sendable, Equatable {
         let quotas = ControlGroups.values(
             of: "cpu", version1: ["cpu.cfs_quota_us", "cpu.cfs_period_us"], version2: ["cpu.max"], read: read)
         capacity = quotas.compactMap(Self.cores).reduce(Double(max(1, min(online, affinity ?? online))), min)
+    }
+
+    /// Fewer cores, if the process may not have the threads or open the files for all.
+    func withinLimits(read: (String) -> String) -> Cores {
+        let lines = read("/proc/self/limits").split(separator: "\n")
+        func limit(_ name: String, isHard: Bool) -> Int {
+            let words = lines.first { $0.hasPrefix(name) }?.dropFirst(name.count).split(separator: " ")
+            return words?.dropFirst(isHard ? 1 : 0).first.flatMap { Int($0) } ?? .max
+        }
+        let groups = ControlGroups.values(
+            of: "pids", version1: ["pids.max"], version2: ["pids.max"], read: read)
+        let threads = groups.joined().compactMap { Int($0) }.reduce(
+            limit("Max processes", isHard: false), min)
+        // The node raises its soft limit of files itself.
+        let most = min(threads / Self.threadsEach, limit("Max open files", isHard: true) / Self.filesEach)
+        var cores = self
+        cores.capacity = min(capacity, Double(max(1, most)))
+        return cores
     }
 
     /// A quota divided by its period.

@@ -108,13 +108,13 @@ package final class Coordinator: Service {
     package func obstacle(toUsing etcd: EtcdSettings) async -> String? {
         guard !etcd.endpoints.isEmpty else { return ownEtcd.obstacle(toInsistingOn: etcd.program) }
         return await withCheckedContinuation { continuation in
-            WorkerThread(name: "etcd-check") {
+            WorkerThread.detach(name: "etcd-check") {
                 var client = EtcdClient(etcd)
                 let answers = etcd.endpoints.contains { _ in client.send(.read(["check"])) != .failed }
                 let causes = client.failures.map { "\($0): \($1)" }.sorted().joined(separator: "; ")
                 continuation.resume(
                     returning: answers ? nil : "etcd does not answer (\(causes)); check the section `etcd`")
-            }.letGo()
+            }
         }
     }
 

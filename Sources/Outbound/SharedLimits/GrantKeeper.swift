@@ -89,10 +89,10 @@ final class GrantKeeper: Sendable {
         guard await sessionBegins.wait(until: { session.withLock { $0 != nil } }) else { return }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                WorkerThread(name: "etcd") {
+                WorkerThread.detach(name: "etcd") {
                     self.work()
                     continuation.resume()
-                }.letGo()
+                }
             }
         } onCancel: {
             isStopping.store(true, ordering: .releasing)

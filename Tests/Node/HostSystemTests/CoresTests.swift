@@ -36,6 +36,21 @@ import Testing
             [cores.eventLoops, cores.resolverThreads, cores.storeThreads, cores.passwordThreads] == counts)
     }
 
+    @Test(
+        "low limits of threads and open files leave cores unused",
+        arguments: [
+            ("unlimited", "max", 524_288, 256), ("512", "max", 524_288, 64), ("4096", "1024", 524_288, 128),
+            ("unlimited", "max", 2048, 64), ("4", "max", 2048, 1),
+        ])
+    func limits(processes: String, tasks: String, openFiles: Int, count: Int) {
+        let files = [
+            "/proc/self/limits":
+                "Max processes   \(processes)   unlimited   processes\nMax open files   1024   \(openFiles)   files\n",
+            "/proc/self/cgroup": "0::/pod/node", "/sys/fs/cgroup/pod/pids.max": tasks + "\n",
+        ]
+        #expect(Cores(stated: "256")?.withinLimits { files[$0] ?? "" }.count == count)
+    }
+
     @Test("only a whole number from 1 to 1024 sets the cores", arguments: ["", "0", "1025", "1.5", "all"])
     func invalid(stated: String) { #expect(Cores(stated: stated) == nil) }
 }

@@ -1,7 +1,8 @@
-// With LD_PRELOAD, gives a process a wrong clock and a slow disk.
+// With LD_PRELOAD, gives a process a wrong clock, a slow disk and no new threads.
 // The file $SCENARIO_FAULTS holds a `struct faults`. A scenario changes it while the process runs.
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -13,7 +14,7 @@
 #include <unistd.h>
 
 struct faults {
-    int64_t seconds_ahead, sync_milliseconds;
+    int64_t seconds_ahead, sync_milliseconds, refuses_threads;
 };
 
 static const struct faults none;
@@ -62,6 +63,11 @@ int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, co
 int sem_timedwait(sem_t *semaphore, const struct timespec *until) {
     struct timespec deadline = by_true_clock(*until);
     return REAL(sem_timedwait)(semaphore, &deadline);
+}
+
+// Swift's own pool passes attributes, and still gets its threads.
+int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument) {
+    return faults->refuses_threads && !attributes ? EAGAIN : REAL(pthread_create)(thread, attributes, run, argument);
 }
 
 // In steps, so that a sync ends as soon as the disk is fast again.

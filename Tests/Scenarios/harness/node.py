@@ -63,7 +63,7 @@ class Node:
         self.config, self.socket = self.etc / "chappe.yaml", self.folder / "admin.sock"
         self.etc.mkdir(parents=True)
         self.process = None
-        (self.folder / "faults").write_bytes(bytes(16))
+        (self.folder / "faults").write_bytes(bytes(24))
         self.environment = os.environ | {
             "LD_PRELOAD": str(world.path / "preloaded.so"),
             "SCENARIO_PATTERNS": str(world.compiled_patterns),
@@ -192,6 +192,9 @@ class Node:
     def slow_disk(self, seconds):
         """Each sync of chapped takes this long."""
         self.set_fault(1, seconds * 1000)
+
+    def refuse_threads(self, is_refusing):
+        self.set_fault(2, is_refusing)
 
     def set_fault(self, field, value):
         with open(self.folder / "faults", "r+b") as file:

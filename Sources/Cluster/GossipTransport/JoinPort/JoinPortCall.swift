@@ -13,13 +13,12 @@ package enum JoinPortCall {
         timeout: Duration, patience: Duration = .seconds(5)
     ) async throws(JoinPortCallError) -> [UInt8] {
         let result: Result<[UInt8], JoinPortCallError> = await withCheckedContinuation { continuation in
-            let thread = WorkerThread(name: "door") {
+            WorkerThread.detach(name: "door") {
                 let result = Result { () throws(JoinPortCallError) in
                     try wait(address, port: port, key: key, as: pair, octets, timeout, patience)
                 }
                 continuation.resume(returning: result)
             }
-            thread.letGo()
         }
         return try result.get()
     }

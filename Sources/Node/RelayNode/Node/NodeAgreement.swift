@@ -25,9 +25,9 @@ final class NodeAgreement: Sendable {
         func update(_ key: String, _ change: @escaping @Sendable ([UInt8]?) -> [UInt8]) async -> [UInt8]? {
             await Timeout.answer(within: Self.patience) {
                 await withCheckedContinuation { continuation in
-                    WorkerThread(name: "etcd-register") {
+                    WorkerThread.detach(name: "etcd-register") {
                         continuation.resume(returning: coordinator.update(key, change))
-                    }.letGo()
+                    }
                 }
             } ?? nil
         }

@@ -72,7 +72,7 @@ extension FloatingAddresses {
     /// Returns why the command has failed.
     static func run(_ command: [String]) async -> String? {
         await withCheckedContinuation { continuation in
-            WorkerThread(name: "bind-command") {
+            WorkerThread.detach(name: "bind-command") {
                 do {
                     let (child, end) = (
                         try ChildProcess(command, environment: nil, output: 2),
@@ -84,7 +84,7 @@ extension FloatingAddresses {
                     continuation.resume(
                         returning: ending == .exit(code: 0) ? nil : ending?.description ?? "it took too long")
                 } catch { continuation.resume(returning: "\(error)") }
-            }.letGo()
+            }
         }
     }
 }
