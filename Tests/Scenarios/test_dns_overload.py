@@ -11,6 +11,7 @@ import yaml
 from harness import HOST, PATIENCE, STRANGER, letter, wait_for
 from harness.node import PlainDumper, merged
 from spaces import run
+from test_mailings import add_customer, submit
 
 SO_TIMESTAMP = 29  # socket(7)
 
@@ -26,7 +27,7 @@ class DistantResolver:
     def serve(self):
         while True:
             query, [(_, _, arrival)], _, peer = self.socket.recvmsg(4096, 64)
-            if not self.dead or tinydns.name(self.dead) not in query.lower():
+            if b"-dead" not in query and (not self.dead or tinydns.name(self.dead) not in query.lower()):
                 threading.Timer(self.delay, self.socket.sendto, (tinydns.answer(query, self.zone), peer)).start()
             else:
                 seconds, microseconds = struct.unpack("ll", arrival)
@@ -87,6 +88,20 @@ def test_a_full_filter_refuses_strangers_at_the_greeting_and_checks_all_waiting_
     assert {client.getreply()[0] for client in clients} == {250}
     wait_for(lambda: sum("spf=pass" in str(each.get("authentication")) for each in node.events()) == len(clients), "SPF results for all")
     assert greeting(STRANGER)[0] == 220
+
+
+def test_a_mailing_to_dead_domains_costs_other_mail_no_check_and_no_attempt(world):
+    resolver = DistantResolver(world.dns)
+    node = world.node(f'dns: {{forward: ["{HOST}:5353"]}}', start=False)
+    node.environment["CHAPPE_CORES"] = "2"
+    add_customer(node.start())
+    for batch in range(16):
+        assert submit(node, [f"carl@{batch}-{number}-dead.example" for number in range(100)]).accepted
+    wait_for(lambda: len(resolver.dropped_at) > 1500, "a full resolver")
+
+    outgoing, incoming = node.send("carl@remote.example", "anna@demo.example", source=HOST), node.send()
+    world.remote.wait(outgoing)
+    assert "spf=pass" in str(wait_for(lambda: node.events(id=incoming.id, kind="reception"), "the reception"))
 
 
 def test_a_refused_proposal_does_not_shorten_the_wait_for_the_forwarder(world):

@@ -27,6 +27,9 @@ package final class DNSOverload: Sendable {
         }
     }
 
+    /// Whether this task is in `outlast`.
+    static var isRepeating: Bool { current != nil }
+
     /// Reports that a lookup of this task failed from overload. Returns false if the task is not in `outlast`.
     package static func report() -> Bool {
         current?.wasMet.store(true, ordering: .relaxed) != nil

@@ -1,10 +1,16 @@
 /// Limits concurrent lookups, so that unresponsive zones do not delay the others.
 ///
 /// A lookup starts in the prompt tier, and moves to the slow tier after `patience`. If the slow tier is full,
-/// only names that have resolved before are looked up. Names that failed recently have their own tier.
+/// new names of bulk jobs wait. Other new names have a reserve, and names that have resolved before always pass.
+/// Names that failed recently have their own tier.
 struct LookupGate<ID: Hashable & Sendable>: Sendable {
     /// What is known of a name.
-    enum History: Sendable, Equatable { case proven, unknown, failing }
+    enum History: Int, Sendable, CaseIterable {
+        case proven, unknown
+        /// Unknown, and one of the `BulkLookups`.
+        case bulk
+        case failing
+    }
 
     /// The share that a look-up occupies.
     enum Place: Sendable, Equatable { case prompt, slow, failing }
@@ -20,20 +26,18 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private(set) var promptCount = 0
     private(set) var slowCount = 0
     private(set) var failingCount = 0
-    private var provenWaiting = FIFO<ID>()
-    private var unknownWaiting = FIFO<ID>()
-    private var failingWaiting = FIFO<ID>()
+    private var queues = History.allCases.map { _ in FIFO<ID>() }
     private var lastStarted = History.unknown
     /// While queries are being lost, the prompt tier is divided by this.
     var throttle = 1
 
     init(limits: ResolverLimits) { self.limits = limits }
 
-    var waitingCount: Int { provenWaiting.count + unknownWaiting.count + failingWaiting.count }
+    var waitingCount: Int { queues.reduce(0) { $0 + $1.count } }
     var runningCount: Int { promptCount + slowCount + failingCount }
 
     /// More lookups wait than can run, not counting those that wait behind dead names.
-    var hasBacklog: Bool { provenWaiting.count + (hasManyDead ? 0 : unknownWaiting.count) > promptMost }
+    var hasBacklog: Bool { waiting(.proven) + (hasManyDead ? 0 : waiting(.unknown)) > promptMost }
 
     /// Lookups that no check needs yet must leave half of the places free.
     var hasSpareRoom: Bool { promptCount + slowCount < promptMost / 2 }
@@ -41,16 +45,12 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private var promptMost: Int { max(1, limits.promptLookups / throttle) }
 
     mutating func request(_ id: ID, history: History) -> Admission {
-        if mayRun(history) && waiting(history).isEmpty { return .run(occupy(history)) }
+        if mayRun(history) && waiting(history) == 0 { return .run(occupy(history)) }
         // Each kind has a share of the wait queue too: a crowd of the dead must not fill it.
         let isShareFull =
-            history != .proven && waitingCount - provenWaiting.count >= limits.waitingLookups / 2
+            history != .proven && waitingCount - waiting(.proven) >= limits.waitingLookups / 2
         guard waitingCount < limits.waitingLookups, !isShareFull else { return .refuse }
-        switch history {
-        case .proven: provenWaiting.append(id)
-        case .unknown: unknownWaiting.append(id)
-        case .failing: failingWaiting.append(id)
-        }
+        queues[history.rawValue].append(id)
         return .wait
     }
 
@@ -74,24 +74,20 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
 
     /// A look-up that waits has waited long enough: always the one that has waited longest of its kind.
     mutating func gaveUp(_ id: ID, history: History) {
-        switch history {
-        case .proven: if provenWaiting.first == id { _ = provenWaiting.popFirst() }
-        case .unknown: if unknownWaiting.first == id { _ = unknownWaiting.popFirst() }
-        case .failing: if failingWaiting.first == id { _ = failingWaiting.popFirst() }
-        }
+        if queues[history.rawValue].first == id { _ = queues[history.rawValue].popFirst() }
     }
 
     /// The next look-up that may run and its place. Ask again until it is nil.
     ///
-    /// If the node is only busy, proven and unknown names take turns, oldest first, so that none waits long. If many
+    /// If the node is only busy, the kinds of names take turns, oldest first, so that none waits long. If many
     /// names are dead, proven ones go first and then the latest unknown one: some get a good answer instead of all
     /// a late one.
     mutating func next() -> (id: ID, place: Place)? {
-        let isTurnOfUnknown = lastStarted == .proven && !hasManyDead
-        let order: [History] =
-            isTurnOfUnknown ? [.unknown, .proven, .failing] : [.proven, .unknown, .failing]
-        for history in order where mayRun(history) {
-            guard let id = take(history) else { continue }
+        let first = hasManyDead ? 0 : lastStarted.rawValue + 1
+        for step in queues.indices {
+            guard let history = History(rawValue: (first + step) % queues.count), mayRun(history),
+                let id = take(history)
+            else { continue }
             lastStarted = history
             return (id, occupy(history))
         }
@@ -103,30 +99,22 @@ struct LookupGate<ID: Hashable & Sendable>: Sendable {
     private func mayRun(_ history: History) -> Bool {
         switch history {
         case .proven: promptCount < promptMost
-        case .unknown: promptCount < promptMost && slowCount < limits.slowLookups
+        case .unknown: promptCount < promptMost && promptCount + slowCount < limits.newLookups
+        case .bulk: promptCount < promptMost && slowCount < limits.slowLookups
         case .failing: failingCount < limits.failingLookups
         }
     }
 
-    private func waiting(_ history: History) -> FIFO<ID> {
-        switch history {
-        case .proven: provenWaiting
-        case .unknown: unknownWaiting
-        case .failing: failingWaiting
-        }
-    }
+    private func waiting(_ history: History) -> Int { queues[history.rawValue].count }
 
     private mutating func take(_ history: History) -> ID? {
-        switch history {
-        case .proven: provenWaiting.popFirst()
-        case .unknown: hasManyDead ? unknownWaiting.popLast() : unknownWaiting.popFirst()
-        case .failing: failingWaiting.popFirst()
-        }
+        let takesLatest = hasManyDead && (history == .unknown || history == .bulk)
+        return takesLatest ? queues[history.rawValue].popLast() : queues[history.rawValue].popFirst()
     }
 
     private mutating func occupy(_ history: History) -> Place {
         switch history {
-        case .proven, .unknown:
+        case .proven, .unknown, .bulk:
             promptCount += 1
             return .prompt
         case .failing:

@@ -49,7 +49,6 @@ final class ResolverCore: Sendable {
     private struct State: Sendable {
         var flights: [LookupKey: Flight] = [:]
         var gate: LookupGate<LookupKey>
-        var load: ResolverLoad
         var cache: RecentMap<LookupKey, Entry>
         /// By the hash of a name: whether its last lookup was answered.
         var answered: RecentMap<Int, Bool>
@@ -70,17 +69,16 @@ final class ResolverCore: Sendable {
 
     private let context: UnboundContext
     private let limits: ResolverLimits
-    private let loss: ResolverLoad.SharedLoss
+    private let load: ResolverLoad.Shared
     private let state: Mutex<State>
 
-    init(_ context: UnboundContext, limits: ResolverLimits, loss: ResolverLoad.SharedLoss) {
-        self.loss = loss
+    init(_ context: UnboundContext, limits: ResolverLimits, load: ResolverLoad.Shared) {
+        self.load = load
         self.context = context
         self.limits = limits
         state = Mutex(
             State(
                 gate: LookupGate(limits: limits),
-                load: ResolverLoad(burstLookups: limits.burstLookups, now: .now),
                 cache: RecentMap(capacity: limits.cachedAnswers),
                 answered: RecentMap(capacity: limits.rememberedNames)))
     }
@@ -97,8 +95,7 @@ final class ResolverCore: Sendable {
         }
     }
 
-    var hasBacklog: Bool { state.withLock { $0.gate.hasBacklog && $0.load.isUp(now: .now) } }
-    var isOverloaded: Bool { state.withLock { $0.load.isOverloaded(now: .now) && $0.load.isUp(now: .now) } }
+    var hasBacklog: Bool { state.withLock { $0.gate.hasBacklog } }
     var hasSpareRoom: Bool { state.withLock { $0.gate.hasSpareRoom } }
 
     // MARK: Asking
@@ -134,12 +131,11 @@ final class ResolverCore: Sendable {
     func abandoned(_ key: LookupKey) -> LookupOutcome {
         state.withLock { state in
             let now = Instant.now
-            state.load.exchange(with: loss)
             return Self.cached(key, in: &state, now: now)
                 ?? .temporary(
                     "the DNS lookup was cancelled",
-                    isFromOverload: state.flights[key].map { isHeldUp($0, state.load, now: now) }
-                        ?? state.load.isOverloaded(now: now))
+                    isFromOverload: state.flights[key].map { isHeldUp($0, now: now) }
+                        ?? load.with { $0.isOverloaded(now: now) })
         }
     }
 
@@ -147,14 +143,16 @@ final class ResolverCore: Sendable {
     ///
     /// - Parameter end: How it has ended, if it has.
     private func isHeldUp(
-        _ flight: Flight, _ load: ResolverLoad, end: ResolverLoad.Lookup.Stage? = nil, now: Instant
+        _ flight: Flight, end: ResolverLoad.Lookup.Stage? = nil, now: Instant
     ) -> Bool {
         let stage: ResolverLoad.Lookup.Stage =
             switch flight.phase {
             case .waiting: flight.history == .failing ? .failed : .queued
             case .running: end ?? .running(for: now + limits.timeout - flight.deadline)
             }
-        return load.explains(.init(zone: flight.zone, isOfList: flight.isOfList, stage: stage), now: now)
+        return load.with {
+            $0.explains(.init(zone: flight.zone, isOfList: flight.isOfList, stage: stage), now: now)
+        }
     }
 
     /// Returns nil if the waiter gets the outcome later.
@@ -175,12 +173,12 @@ final class ResolverCore: Sendable {
             number: state.flightNumber, history: history, deadline: now + limits.timeout, isOfList: isOfList,
             zone: NameGroup.zone(of: key.name), phase: .waiting, waiters: waiter.map { [$0] } ?? [])
         let admission = state.gate.request(key, history: history)
-        state.load.asked(mustWait: history != .failing && admission != .run(.prompt), now: now)
+        load.with { $0.asked(mustWait: history != .failing && admission != .run(.prompt), now: now) }
         switch admission {
         case .refuse:
             state.statistics.overLimit += 1
             return .temporary(
-                "too many DNS lookups are waiting", isFromOverload: isHeldUp(flight, state.load, now: now))
+                "too many DNS lookups are waiting", isFromOverload: isHeldUp(flight, now: now))
         case .wait: state.timeouts.append(Timer(due: flight.deadline, key: key, number: flight.number))
         case .run(let place): begin(key, &flight, at: place, in: &state, now: now)
         }
@@ -194,7 +192,7 @@ final class ResolverCore: Sendable {
         if let parent = NameGroup.parent(of: key.name), state.answered.value(parent) == true {
             return .proven
         }
-        return .unknown
+        return BulkLookups.areCurrent ? .bulk : .unknown
     }
 
     // MARK: Running
@@ -221,15 +219,18 @@ final class ResolverCore: Sendable {
         var outcome = outcome
         var rests = false
         if case .failure(.temporary) = outcome.result {
-            if place == .prompt { state.load.stalled(zone: flight.zone, now: now) }
+            if place == .prompt, !outcome.isUnsent { load.with { $0.stalled(zone: flight.zone, now: now) } }
             let mayRetry = place == .prompt && state.cache.value(key)?.hasFailedAlone != true
-            outcome.isFromOverload =
-                flight.overdue?.isFromOverload
-                ?? isHeldUp(flight, state.load, end: mayRetry ? .refused : .failed, now: now)
+            let end: ResolverLoad.Lookup.Stage = outcome.isUnsent ? .queued : mayRetry ? .refused : .failed
+            outcome.isFromOverload = flight.overdue?.isFromOverload ?? isHeldUp(flight, end: end, now: now)
+            // A quiet node that has asked only dead names takes DNS for down, so this failure gets a second try even then.
+            if outcome.isUnsent, state.cache.value(key)?.outcome.isUnsent != true {
+                outcome.isFromOverload = true
+            }
             // A refusal takes no time. If it freed its place at once, all waiting lookups would be refused too.
-            rests = place == .prompt && outcome.isFromOverload && state.load.losesQueries(now: now)
+            rests = place == .prompt && outcome.isFromOverload && load.with { $0.losesQueries(now: now) }
         } else {
-            state.load.answered(zone: flight.zone, isPrompt: place == .prompt, now: now)
+            load.with { $0.answered(zone: flight.zone, isPrompt: place == .prompt, now: now) }
         }
         if rests { state.resting.append(now + limits.patience) } else { state.gate.finished(place) }
         file(key, outcome, remembers: !flight.isOfList, in: &state, now: now)
@@ -243,7 +244,7 @@ final class ResolverCore: Sendable {
         var hasFailedAlone = false
         // A check that is repeated must find its earlier answers, or it may never have all at once.
         let lifetime = max(
-            outcome.timeToLive, state.load.isOverloaded(now: now) ? ResolverLoad.memory : .zero)
+            outcome.timeToLive, load.with { $0.isOverloaded(now: now) } ? ResolverLoad.memory : .zero)
         switch outcome.result {
         case .success(let records):
             kept = min(lifetime, records.isEmpty ? limits.negativeLongest : limits.cacheLongest)
@@ -261,7 +262,9 @@ final class ResolverCore: Sendable {
             kept = min(
                 limits.failureHold, outcome.isFromOverload ? UnboundContext.failureHold : limits.failureHold)
             state.statistics.failures += 1
-            hasFailedAlone = !state.load.losesQueries(now: now)
+            hasFailedAlone =
+                outcome.isUnsent
+                ? state.cache.value(key)?.hasFailedAlone == true : !load.with { $0.losesQueries(now: now) }
             if !outcome.isFromOverload { remember(key, answered: false, in: &state) }
         }
         if outcome.isSecure {
@@ -279,7 +282,8 @@ final class ResolverCore: Sendable {
     }
 
     private func beginNext(in state: inout State, now: Instant) {
-        state.gate.throttle = state.load.throttle(now: now)
+        let hasManySlow = state.gate.slowCount >= limits.promptLookups
+        state.gate.throttle = load.with { $0.throttle(hasManySlow: hasManySlow, now: now) }
         while let next = state.gate.next() {
             guard var flight = state.flights[next.id], case .waiting = flight.phase else {
                 preconditionFailure("a queued lookup is missing from the table")
@@ -304,7 +308,7 @@ final class ResolverCore: Sendable {
             {
                 guard timer.due <= now else { break }
                 state.flights[timer.key]?.phase = .running(state.gate.slowed(place))
-                if place == .prompt { state.load.stalled(zone: flight.zone, now: now) }
+                if place == .prompt { load.with { $0.stalled(zone: flight.zone, now: now) } }
             }
             _ = state.patience.popFirst()
         }
@@ -322,7 +326,7 @@ final class ResolverCore: Sendable {
 
     private func expire(_ key: LookupKey, _ flight: Flight, in state: inout State, now: Instant) -> Reply {
         state.statistics.timeouts += 1
-        let isFromOverload = isHeldUp(flight, state.load, end: .failed, now: now)
+        let isFromOverload = isHeldUp(flight, end: .failed, now: now)
         switch flight.phase {
         case .waiting:
             // Our own crowd, no fault of the name: nothing is remembered.
@@ -343,9 +347,9 @@ final class ResolverCore: Sendable {
 
     // MARK: The thread
 
-    /// Starts the thread; it holds the core until `stop()`.
-    func run(as name: String) {
-        WorkerThread(name: name) { [self] in
+    /// Starts the thread, which holds the core until `stop()`. Returns false if the system refuses a thread.
+    func run(as name: String) -> Bool {
+        let hasStarted = WorkerThread.detachIfAllowed(name: name) { [self] in
             while let (keys, timeout) = nextTurn() {
                 for key in keys { context.resolve(key) }
                 let answers = context.process(timeout: timeout)
@@ -354,7 +358,9 @@ final class ResolverCore: Sendable {
             }
             context.delete()
             finishStop()
-        }.letGo()
+        }
+        if !hasStarted { context.delete() }
+        return hasStarted
     }
 
     /// The lookups to start, and how long the thread may wait. Nil after `stop()`.
@@ -363,7 +369,9 @@ final class ResolverCore: Sendable {
             guard !state.isStopping else { return nil }
             guard state.starting.isEmpty else { return (exchange(&state.starting, with: []), .zero) }
             state.needsWakeUp = true
-            let due = [state.patience.first?.due, state.timeouts.first?.due, state.resting.first]
+            // The throttle ends without an event.
+            let recheck: Instant? = state.gate.throttle > 1 ? .now + ResolverLoad.interval : nil
+            let due = [state.patience.first?.due, state.timeouts.first?.due, state.resting.first, recheck]
             return ([], due.lazy.compactMap { $0 }.min().map { max(.zero, $0 - .now) })
         }
     }
@@ -372,8 +380,6 @@ final class ResolverCore: Sendable {
         let replies: [Reply] = state.withLock { state in
             let now = Instant.now
             state.needsWakeUp = false
-            state.load.exchange(with: loss)
-            defer { state.load.exchange(with: loss) }
             var replies = answers.map { finish($0.key, $0.outcome, in: &state, now: now) }
             replies += tick(in: &state, now: now)
             beginNext(in: &state, now: now)

@@ -21,9 +21,23 @@ struct ResolverLoad: Sendable {
         var stage: Stage
     }
 
-    /// When a thread last saw that queries are lost. One thread alone may ask too few zones to see it.
-    final class SharedLoss: Sendable {
-        fileprivate let last = Mutex<Instant?>(nil)
+    /// One load for all threads of a resolver. A single thread gets too few answers to tell which zones work.
+    final class Shared: Sendable {
+        private let load: Mutex<ResolverLoad>
+
+        init(burstLookups: Int) { load = Mutex(ResolverLoad(burstLookups: burstLookups, now: .now)) }
+
+        func with<Value: Sendable>(_ body: (inout ResolverLoad) -> Value) -> Value {
+            load.withLock { body(&$0) }
+        }
+    }
+
+    private struct Zone {
+        /// Its last prompt answer.
+        let answeredAt: Instant
+        var hasStalled = false
+        /// Its first stalled lookup since any answer.
+        var silentSince: Instant?
     }
 
     static let interval = Duration.seconds(2)
@@ -38,7 +52,7 @@ struct ResolverLoad: Sendable {
     static let zonesMost = 4096
 
     private let burstLookups: Int
-    private var zones = RecentMap<Int, (answeredAt: Instant, hasStalled: Bool)>(capacity: zonesMost)
+    private var zones = RecentMap<Int, Zone>(capacity: zonesMost)
     private var start: Instant
     private var (lookupCount, answeringCount) = (0, 0)
     private var stalled: Set<Int> = []
@@ -55,36 +69,38 @@ struct ResolverLoad: Sendable {
 
     mutating func answered(zone: Int, isPrompt: Bool, now: Instant) {
         lastAnswer = now
-        guard isPrompt else { return }
+        guard isPrompt else {
+            guard var known = zones.value(zone) else { return }
+            known.silentSince = nil
+            return zones.set(zone, known)
+        }
         lastPromptAnswer = now
         advance(to: now)
         if zones.value(zone).map({ $0.answeredAt < start }) ?? true { answeringCount += 1 }
-        zones.set(zone, (now, false))
+        zones.set(zone, Zone(answeredAt: now))
     }
 
     /// A lookup has become slow or has failed. A zone counts only once until it answers again.
     mutating func stalled(zone: Int, now: Instant) {
         // On a quiet node, the retries for a zone that never answers must not prolong an overload.
         if isSwamped(now: now), isRecent(lastQueue, now) || zones.value(zone) != nil { noteLoss(at: now) }
-        guard let known = zones.value(zone), !known.hasStalled, isRecent(known.answeredAt, now) else {
-            return
-        }
-        zones.set(zone, (known.answeredAt, true))
+        guard let known = zones.value(zone) else { return }
+        zones.set(
+            zone, Zone(answeredAt: known.answeredAt, hasStalled: true, silentSince: known.silentSince ?? now))
+        guard !known.hasStalled, isRecent(known.answeredAt, now) else { return }
         advance(to: now)
         stalled.insert(zone)
         let needed = max(Self.stalledZonesLeast, answeringCount / Self.answeringPerStalled)
         if stalled.count >= needed, isRecent(lastBurst, now) { noteLoss(at: now) }
     }
 
-    mutating func exchange(with shared: SharedLoss) {
-        shared.last.withLock { last in
-            if let last, last >= lastLoss ?? last { noteLoss(at: last) }
-            last = lastLoss
-        }
-    }
-
     /// The running lookups are limited to one in this many. libunbound repeats each lost query several times.
-    func throttle(now: Instant) -> Int { isSwamped(now: now) ? 16 : losesQueries(now: now) ? 4 : 1 }
+    ///
+    /// - Parameter hasManySlow: Those repeats alone are a heavy load.
+    func throttle(hasManySlow: Bool = false, now: Instant) -> Int {
+        guard losesQueries(now: now) else { return 1 }
+        return hasManySlow || isSwamped(now: now) ? 16 : 4
+    }
 
     func isUp(now: Instant) -> Bool { isRecent(lastAnswer, now, within: Self.silenceLongest) }
     func losesQueries(now: Instant) -> Bool { isRecent(lastLoss, now) }
@@ -93,10 +109,11 @@ struct ResolverLoad: Sendable {
     /// Whether overload can be the reason why the lookup has no answer.
     func explains(_ lookup: Lookup, now: Instant) -> Bool {
         guard isUp(now: now) else { return false }
-        let answeredAt = zones.value(lookup.zone)?.answeredAt
+        let zone = zones.value(lookup.zone)
+        let (answeredAt, workedAt) = (zone?.answeredAt, zone.map { $0.silentSince ?? now })
         // All mail asks the lists, so a list that works answers some queries also during an overload.
         let works =
-            isRecent(answeredAt, firstLoss ?? now) && isRecent(answeredAt, now, within: Self.silenceLongest)
+            isRecent(workedAt, firstLoss ?? now) && isRecent(workedAt, now, within: Self.silenceLongest)
         if losesQueries(now: now), !lookup.isOfList || works { return true }
         let isBusy = isRecent(lastBurst, now)
         switch lookup.stage {

@@ -57,6 +57,20 @@ package struct ResolverSettings: Sendable {
     package var threadCount = 1
 
     package init() {}
+
+    /// Makes `limits` those of one thread. Returns a warning if half of the descriptors are too few for all threads.
+    mutating func divideAmongThreads(descriptors: Int) -> String? {
+        let whole = limits
+        func needed(by threads: Int) -> Int { 2 * threads * whole.divided(by: threads).socketCount }
+        let wanted = max(1, threadCount)
+        threadCount = (1...wanted).last { needed(by: $0) <= descriptors } ?? 1
+        limits = whole.divided(by: threadCount).fitting(descriptors: descriptors)
+        guard needed(by: wanted) > descriptors else { return nil }
+        let threads = threadCount < wanted ? " and \(threadCount) of \(wanted) threads" : ""
+        return "dns: this process may open only \(descriptors) files, so DNS lookups are limited to "
+            + "\(threadCount * limits.socketCount) sockets\(threads). "
+            + "Raise the limit to at least \(needed(by: wanted)) (LimitNOFILE, ulimit -n)."
+    }
 }
 
 /// Limits and timeouts of lookups.
@@ -68,7 +82,7 @@ package struct ResolverLimits: Sendable, Equatable {
 
     /// Look-ups in flight that have not shown to be slow.
     package var promptLookups = 256
-    /// Look-ups that passed `patience`; beyond them no name is asked for that has not answered before.
+    /// Lookups that have passed `patience`. Beyond them, bulk jobs look up only names that have answered before.
     package var slowLookups = 512
     /// Look-ups of names that failed lately. Together the three stay below the sockets that libunbound may
     /// open.
@@ -113,11 +127,14 @@ package struct ResolverLimits: Sendable, Equatable {
         var limits = self
         let totals: [WritableKeyPath<Self, Int>] = [
             \.promptLookups, \.waitingLookups, \.cachedAnswers, \.rememberedNames, \.libraryCacheOctets,
-            \.rememberedServers, \.burstLookups,
+            \.rememberedServers,
         ]
         for total in totals { limits[keyPath: total] = max(1, self[keyPath: total] / count) }
         return limits
     }
+
+    /// Prompt and slow lookups from which all new names wait. Bulk jobs leave a reserve as large as the failing tier.
+    var newLookups: Int { promptLookups + slowLookups + failingLookups }
 
     /// Sockets that libunbound may open at once, one for each question to a server.
     package var socketCount: Int { promptLookups + slowLookups + 2 * failingLookups + 64 }

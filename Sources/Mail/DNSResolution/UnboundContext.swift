@@ -12,14 +12,20 @@ final class UnboundContext: @unchecked Sendable {
     private final class Query {
         let context: UnboundContext
         let key: LookupKey
+        /// The library has not yet had the time to send it.
+        var isNew = true
         init(_ context: UnboundContext, _ key: LookupKey) { (self.context, self.key) = (context, key) }
     }
 
     /// The library repeats a SERVFAIL without a query for 5 seconds (`NORR_TTL`), on a clock of whole seconds.
     static let failureHold = Duration.seconds(6)
+    /// An event loop needs three. The others are for threads that open files at the same moment.
+    private static let spareDescriptors = 32
 
     private let raw: OpaquePointer
     private let base: OpaquePointer
+    /// A SERVFAIL without delay means that no query was sent, unless it can come from the library's cache.
+    private let marksUnsent: Bool
     private let wakeDescriptor: CInt
     private let wakeEvent: UnsafeMutablePointer<event>
     private var answers: [(key: LookupKey, outcome: LookupOutcome)] = []
@@ -31,13 +37,14 @@ final class UnboundContext: @unchecked Sendable {
         event_config_set_flag(
             options, CInt(EVENT_BASE_FLAG_NOLOCK.rawValue | EVENT_BASE_FLAG_IGNORE_ENV.rawValue))
         let descriptor = eventfd(0, CInt(EFD_NONBLOCK | EFD_CLOEXEC))
-        let base = descriptor < 0 ? nil : event_base_new_with_config(options)
+        let base = Self.hasSpareDescriptors(descriptor) ? event_base_new_with_config(options) : nil
         guard let base, let raw = ub_ctx_create_event(base) else {
             if let base { event_base_free(base) }
             close(descriptor)
             throw .libraryFailed(detail: "cannot create a context: too many open files, or out of memory")
         }
         (self.raw, self.base, wakeDescriptor) = (raw, base, descriptor)
+        marksUnsent = settings.mode != .recursive && settings.limits.failureHold >= Self.failureHold
         // Edge-triggered, each write is an event, so the counter needs no read.
         wakeEvent = event_new(base, descriptor, Int16(EV_READ | EV_ET | EV_PERSIST), { _, _, _ in }, nil)
         do throws(ResolverOpenError) {
@@ -52,6 +59,13 @@ final class UnboundContext: @unchecked Sendable {
     }
 
     deinit { close(wakeDescriptor) }
+
+    /// libevent 2.1 ends the process if it cannot open its signal pipe.
+    private static func hasSpareDescriptors(_ descriptor: CInt) -> Bool {
+        let copies = (0..<spareDescriptors).map { _ in fcntl(descriptor, F_DUPFD_CLOEXEC, 0) }
+        for copy in copies where copy >= 0 { close(copy) }
+        return copies.allSatisfy { $0 >= 0 }
+    }
 
     /// Ends all lookups. Only `wake` may be called afterwards.
     func delete() {
@@ -72,7 +86,7 @@ final class UnboundContext: @unchecked Sendable {
             : key.name
         let callback: ub_event_callback_type = { pointer, code, packet, length, security, whyBogus, _ in
             let query = Unmanaged<Query>.fromOpaque(pointer!).takeRetainedValue()
-            let outcome: LookupOutcome
+            var outcome: LookupOutcome
             if security == 1 || whyBogus != nil {
                 let why = whyBogus.map { String(cString: $0).printable(limit: 500) }
                 outcome = LookupOutcome(result: .failure(.bogus(detail: why ?? "validation failed")))
@@ -82,13 +96,21 @@ final class UnboundContext: @unchecked Sendable {
             } else {
                 outcome = .failed(query.key, code: Int(code))
             }
+            // † The timeouts of many dead names make the library avoid a healthy forwarder for a moment.
+            if query.isNew, query.context.marksUnsent,
+                outcome.result == LookupOutcome.failed(query.key, code: 2).result
+            {
+                outcome.isUnsent = true
+            }
             query.context.answers.append((query.key, outcome))
         }
-        let query = Unmanaged.passRetained(Query(self, key))
+        let query = Query(self, key)
+        let retained = Unmanaged.passRetained(query)
         let code = ub_resolve_event(
-            raw, name + ".", CInt(key.type.rawValue), 1, query.toOpaque(), callback, nil)
+            raw, name + ".", CInt(key.type.rawValue), 1, retained.toOpaque(), callback, nil)
+        query.isNew = false
         guard code != 0 else { return }
-        query.release()
+        retained.release()
         answers.append((key, .temporary(Self.text(code))))
     }
 
@@ -173,8 +195,8 @@ final class UnboundContext: @unchecked Sendable {
             try set("infra-host-ttl:", "60")
             try set("infra-keep-probing:", "yes")
         case .forward(let servers):
-            // Names that do not answer must not make a forwarder look dead, or every name would fail. That takes
-            // 12 seconds of timeouts, so the library must forget them sooner. With several forwarders, it must also
+            // Names that do not answer can make a forwarder look dead, and then every name fails. So the library
+            // must forget timeouts soon. With several forwarders, it must also
             // remember which one is down, and try the next one within the timeout of the DNS lists.
             try set("infra-host-ttl:", servers.count == 1 ? "1" : "10")
             let timeout = servers.count == 1 ? "1000" : "400"

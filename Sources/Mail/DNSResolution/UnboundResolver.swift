@@ -6,6 +6,7 @@ import Synchronization
 /// The validating resolver: libunbound with a cache, concurrency limits and timeouts.
 package final class UnboundResolver: DNSResolver {
     private let cores: [ResolverCore]
+    private let load: ResolverLoad.Shared
     private let overloadedCount = Atomic<UInt64>(0)
     private let hosts: HostsFile
     /// Who is asked in place of the authoritative servers.
@@ -26,9 +27,16 @@ package final class UnboundResolver: DNSResolver {
             for context in contexts { context.delete() }
             throw error
         }
-        let (limits, loss) = (settings.limits, ResolverLoad.SharedLoss())
-        cores = contexts.map { ResolverCore($0, limits: limits, loss: loss) }
-        for (number, core) in cores.enumerated() { core.run(as: "dns-\(number)") }
+        let (limits, load) = (
+            settings.limits, ResolverLoad.Shared(burstLookups: settings.limits.burstLookups)
+        )
+        self.load = load
+        cores = contexts.map { ResolverCore($0, limits: limits, load: load) }
+        let started = cores.enumerated().map { $1.run(as: "dns-\($0)") }
+        guard !started.contains(false) else {
+            throw .libraryFailed(
+                detail: "cannot start a thread; raise the limit (TasksMax, pids.max, ulimit -u)")
+        }
     }
 
     deinit { for core in cores { core.stop() } }
@@ -47,9 +55,16 @@ package final class UnboundResolver: DNSResolver {
     }
 
     /// Whether new work should wait. One busy zone fills only one thread's queue, so half of them must be long.
-    package var hasBacklog: Bool { cores.count(where: \.hasBacklog) * 2 >= cores.count }
+    package var hasBacklog: Bool {
+        cores.count(where: \.hasBacklog) * 2 >= cores.count && load.with { $0.isUp(now: .now) }
+    }
 
-    /// What is missing costs something, and is said, but does not stop a relay.
+    /// Whether DNS has lately answered only a part of the queries in time.
+    package var losesQueries: Bool { load.with { $0.losesQueries(now: .now) && $0.isUp(now: .now) } }
+
+    private var isOverloaded: Bool { load.with { $0.isOverloaded(now: .now) && $0.isUp(now: .now) } }
+
+    /// Adapts the settings to what the machine lacks, and returns warnings about that.
     private static func mend(_ settings: inout ResolverSettings) -> [String] {
         var warnings: [String] = []
         if case .file(let path) = settings.trustAnchor, access(path, R_OK) != 0 {
@@ -61,16 +76,7 @@ package final class UnboundResolver: DNSResolver {
         var files = rlimit()
         let isKnown = getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files) == 0
         let descriptors = isKnown ? Int(clamping: files.rlim_cur) : .max
-        settings.threadCount = max(
-            1, min(settings.threadCount, descriptors / 2 / settings.limits.socketCount))
-        settings.limits = settings.limits.divided(by: settings.threadCount)
-        let fitting = settings.limits.fitting(descriptors: descriptors)
-        if fitting != settings.limits {
-            settings.limits = fitting
-            warnings.append(
-                "dns: this process may open only \(files.rlim_cur) files, so DNS lookups are limited to "
-                    + "\(fitting.socketCount) sockets. Raise the limit (LimitNOFILE, ulimit -n).")
-        }
+        if let warning = settings.divideAmongThreads(descriptors: descriptors) { warnings.append(warning) }
         return warnings
     }
 
@@ -131,7 +137,7 @@ package final class UnboundResolver: DNSResolver {
     }
 
     package func skippedLookup() {
-        guard cores.contains(where: \.isOverloaded), DNSOverload.report() else { return }
+        guard isOverloaded, DNSOverload.report() else { return }
         overloadedCount.add(1, ordering: .relaxed)
     }
 
@@ -168,7 +174,14 @@ package final class UnboundResolver: DNSResolver {
         _ name: String, _ type: RecordType, _ values: (Records) -> [Value]
     ) async throws(DNSError) -> DNSAnswer<Value> {
         guard let name = DNSName.queried(name) else { throw .badName }
-        let outcome = await outcome(of: LookupKey(name: name, type: type))
+        let key = LookupKey(name: name, type: type)
+        var outcome = await outcome(of: key)
+        // A delivery is not repeated as a check is. It would lose an attempt to the dead names of others.
+        if outcome.isUnsent, outcome.isFromOverload, !DNSOverload.isRepeating, !BulkLookups.areCurrent,
+            (try? await Task.sleep(for: UnboundContext.failureHold + .milliseconds(100))) != nil
+        {
+            outcome = await self.outcome(of: key)
+        }
         switch outcome.result {
         case .success(let records):
             return DNSAnswer(
@@ -177,7 +190,7 @@ package final class UnboundResolver: DNSResolver {
         case .failure(let error):
             guard outcome.isFromOverload, DNSOverload.report() else { throw explained(error) }
             // A busy node also retries a single refusal, which usually comes from a broken zone.
-            if cores.contains(where: \.isOverloaded) { overloadedCount.add(1, ordering: .relaxed) }
+            if isOverloaded { overloadedCount.add(1, ordering: .relaxed) }
             throw .overloaded
         }
     }

@@ -19,7 +19,7 @@ import Testing
             #expect(gate.request(id, history: .unknown) == .run(.prompt))
             #expect(gate.slowed(.prompt) == .slow)
         }
-        #expect(gate.request(10, history: .unknown) == .wait)
+        #expect(gate.request(10, history: .bulk) == .wait)
         for id in 20..<24 { #expect(gate.request(id, history: .proven) == .run(.prompt)) }
         #expect(gate.request(24, history: .proven) == .wait)
         #expect(gate.runningCount == 6)
@@ -30,6 +30,18 @@ import Testing
         #expect(gate.next() == nil)
         gate.finished(.prompt)
         #expect(gate.next()?.id == 10)
+    }
+
+    @Test("the dead names of a bulk job leave a bounded reserve for other new names")
+    func reserve() {
+        var gate = LookupGate<Int>(limits: Self.limits)
+        _ = (gate.request(0, history: .bulk), gate.slowed(.prompt))
+        for id in 1...4 { #expect(gate.request(id, history: .bulk) == .run(.prompt)) }
+        for _ in 1...4 { _ = gate.slowed(.prompt) }
+        #expect(gate.request(5, history: .bulk) == .wait)
+        #expect(
+            (10..<13).map { gate.request($0, history: .unknown) } == [.run(.prompt), .run(.prompt), .wait])
+        #expect(gate.request(20, history: .proven) == .run(.prompt))
     }
 
     @Test("names that failed share what is theirs, and leave the rest to others")

@@ -28,18 +28,16 @@ import Testing
         #expect(!load(zones: 200, stalled: [1, 2, 3]).losesQueries(now: at(2)))
     }
 
-    @Test("a loss reaches the other threads, and lasts while nothing is answered, until DNS counts as down")
+    @Test("a loss lasts while nothing is answered, until DNS counts as down")
     func lastingLoss() {
-        var (first, second) = (load(stalled: [1, 2, 3]), load())
-        let shared = ResolverLoad.SharedLoss()
-        first.exchange(with: shared)
-        second.exchange(with: shared)
-        #expect(second.throttle(now: at(1)) == 4)
-        for time in 2...40 { second.stalled(zone: 1, now: at(time)) }
-        #expect(second.throttle(now: at(40)) == 16)
-        #expect(second.explains(.init(zone: 1, isOfList: true, stage: .failed), now: at(40)))
-        for time in 41...80 { second.stalled(zone: 1, now: at(time)) }
-        #expect(second.throttle(now: at(80)) == 1)
+        var lossy = load(stalled: [1, 2, 3])
+        #expect(lossy.throttle(now: at(1)) == 4)
+        #expect([lossy, load()].map { $0.throttle(hasManySlow: true, now: at(1)) } == [16, 1])
+        for time in 2...40 { lossy.stalled(zone: 1, now: at(time)) }
+        #expect(lossy.throttle(now: at(40)) == 16)
+        #expect(lossy.explains(.init(zone: 1, isOfList: true, stage: .failed), now: at(40)))
+        for time in 41...80 { lossy.stalled(zone: 1, now: at(time)) }
+        #expect(lossy.throttle(now: at(80)) == 1)
     }
 
     @Test("a broken zone does not prolong a loss on a quiet node")
@@ -60,6 +58,21 @@ import Testing
         #expect(!one.explains(slow(1), now: at(2)))
         one.answered(zone: 1, isPrompt: true, now: at(1))
         #expect(one.explains(slow(1), now: at(2)))
+    }
+
+    @Test("mail waits for a list that was only unused before a loss, or that still answers late")
+    func quietList() {
+        var load = load(stalled: [5, 6])
+        load.answered(zone: 6, isPrompt: false, now: at(3))
+        for number in 0..<200 {
+            load.asked(mustWait: false, now: at(300))
+            load.answered(zone: 1 + number % 3, isPrompt: true, now: at(300))
+        }
+        for zone in 1...6 { load.stalled(zone: zone, now: at(301)) }
+        let waits = [4, 5, 6].map {
+            load.explains(.init(zone: $0, isOfList: true, stage: .failed), now: at(302))
+        }
+        #expect(waits == [true, false, true])
     }
 
     @Test("a sender's dead server is no overload, but a lookup that never started is, unless DNS is down")

@@ -1,7 +1,8 @@
 import DNSRecords
-import DNSResolution
 import MailValues
 import Testing
+
+@testable import DNSResolution
 
 /// A resolver that forwards to a name server of its own; both end with the closure.
 private func withResolver(
@@ -248,6 +249,35 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
+    @Test("a loss shows also if the zones that stall belong to different threads")
+    func lossAcrossThreads() async throws {
+        try await withResolver {
+            ($0.threadCount, $0.limits.burstLookups) = (2, 1)
+            ($0.limits.promptLookups, $0.limits.failingLookups) = (64, 16)
+            ($0.limits.patience, $0.limits.timeout) = (.seconds(600), .seconds(600))
+        } asking: { resolver, server in
+            let names = (0..<200).map { "zone\($0).example" }
+            let zones = (0..<2).flatMap { thread in
+                names.filter { NameGroup.thread(of: $0, among: 2) == thread }.prefix(2)
+            }
+            for zone in zones { server.setAll(below: zone, .failure(5)) }
+            // The stalls of one round can fall into two intervals.
+            for round in 0..<5 where !resolver.losesQueries {
+                await withTaskGroup(of: Void.self) { group in
+                    for zone in zones {
+                        server.set("good\(round).\(zone)", .mx, .noSuchName)
+                        group.addTask {
+                            for label in ["good", "bad"] {
+                                _ = try? await resolver.mx("\(label)\(round).\(zone)")
+                            }
+                        }
+                    }
+                }
+            }
+            #expect(resolver.losesQueries)
+        }
+    }
+
     @Test("a check that has no time for its next lookup is repeated only if lookups had to wait")
     func skipped() async throws {
         try await withResolver {
@@ -303,6 +333,54 @@ private func expectEqual<Value: Equatable>(
                 group.cancelAll()
             }
         }
+    }
+
+    @Test("the dead names of a bulk job leave room for a new name")
+    func bulk() async throws {
+        try await withResolver {
+            ($0.limits.promptLookups, $0.limits.slowLookups, $0.limits.failingLookups) = (1, 1, 1)
+            ($0.limits.patience, $0.limits.timeout) = (.milliseconds(20), .seconds(60))
+        } asking: { resolver, server in
+            fill(server)
+            server.setAll(below: "dead.example", .silence)
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for number in 0..<50 {
+                    group.addTask {
+                        await BulkLookups.$areCurrent.withValue(true) {
+                            _ = try? await resolver.mx("d\(number).dead.example")
+                        }
+                    }
+                }
+                await server.asked(1, below: "dead.example")
+                for name in ["site.example", "null.example", "xn--bcher-kva.example"] {
+                    expectEqual(try await resolver.mx(name).values.isEmpty, false)
+                    #expect(resolver.statistics.slow <= 1)
+                }
+                group.cancelAll()
+            }
+        }
+    }
+
+    @Test("a failure without a query to the forwarder is told from the forwarder's own")
+    func unsent() throws {
+        let server = LoopbackNameServer()
+        defer { server.stop() }
+        fill(server)
+        var settings = ResolverSettings()
+        settings.mode = .forward([ResolverSettings.Server(.v4(0x7F00_0001), port: server.port)])
+        settings.trustAnchor = .none
+        let context = try UnboundContext(settings)
+        defer { context.delete() }
+        func isUnsent(_ name: String = "sick.example") -> Bool {
+            context.resolve(LookupKey(name: name, type: .mx))
+            while true {
+                if let answer = context.process(timeout: nil).first { return answer.outcome.isUnsent }
+            }
+        }
+        #expect(!isUnsent("odd.example") && !isUnsent("odd.example"))
+        #expect(!isUnsent())
+        // The library repeats that failure for some seconds without a query, as it does for an avoided forwarder.
+        #expect((0..<10).contains { _ in isUnsent() })
     }
 
     @Test("a look-up ends in time, and its name is not asked again at once")
@@ -531,6 +609,17 @@ private func expectEqual<Value: Equatable>(
         let limits = ResolverLimits().fitting(descriptors: descriptors)
         #expect(limits.slowLookups == slow)
         #expect(limits.socketCount <= descriptors / 2 || descriptors < 256)
+    }
+
+    @Test(
+        "as many threads run as the open files allow, and a warning names the limit for all",
+        arguments: [(24_576, 16), (24_575, 15), (20_000, 12), (1024, 1)])
+    func threadsWithin(_ descriptors: Int, _ threads: Int) {
+        var settings = ResolverSettings()
+        (settings.threadCount, settings.limits.promptLookups) = (16, 1024)
+        let warning = settings.divideAmongThreads(descriptors: descriptors)
+        #expect(settings.threadCount == threads && 2 * threads * settings.limits.socketCount <= descriptors)
+        #expect(warning?.contains("at least 24576") == (threads < 16 ? true : nil))
     }
 
     @Test("settings that cannot work are told at start")

@@ -225,8 +225,14 @@ extension RelayNode: AdminBackend, HealthSource {
                     .critical, "\(problem.what): mail that is routed by MX records is deferred",
                     advice: problem.remedy))
         }
+        if resolver.losesQueries {
+            problems.append(
+                .init(
+                    .degraded, "the DNS resolver is overloaded: mail waits for its checks, and may get 451",
+                    advice: "use a faster resolver; see runbooks/filter-lists.md", isAdvisory: true))
+        }
         problems += memoryBound.problems
-        for warning in resolver.warnings { problems.append(.init(.degraded, warning)) }
+        problems += resolver.warnings.map { .init(.degraded, $0, isAdvisory: true) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
     }
 

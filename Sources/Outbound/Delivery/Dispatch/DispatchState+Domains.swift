@@ -70,21 +70,14 @@ extension DispatchState {
     private mutating func resolve(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
         guard !domains[Int(domain.rawValue)].isResolving else { return }
         domains[Int(domain.rawValue)].isResolving = true
-        guard resolving.hasCapacity else {
-            resolveQueue.append(domain)
-            return
-        }
-        startLookUp(domain, now: now, &effects)
-    }
-
-    private mutating func startLookUp(_ domain: DomainIndex, now: Timestamp, _ effects: inout Effects) {
-        lookUps[domain] = (now, resolving.enter())
-        effects.append(.start(.resolve(domain, scheduler.domain(domain))))
+        lookUpShares.add(domain, of: scheduler.tenant(domain))
+        startLookUps(now: now, &effects)
     }
 
     mutating func startLookUps(now: Timestamp, _ effects: inout Effects) {
-        while resolving.hasCapacity, let next = resolveQueue.popFirst() {
-            startLookUp(next, now: now, &effects)
+        while let domain = lookUpShares.next(within: resolving) {
+            lookUps[domain] = (now, resolving.enter())
+            effects.append(.start(.resolve(domain, scheduler.domain(domain))))
         }
     }
 
@@ -96,6 +89,7 @@ extension DispatchState {
         _ effects: inout Effects
     ) {
         if let lookUp = lookUps.removeValue(forKey: domain) { resolving.leave(lookUp.place) }
+        lookUpShares.remove(domain)
         let place = Int(domain.rawValue)
         domains[place].isResolving = false
         guard number == settingsNumber else {

@@ -112,10 +112,10 @@ extension DispatchState {
     private mutating func watchLookUps(now: Timestamp) {
         guard !lookUps.isEmpty else { return }
         let patience = settings.limits.patienceQuick
-        let late = lookUps.filter { $0.value.place == .quick && now - $0.value.since >= patience }
+        let late = lookUps.filter { $0.value.place != .slow && now - $0.value.since >= patience }
         // Sorted, so that the same events give the same actions in every process.
         for (domain, lookUp) in late.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-            if resolving.becameSlow(.quick) { lookUps[domain] = (lookUp.since, .slow) }
+            if resolving.becameSlow(lookUp.place) { lookUps[domain] = (lookUp.since, .slow) }
         }
     }
 
@@ -137,7 +137,7 @@ extension DispatchState {
     mutating func stop(abortAt moment: Timestamp, now: Timestamp, _ effects: inout Effects) {
         isStopping = true
         abortAt = moment
-        resolveQueue.removeAll()
+        lookUpShares.dropWaiting()
         wakeQueue.removeAll()
         closeAllGroups(&effects)
         watchOpenings(now: now, &effects)

@@ -47,7 +47,7 @@ struct DispatchState: ~Copyable, Sendable {
     var obstacles: [DomainIndex: HostFailure] = [:]
 
     var resolving: TieredLimit
-    var resolveQueue: Deque<DomainIndex> = []
+    var lookUpShares: LookUpShares
     var lookUps: [DomainIndex: (since: Timestamp, place: TieredLimit.Tier)] = [:]
 
     var openingUnknown: TieredLimit
@@ -117,7 +117,10 @@ struct DispatchState: ~Copyable, Sendable {
         random = SplitMix(seed: seed)
         fresh = FreshCache(octetLimit: settings.freshOctetLimit)
         let limits = settings.limits
-        resolving = TieredLimit(quickLimit: limits.resolvingQuick, slowLimit: limits.resolvingSlow)
+        resolving = TieredLimit(
+            quickLimit: limits.resolvingQuick, slowLimit: limits.resolvingSlow,
+            reservedLimit: limits.resolvingQuick / 4)
+        lookUpShares = LookUpShares(share: limits.resolvingQuick / 8)
         openingUnknown = TieredLimit(
             quickLimit: limits.openingUnknown, slowLimit: limits.openingSlow,
             reservedLimit: limits.openingNewest)

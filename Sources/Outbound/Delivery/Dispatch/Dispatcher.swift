@@ -210,12 +210,14 @@ package final class Dispatcher: MessageFeed {
     }
 
     private func resolve(_ index: DomainIndex, _ domain: Domain) async {
-        let (settings, number, requirement) = state.withLock {
+        let (settings, number, requirement, isBulk) = state.withLock {
             var settings = $0.settings
             settings.routes = settings.routes.choosing($0.scheduler.route(index))
-            return (settings, $0.settingsNumber, $0.scheduler.tls(index))
+            return (settings, $0.settingsNumber, $0.scheduler.tls(index), $0.lookUpShares.isBulk(index))
         }
-        let answer = await search(under: settings, requirement).hosts(of: domain)
+        let answer = await BulkLookups.$areCurrent.withValue(isBulk) {
+            await search(under: settings, requirement).hosts(of: domain)
+        }
         let now = seams.clock.now
         change { state, effects in state.resolved(index, answer, under: number, now: now, &effects) }
     }

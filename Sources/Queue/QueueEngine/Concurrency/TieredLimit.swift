@@ -5,7 +5,7 @@
 package struct TieredLimit: Sendable, Equatable {
     package enum Tier: Sendable, Equatable {
         case quick, slow
-        /// An operation in this tier must move or be cancelled as soon as it is slow.
+        /// A slow operation must leave this tier soon: it moves, is cancelled or times out.
         case reserved
     }
 
