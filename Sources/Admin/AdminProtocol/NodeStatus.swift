@@ -10,6 +10,10 @@ package struct NodeStatus: Codable, Hashable, Sendable {
 
     /// One thing that is not as it should be.
     package struct Problem: Codable, Hashable, Sendable {
+        /// For a setting that a reload cannot change. With a shared configuration, a plain restart ignores the node's file.
+        package static let restartAdvice =
+            "restart the node, or with a shared configuration run `chappe config apply --restart`"
+
         package var severity: Health
         package var what: String
         package var advice: String?

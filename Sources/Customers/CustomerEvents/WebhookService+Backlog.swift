@@ -48,6 +48,9 @@ extension WebhookService {
     private func note(failureOf sent: Sent, in queue: Outbox.Queue, to webhook: Webhook, running: Int?) {
         guard let answer = sent.answer else { return }
         changeTerms(of: webhook) { $0.note(answer, running: running) }
+        progress.withLock {
+            $0[queue, default: Progress()].failure = "the answer has status \(answer.status)"
+        }
         guard answer.status == 413, sent.events.count > 1 else { return }
         changeTerms(of: webhook) { $0.note(refusalOf: sent.events) }
         outbox.dissolveFirst(in: queue)

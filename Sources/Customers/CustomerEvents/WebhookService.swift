@@ -203,7 +203,7 @@ package final class WebhookService: Service, LedgerWatcher {
         return all
     }
 
-    package var problems: [NodeStatus.Problem] { backlogProblems + failureNotes }
+    package var problems: [NodeStatus.Problem] { backlogProblems + dropNotes + failureNotes }
 
     /// From half of the limit, so that there is as much time left as the backlog took to grow.
     private var backlogProblems: [NodeStatus.Problem] {
@@ -213,9 +213,22 @@ package final class WebhookService: Service, LedgerWatcher {
         let problem = NodeStatus.Problem(
             .degraded,
             "\(count) events wait for the webhook \(key), and above \(eventsMost) the oldest are dropped\(more)",
-            advice: "repair the endpoint, or raise `events.webhook-backlog` and restart the node",
+            advice:
+                "repair the endpoint, or raise `events.webhook-backlog` and \(NodeStatus.Problem.restartAdvice)",
             isAdvisory: true)
         return [problem.alerting(.webhook, about: long.keys.sorted())]
+    }
+
+    private var dropNotes: [NodeStatus.Problem] {
+        let losing = all.filter { $0.value.dropped > 0 && directory.webhook($0.key) != nil }
+        guard let (key, most) = losing.max(by: { $0.value.dropped < $1.value.dropped }) else { return [] }
+        let more = losing.count > 1 ? " (\(losing.count) webhooks have lost events)" : ""
+        return [
+            .init(
+                .ok, "\(most.dropped) events for the webhook \(key) were dropped since the start\(more)",
+                advice:
+                    "they waited for 3 days, or exceeded `events.webhook-backlog`; see runbooks/webhooks.md")
+        ]
     }
 
     /// A customer's server is no fault of this node.

@@ -128,7 +128,7 @@ extension YamlError {
             let place = names.first.flatMap { RepeatedKey.place(of: $0, after: first, in: yaml) } ?? first
             return ConfigurationProblem(
                 .error, line: place.line, column: place.column,
-                "\(list) appears twice in the same section, first at \(first.line):\(first.column); remove one"
+                "\(list) appears twice in the same section, first at \(first.line):\(first.column); merge them into one"
             )
         case .reader(let text, _, _, _): return problem(nil, "not YAML: \(text)")
         default: return problem(nil, "not YAML: \(self)")

@@ -9,7 +9,9 @@ struct ConfigShowCommand: ScreenCommand {
         abstract: "Print the effective settings of a configuration file, including defaults.",
         discussion: """
             The output is a valid configuration file, and contains no passwords or keys. It shows the file \
-            on disk: a running node uses a changed file only after `chappe reload`.
+            on disk: a running node uses a changed file only after `chappe reload`. A node adapts some defaults to its \
+            cores and memory limit, such as `dns.lookups` and `limits.sessions`; this shows them unadapted. \
+            To save a file in which they stay automatic, use --changed.
             """)
 
     @OptionGroup var form: OutputOptions

@@ -72,7 +72,7 @@ extension CopyService {
         let now = context.uptime()
         let links = store.state.withLock { state in
             state.links.filter { $0.term.isFailing && $0.term.rightUntil < now && $0.hasCopies }
-                .map { ($0.holder, $0.tally.all) }
+                .map { ($0.holder, $0.tally.all - $0.tally.finished) }.filter { $0.1 > 0 }
         }
         return links.map { holder, count in
             guard context.member(holder) != nil else {

@@ -77,6 +77,7 @@ struct WebhookBacklogTests {
         #expect(
             service.terms(of: site.directory.webhook("/w")).requestsMost(now: .now + .seconds(61))
                 == (status == 429 ? 1 : 32))
+        #expect(service.problems.contains { $0.what.contains("has status \(status)") } == (status != 200))
         let next = restarts ? try await start(adding: 0) : service
         while await next.attempt(queue) == .more {}
         #expect(Set(endpoint.all).map { $0.ranges(of: "evt_".utf8).count }.sorted() == [10, 200, 200, 200])
@@ -133,5 +134,7 @@ struct WebhookBacklogTests {
             ])
         let service = try await start(adding: 151, eventsMost: 300)
         #expect(await service.attempt(queue) == .done && service.drops[.limit].value == 200)
+        #expect(
+            service.problems.map(\.what) == ["200 events for the webhook /w were dropped since the start"])
     }
 }

@@ -59,20 +59,21 @@ struct ConfigurationProblemTests {
             ),
             Case(
                 "user: a\nuser: b\n",
-                "9:1: error: `user` appears twice in the same section, first at 8:1; remove one"),
+                "9:1: error: `user` appears twice in the same section, first at 8:1; merge them into one"),
             Case(
                 "admin: {socket: a, metrics: none}\nlimits:\n  recipients: 100\n\n# again\n  \"recipients\": 200\n",
-                "13:3: error: `recipients` appears twice in the same section, first at 10:3; remove one"),
+                "13:3: error: `recipients` appears twice in the same section, first at 10:3; merge them into one"
+            ),
             Case(
                 "admin: {group: a, socket: \"b, group: c\", group: d}\n",
-                "8:42: error: `group` appears twice in the same section, first at 8:9; remove one"),
+                "8:42: error: `group` appears twice in the same section, first at 8:9; merge them into one"),
             Case(
                 "delivery:\n  retry: {\n    first: 5m,\n    first: 6m}\n",
-                "11:5: error: `first` appears twice in the same section, first at 10:5; remove one"),
+                "11:5: error: `first` appears twice in the same section, first at 10:5; merge them into one"),
             Case(
                 "routes:\n  default:\n    smarthost: a.example:25\n  other.example:\n    smarthost: b.example:25\n"
                     + "  default: {}\n",
-                "13:3: error: `default` appears twice in the same section, first at 9:3; remove one"),
+                "13:3: error: `default` appears twice in the same section, first at 9:3; merge them into one"),
             Case(
                 "delivery: {tls: {example.org: always}}\n",
                 "8:31: error: `delivery.tls.example.org` expects `none`, `may`, `require` or `verify`, not `always`"

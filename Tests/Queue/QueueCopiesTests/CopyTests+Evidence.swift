@@ -145,6 +145,18 @@ extension CopyTests {
         #expect(owner.service.possibleNewOwner(of: Self.id) == "node3")
     }
 
+    @Test("status does not count finished mail as waiting for its holder", arguments: [true, false])
+    func waitingCount(isFinished: Bool) async throws {
+        try await acceptAndCopy()
+        for index in 1...2 { cluster.setAlive(false, member: index) }
+        if isFinished {
+            owner.service.store.commitWithoutWaiting([.remove(Self.id, chunkCount: 0, recipientCount: 2)])
+        }
+        cluster.clock.advance(by: .seconds(6))
+        await work(owner)
+        #expect(owner.service.problems.contains { $0.what.contains("messages wait") } == !isFinished)
+    }
+
     @Test("status warns while mail is refused for lack of a holder")
     func refusalWarning() async throws {
         owner.wanted.withLock { $0 = .require }

@@ -40,7 +40,13 @@ extension RelayNode {
     static func warning(ledger: LedgerReach, configured octets: Int?) -> String? {
         guard ledger.isLimitedByDisk, let octets, octets > StoreOptions().ledgerOctets else { return nil }
         return "the message history gets only \(ledger.octetsMost >> 20) MiB of `queue.ledger-size`; "
-            + "raise `queue.ledger-disk-percent`"
+            + enlargement(of: ledger)
+    }
+
+    private static func enlargement(of ledger: LedgerReach) -> String {
+        ledger.isLimitedByDisk
+            ? "enlarge the disk or raise `queue.ledger-disk-percent` (at most 50)"
+            : "raise `queue.ledger-size`"
     }
 
     static func problems(ledger: LedgerReach, now: Timestamp) -> [NodeStatus.Problem] {
@@ -55,11 +61,11 @@ extension RelayNode {
         } else {
             return []
         }
-        let setting = ledger.isLimitedByDisk ? "ledger-disk-percent" : "ledger-size"
         return [
             NodeStatus.Problem(
                 .degraded, "the message history \(what)",
-                advice: "raise `queue.\(setting)` or lower `queue.ledger-age`, and restart the node",
+                advice:
+                    "\(enlargement(of: ledger)), or lower `queue.ledger-age`; then \(NodeStatus.Problem.restartAdvice)",
                 isAdvisory: true)
         ]
     }

@@ -20,6 +20,7 @@ struct KeepingProblemTests {
         let early = RelayNode.problems(ledger: ledger, now: now).first
         #expect(early?.what.hasSuffix("will reach back 20 hours instead of 14 days") == true)
         #expect(early?.advice?.contains("ledger-size") == true)
+        #expect(early?.advice?.contains("config apply --restart") == true)
         #expect(RelayNode.problems(ledger: ledger, now: now + ledger.age / 2).isEmpty)
         (ledger.octets, ledger.isFull, ledger.isLimitedByDisk) = (1 << 30, true, true)
         let problems = RelayNode.problems(ledger: ledger, now: now)
