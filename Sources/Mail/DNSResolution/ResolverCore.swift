@@ -189,10 +189,13 @@ final class ResolverCore: Sendable {
     /// A name counts as proven if it or the name above it has answered: `mx1.example.org` by `example.org`.
     private static func history(of key: LookupKey, in state: State) -> LookupGate<LookupKey>.History {
         if let answered = state.answered.value(key.nameHash) { return answered ? .proven : .failing }
+        let isBulk = BulkLookups.areCurrent
+        // An answer below `co.uk` says nothing about the other domains there.
+        if isBulk, NameGroup.zone(of: key.name) == key.nameHash { return .bulk }
         if let parent = NameGroup.parent(of: key.name), state.answered.value(parent) == true {
             return .proven
         }
-        return BulkLookups.areCurrent ? .bulk : .unknown
+        return isBulk ? .bulk : .unknown
     }
 
     // MARK: Running

@@ -335,23 +335,24 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
-    @Test("the dead names of a bulk job leave room for a new name")
+    @Test("the dead names of a bulk job leave room for a new name, also below a country's suffix")
     func bulk() async throws {
         try await withResolver {
             ($0.limits.promptLookups, $0.limits.slowLookups, $0.limits.failingLookups) = (1, 1, 1)
             ($0.limits.patience, $0.limits.timeout) = (.milliseconds(20), .seconds(60))
         } asking: { resolver, server in
             fill(server)
-            server.setAll(below: "dead.example", .silence)
+            _ = try? await resolver.mx("absent.co.uk")
+            server.setAll(below: "co.uk", .silence)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for number in 0..<50 {
                     group.addTask {
                         await BulkLookups.$areCurrent.withValue(true) {
-                            _ = try? await resolver.mx("d\(number).dead.example")
+                            _ = try? await resolver.mx("d\(number).co.uk")
                         }
                     }
                 }
-                await server.asked(1, below: "dead.example")
+                await server.asked(2, below: "co.uk")
                 for name in ["site.example", "null.example", "xn--bcher-kva.example"] {
                     expectEqual(try await resolver.mx(name).values.isEmpty, false)
                     #expect(resolver.statistics.slow <= 1)
