@@ -226,7 +226,7 @@ final class ResolverCore: Sendable {
             let mayRetry = place == .prompt && state.cache.value(key)?.hasFailedAlone != true
             let end: ResolverLoad.Lookup.Stage = outcome.isUnsent ? .queued : mayRetry ? .refused : .failed
             outcome.isFromOverload = flight.overdue?.isFromOverload ?? isHeldUp(flight, end: end, now: now)
-            // A quiet node that has asked only dead names takes DNS for down, so this failure gets a second try even then.
+            // Retry once even if DNS seems to be down: a quiet node may have looked up only dead names.
             if outcome.isUnsent, state.cache.value(key)?.outcome.isUnsent != true {
                 outcome.isFromOverload = true
             }

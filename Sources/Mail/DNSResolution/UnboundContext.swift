@@ -97,7 +97,7 @@ final class UnboundContext: @unchecked Sendable {
                 outcome = .failed(query.key, code: Int(code))
             }
             // † The timeouts of many dead names make the library avoid a healthy forwarder for a moment.
-            if query.isNew, query.context.marksUnsent,
+            if query.isNew, query.context.marksUnsent, case .failure(.temporary) = outcome.result,
                 outcome.result == LookupOutcome.failed(query.key, code: 2).result
             {
                 outcome.isUnsent = true

@@ -176,7 +176,7 @@ package final class UnboundResolver: DNSResolver {
         guard let name = DNSName.queried(name) else { throw .badName }
         let key = LookupKey(name: name, type: type)
         var outcome = await outcome(of: key)
-        // A delivery is not repeated as a check is. It would lose an attempt to the dead names of others.
+        // `DNSOverload` repeats checks. A delivery retries here, so that it does not lose an attempt.
         if outcome.isUnsent, outcome.isFromOverload, !DNSOverload.isRepeating, !BulkLookups.areCurrent,
             (try? await Task.sleep(for: UnboundContext.failureHold + .milliseconds(100))) != nil
         {
