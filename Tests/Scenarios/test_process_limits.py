@@ -1,9 +1,10 @@
-"""A node that runs out of threads or open files."""
+"""A node that runs out of threads, open files or memory."""
 
 import os
 import resource
+import threading
 
-from harness import wait_for
+from harness import HOST, REMOTE, wait_for
 from test_webhooks_and_usage import Endpoint, add_customer, send
 
 
@@ -44,3 +45,27 @@ def test_a_check_of_dns_records_does_not_end_a_node_with_few_free_files(world):
         assert node.is_running, node.log.read_text()
     resource.prlimit(process, resource.RLIMIT_NOFILE, usual)
     wait_for(lambda: node.get("domains/acme.example/records"), "the records")
+
+
+def test_large_mail_waits_for_memory_and_small_mail_passes(world):
+    node = world.node(start=False)
+    node.memory_limit = 512 << 20
+    node.start()
+    domains = [f"shop{number}.example" for number in range(45)]
+    for domain in domains:
+        world.dns[domain] = {"A": [REMOTE]}
+    goes_on = threading.Event()
+    world.cleanup.callback(goes_on.set)
+
+    def stall(recipient):
+        if "slow@" in recipient:
+            goes_on.wait()
+
+    world.remote.refuse = stall
+    body = "\n".join(f"Article {number:5} of our catalogue is in stock." for number in range(8000))
+    large = node.send_until_final([f"slow@{domain}" for domain in domains], "anna@demo.example", HOST, body=body)
+    node.await_problem("wait for memory until others have been sent: 6")
+    world.remote.wait(node.send_until_final("sam@remote.example", "anna@demo.example", HOST))
+    goes_on.set()
+    wait_for(lambda: len(world.remote.arrivals(large)) == len(domains), "all large messages")
+    assert not node.events(kind="deferral")

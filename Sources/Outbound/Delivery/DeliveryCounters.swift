@@ -49,6 +49,8 @@ package struct DeliveryStatus: Sendable, Equatable {
     package var connectionsIdle = 0
     package var sites = 0
     package var sitesResting = 0
+    /// Ready entries of large messages for which no memory is free.
+    package var waitingForMemory = 0
     /// Hosts that refuse the login of a route, as of the last try at each.
     package var refusedLogins: [RefusedLogin] = []
     package var archiveFailures: [Mailbox: ArchiveFailure] = [:]

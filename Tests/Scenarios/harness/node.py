@@ -63,6 +63,7 @@ class Node:
         self.config, self.socket = self.etc / "chappe.yaml", self.folder / "admin.sock"
         self.etc.mkdir(parents=True)
         self.process = None
+        self.memory_limit = None
         (self.folder / "faults").write_bytes(bytes(24))
         self.environment = os.environ | {
             "LD_PRELOAD": str(world.path / "preloaded.so"),
@@ -112,6 +113,10 @@ class Node:
     def launch(self, *arguments):
         assert not self.is_running
         words = [program("chapped"), *(arguments or ("--config", self.config))]
+        if self.memory_limit:
+            # Only the node sees these files, and the kernel enforces nothing.
+            pretend = "mount -t tmpfs none $0 && mkdir $0/memory && echo $1 | tee $0/memory.max > $0/memory/memory.limit_in_bytes"
+            words = ["unshare", "--mount", "sh", "-c", pretend + ' && shift && exec "$@"', "/sys/fs/cgroup", self.memory_limit, *words]
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(self.here(words), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environment)
 

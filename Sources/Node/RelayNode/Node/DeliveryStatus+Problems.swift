@@ -7,7 +7,16 @@ extension DeliveryStatus {
 
     var problems: [NodeStatus.Problem] {
         refusedLogins.map { $0.problem.alerting(.waitingMail, about: ["\($0.host)"]) } + archiveProblems
-            + bounceProblems + bounceNotes
+            + bounceProblems + bounceNotes + memoryNotes
+    }
+
+    private var memoryNotes: [NodeStatus.Problem] {
+        guard waitingForMemory > 0 else { return [] }
+        return [
+            .init(
+                .ok, "large messages wait for memory until others have been sent: \(waitingForMemory)",
+                advice: "if this lasts, pause the mailing whose hosts read slowly, or add a node")
+        ]
     }
 
     private var bounceNotes: [NodeStatus.Problem] {

@@ -202,6 +202,7 @@ extension DispatchState {
         if let until = paceRestEnd(sites[site].paceKey, now: now) {
             return suspend(domain, until: until, now: now, &effects)
         }
+        guard !waitsForMemory(domain) else { return }
         if !domains[Int(domain.rawValue)].isQueued {
             domains[Int(domain.rawValue)].isQueued = true
             enqueue(domain, at: site)
@@ -262,8 +263,10 @@ extension DispatchState {
     }
 
     mutating func work(_ slot: Slot, takingFresh: Bool) -> Work {
-        Work(
-            slot: slot, id: scheduler.id(slot), domain: scheduler.domain(scheduler.domainIndex(slot)),
+        let domain = scheduler.domainIndex(slot)
+        return Work(
+            slot: slot, isLarge: scheduler.isLarge(domain), id: scheduler.id(slot),
+            domain: scheduler.domain(domain),
             failures: scheduler.failures(slot), fresh: takingFresh ? fresh.take(slot) : nil,
             recipients: scheduler.recipients(slot))
     }

@@ -59,17 +59,10 @@ extension DispatchState {
     /// As `take`, if the limits allow one more message. It is counted.
     mutating func takeToSend(for worker: Int, now: Timestamp) -> Work? {
         let site = workers[worker].site
-        while !pacer.isActive || hasSendableMail(site, now: now), let work = take(site) {
-            let tenant = scheduler.tenant(scheduler.domainIndex(work.slot))
-            guard transfers.enter(worker: worker, octets: scheduler.sizeOctets(work.slot), tenant: tenant)
-            else {
-                scheduler.putOff(work.slot, until: now + TransferRoom.pause, failures: work.failures)
-                continue
-            }
-            if pacer.isActive { count(work, at: site, now: now) }
-            return work
-        }
-        return nil
+        guard hasSendableMail(site, now: now), let work = take(site) else { return nil }
+        if work.isLarge { beginTransfer(of: work, worker: worker, now: now) }
+        if pacer.isActive { count(work, at: site, now: now) }
+        return work
     }
 
     /// For a further transaction of an entry that is in flight. Returns what forbids it, or counts it.
@@ -103,16 +96,17 @@ extension DispatchState {
     /// If true, the first domain in the site's queue has an entry that may go now.
     private mutating func hasSendableMail(_ site: Int, now: Timestamp) -> Bool {
         guard !sites[site].queue.isEmpty else { return false }
-        if let wait = pacer.wait(
-            for: sites[site].paceKey, isUrgent: sites[site].queue.hasUrgentMail, now: now)
+        if pacer.isActive,
+            let wait = pacer.wait(
+                for: sites[site].paceKey, isUrgent: sites[site].queue.hasUrgentMail, now: now)
         {
             if Self.isLong(wait, now: now) { rest(site, now: now) } else { park(site, until: wait.until) }
             return false
         }
         while let domain = sites[site].queue.peek() {
             let isReady = scheduler.readyCount(of: domain) > 0 && isSendable(domain)
-            let wait = senderWait(domain, sites[site].destination, now: now)
-            if isReady, wait == nil { return true }
+            let wait = pacer.isActive ? senderWait(domain, sites[site].destination, now: now) : nil
+            if isReady, wait == nil, !waitsForMemory(domain) { return true }
             dequeue(domain, at: site)
             if isReady, let wait { park(domain, wait, now: now) }
         }

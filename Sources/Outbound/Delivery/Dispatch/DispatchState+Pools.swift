@@ -68,6 +68,7 @@ extension DispatchState {
         }
         let missing = scheduler.readyCount(of: domain) - domains[place].ticketCount
         for _ in 0..<max(0, min(missing, Self.ticketBatch)) {
+            guard !waitsForMemory(domain) else { return }
             guard let site = nextSite(for: domain, destination, rotation, now: now) else {
                 return waitForRest(domain, destination, rotation, now: now, &effects)
             }

@@ -310,7 +310,6 @@ extension DispatchState {
     }
 
     private mutating func forget(_ worker: Int) {
-        transfers.leave(worker: worker)
         if let provider = workers[worker].provider {
             let count = providerCounts[provider, default: 1] - 1
             providerCounts[provider] = count == 0 ? nil : count

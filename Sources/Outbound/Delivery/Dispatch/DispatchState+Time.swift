@@ -43,6 +43,7 @@ extension DispatchState {
                 if ready.last != $0 { ready.append($0) }
             }
             for domain in ready { wake(domain, now: now, &effects) }
+            if isRound { for domain in transfers.takeTurns() { wakeLater(domain) } }
             for _ in 0..<min(wakeQueue.count, Self.wakeBatch) {
                 guard let domain = wakeQueue.popFirst() else { break }
                 domains[Int(domain.rawValue)].isInWakeQueue = false
@@ -162,7 +163,7 @@ extension DispatchState {
         var forgotten: [DomainIndex] = []
         scheduler.forgetIdleDomains { domain in
             guard Int(domain.rawValue) < domains.count, !domains[Int(domain.rawValue)].isResolving,
-                !domains[Int(domain.rawValue)].isInWakeQueue
+                !domains[Int(domain.rawValue)].isInWakeQueue, !transfers.waiting.contains(domain)
             else { return false }
             forgotten.append(domain)
             return true

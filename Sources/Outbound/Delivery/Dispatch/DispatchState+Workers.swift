@@ -14,7 +14,6 @@ extension DispatchState {
     /// - Parameter willWait: If true and the result is `wait`, a later `deliver` or `close` action resumes
     ///   the worker. If false, the worker must ask again.
     mutating func next(for worker: Int, mayDeliver: Bool, willWait: Bool, now: Timestamp) -> Next {
-        transfers.leave(worker: worker)
         if isStopping || workers[worker].isRetired { return .end }
         if workers[worker].unrecordedCount >= settings.unrecordedPerConnection {
             if willWait { workers[worker].phase = .awaitingRecord }

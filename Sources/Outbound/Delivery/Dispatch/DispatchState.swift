@@ -279,6 +279,7 @@ struct DispatchState: ~Copyable, Sendable {
         status.messages = scheduler.messageCount
         status.waiting = scheduler.waitingCount
         status.ready = scheduler.readyCount
+        status.waitingForMemory = entriesWaitingForMemory
         status.inFlight = scheduler.inFlightCount
         status.held = scheduler.heldCount
         status.heldForReview = heldForReview.counts

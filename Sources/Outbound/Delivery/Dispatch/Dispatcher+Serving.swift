@@ -109,6 +109,7 @@ extension Dispatcher {
         }
         let messageLimit = messageLimit(of: connection, paceKey)
         while let work = await nextWork(for: worker) {
+            defer { if work.isLarge { endTransfer(of: worker) } }
             while seams.risksRepeat?(work.id) == true, !Task.isCancelled {
                 await seams.clock.sleep(until: seams.clock.now + Self.riskCheckInterval)
             }
@@ -166,6 +167,11 @@ extension Dispatcher {
             case .wait: break
             }
         }
+    }
+
+    private func endTransfer(of worker: Int) {
+        let now = seams.clock.now
+        change { state, effects in state.endTransfer(of: worker, now: now, &effects) }
     }
 
     /// The entry goes to another connection.

@@ -5,6 +5,8 @@ import SMTPProtocol
 /// An entry that a connection is to deliver.
 struct Work: Sendable, Equatable {
     var slot: Slot
+    /// Its worker must call `endTransfer`.
+    var isLarge: Bool
     var id: QueueID
     var domain: Domain
     var failures: Int

@@ -1,6 +1,6 @@
 import MailValues
 
-/// The number of a domain with its pool, TLS requirement, tenant and stream in the scheduler, valid until `Scheduler.forgetIdleDomains` frees it.
+/// The number of a `DomainRecord`, valid until `Scheduler.forgetIdleDomains` frees it.
 package struct DomainIndex: Hashable, Sendable {
     package let rawValue: UInt32
     package init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -26,6 +26,8 @@ struct DomainRecord: Sendable {
     var inFlightCount: UInt32 = 0
     let pool: PoolID
     let tls: TLSRequirement
+    /// See `Scheduler.largeOctets`.
+    var isLarge = false
     let tenant: UInt16
     var isUsed = true
     /// New entries of the domain get another record.
@@ -61,14 +63,15 @@ struct DomainTable: Sendable {
         let tenant: UInt16
         let route: String?
         let stream: Int?
+        let isLarge: Bool
 
-        var isPlain: Bool { tenant == 0 && route == nil && stream == nil }
+        var isPlain: Bool { tenant == 0 && route == nil && stream == nil && !isLarge }
     }
 
     private(set) var records: ContiguousArray<DomainRecord> = []
     /// One dictionary per pool and TLS requirement, so that a lookup hashes only the name.
     private var numbers: [[Domain: UInt32]] = []
-    /// Instead of `numbers`, for mail that has a tenant, a sender route or a stream.
+    /// Instead of `numbers`, for mail that is large or has a tenant, a sender route or a stream.
     private var tenantNumbers: [TenantKey: UInt32] = [:]
     /// The sender routes by record. Few records have one, and a record fills a cache line.
     private(set) var routes: [UInt32: String] = [:]
@@ -97,11 +100,12 @@ struct DomainTable: Sendable {
 
     mutating func intern(
         _ domain: Domain, pool: PoolID, tls: TLSRequirement, tenant: UInt16, route: String?,
-        stream: MailStream?
+        stream: MailStream?, isLarge: Bool
     ) -> UInt32 {
         let stream = stream.map { streams.number(of: $0) }
         let key = TenantKey(
-            domain: domain, place: Self.place(pool, tls), tenant: tenant, route: route, stream: stream)
+            domain: domain, place: Self.place(pool, tls), tenant: tenant, route: route, stream: stream,
+            isLarge: isLarge)
         if let known = key.isPlain ? self.number(of: domain, pool: pool, tls: tls) : tenantNumbers[key] {
             return known
         }
@@ -114,6 +118,7 @@ struct DomainTable: Sendable {
             records.append(DomainRecord(domain: domain, pool: pool, tls: tls, tenant: tenant))
             streamNumbers.append(nil)
         }
+        records[Int(number)].isLarge = isLarge
         routes[number] = route
         streamNumbers[Int(number)] = stream.map(UInt32.init)
         if let stream { streams.attach(DomainIndex(rawValue: number), to: stream) }
@@ -152,7 +157,7 @@ struct DomainTable: Sendable {
             nil,
             for: TenantKey(
                 domain: record.domain, place: place, tenant: record.tenant, route: routes[index],
-                stream: stream(of: index)))
+                stream: stream(of: index), isLarge: record.isLarge))
     }
 
     /// Forgets the domains that have no entry and for which `mayForget` agrees.

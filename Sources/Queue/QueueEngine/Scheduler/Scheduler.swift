@@ -6,6 +6,9 @@ package import MailValues
 /// waiting, ready, in flight or held. A message id is added only once, so that new mail can arrive while the
 /// store is read at startup.
 package struct Scheduler: Sendable {
+    /// Messages from this size on have a `DomainIndex` of their own, so that smaller ones can pass while they wait.
+    package static let largeOctets = 128 << 10
+
     private var table = EntryTable()
     private var index = MessageIndex()
     private var heap = WaitingHeap()
@@ -80,7 +83,7 @@ package struct Scheduler: Sendable {
     ) -> (slot: Slot, domain: DomainIndex, isReady: Bool) {
         let number = domains.intern(
             domain, pool: terms.pool, tls: terms.tls, tenant: terms.tenant, route: terms.route,
-            stream: terms.stream)
+            stream: terms.stream, isLarge: terms.sizeOctets >= Self.largeOctets)
         var record = EntryRecord()
         record.idHigh = id.high
         record.idLow = id.low
@@ -203,6 +206,7 @@ package struct Scheduler: Sendable {
     // MARK: Queries
 
     package func isRetired(_ index: DomainIndex) -> Bool { domains[index.rawValue].isRetired }
+    package func isLarge(_ index: DomainIndex) -> Bool { domains[index.rawValue].isLarge }
     package func recipients(_ slot: Slot) -> [Int]? { parts.isEmpty ? nil : parts[slot] }
 
     /// The terms for entries that replace one in flight.

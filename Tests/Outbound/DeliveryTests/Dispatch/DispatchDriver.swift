@@ -43,8 +43,11 @@ final class DispatchDriver {
 
     // MARK: Mail and lookups
 
-    func mail(_ number: Int, to domains: [String], pool: Int, account: String? = nil, tenant: String? = nil) {
-        var envelope = envelope(number, to: domains, pool: pool)
+    func mail(
+        _ number: Int, to domains: [String], pool: Int, account: String? = nil, tenant: String? = nil,
+        octets: Int = 100
+    ) {
+        var envelope = envelope(number, to: domains, pool: pool, octets: octets)
         envelope.origin.account = account
         if let tenant { envelope.recipients[0].approach = .init(sender: .tenant(tenant), receiver: nil) }
         step {
@@ -93,6 +96,7 @@ final class DispatchDriver {
         commits.append(record(work, worker: worker, isFinal: isDelivered))
         state.recordingBegan(worker)
         step { state.answered(worker, now: now, &$0) }
+        step { state.endTransfer(of: worker, now: now, &$0) }
         askForWork(worker)
     }
 
@@ -101,6 +105,7 @@ final class DispatchDriver {
         if case .sending(let work) = connections[worker]?.phase {
             connections[worker]?.phase = .closing
             step { state.putBack(work, now: now, &$0) }
+            step { state.endTransfer(of: worker, now: now, &$0) }
         }
         disconnect(worker) { state.closed(worker, now: now, &$0) }
     }
@@ -222,11 +227,11 @@ final class DispatchDriver {
         step { state.resolved(domain, answer, under: number, now: now, &$0) }
     }
 
-    func envelope(_ number: Int, to domains: [String], pool: Int) -> Envelope {
+    func envelope(_ number: Int, to domains: [String], pool: Int, octets: Int = 100) -> Envelope {
         var envelope = Envelope(
             id: QueueID(at: Self.start, entropyHigh: 0, entropyLow: UInt64(number)),
             acceptedAt: now + wallAhead, reversePath: .mailbox(mailbox("sender@from.example")),
-            recipients: domains.map { Recipient(mailbox: mailbox("user@\($0)")) }, sizeOctets: 100,
+            recipients: domains.map { Recipient(mailbox: mailbox("user@\($0)")) }, sizeOctets: octets,
             origin: Envelope.Origin(listener: "mx"))
         envelope.pool = pool == 0 ? nil : String(pool)
         return envelope

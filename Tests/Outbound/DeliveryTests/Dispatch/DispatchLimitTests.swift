@@ -20,7 +20,7 @@ struct DispatchLimitTests {
 /// Sends mail of two pools to twelve domains at six sites, four of which belong to one provider.
 private final class RandomRun {
     enum Limit: CaseIterable {
-        case total, site, provider, firstConnection, unknown, probes, lookUps, unrecorded, settlers
+        case total, site, provider, firstConnection, unknown, probes, lookUps, unrecorded, settlers, transfers
     }
 
     private let seed: UInt64
@@ -44,6 +44,7 @@ private final class RandomRun {
         settings.limits.openingProbesSlow = 1
         settings.limits.resolvingQuick = 2
         settings.limits.resolvingSlow = 1
+        settings.transferOctetLimit = 4 * TransferRoom.octetsMost
         self.seed = seed
         random = SplitMix(seed: seed)
         driver = DispatchDriver(settings: settings, seed: seed)
@@ -84,7 +85,8 @@ private final class RandomRun {
         let domains = Set((0...draw(2)).map { _ in "\(draw(12)).example" }).sorted()
         messageCount += 1
         entryCount += domains.count
-        driver.mail(messageCount, to: domains, pool: messageCount % 2)
+        driver.mail(
+            messageCount, to: domains, pool: messageCount % 2, octets: messageCount % 3 == 0 ? 1 << 20 : 100)
     }
 
     private func movePool() {
@@ -186,6 +188,10 @@ private final class RandomRun {
     private func checkJobs() {
         let limits = driver.state.settings.limits
         check(.lookUps, driver.lookUps.count, atMost: limits.resolvingQuick + limits.resolvingSlow)
+        let large = driver.connections.values.count {
+            if case .sending(let work) = $0.phase { work.isLarge } else { false }
+        }
+        check(.transfers, large, atMost: 3)
         check(.settlers, driver.settlerCount, atMost: DispatchState.settlerLimit)
         guard let worker = driver.commits.last?.worker else { return }
         check(

@@ -1,3 +1,6 @@
+import MailValues
+import QueueEngine
+import SourceAddresses
 import TestSupport
 import Testing
 
@@ -6,29 +9,79 @@ import Testing
 @Suite("The memory of transfers") struct TransferRoomTests {
     @Test("a tenant leaves room for others, and all stay within the limit")
     func shares() {
-        var room = TransferRoom(octets: 32 * TransferRoom.octetsMost)
+        var room = TransferRoom(octets: 16 * TransferRoom.octetsMost)
         let counts = (UInt16(0)..<4).map { tenant in
-            (0..<20).count { room.enter(worker: 20 * Int(tenant) + $0, octets: 9 << 20, tenant: tenant) }
+            let domain = DomainIndex(rawValue: UInt32(tenant))
+            return (0..<20).count { number in
+                guard !room.mustWait(domain, tenant: tenant) else { return false }
+                room.enter(
+                    .init(
+                        domain: domain, tenant: tenant, messageOctets: 9 << 20, since: DispatchDriver.start),
+                    worker: 20 * Int(tenant) + number)
+                return true
+            }
         }
         #expect(counts == [12, 3, 1, 0])
     }
 
-    @Test("large messages wait for room without an attempt, and a small one does not wait")
-    func waiting() async {
-        let fixture = DeliveryFixture { $0.transferOctetLimit = 1 }
-        let (dispatcher, size) = (fixture.dispatcher, TransferRoom.octetsLeast)
-        let content = "Subject: x\r\n\r\n" + String(repeating: "line\r\n", count: size)
-        _ = dispatcher.state.withLock { $0.transfers.enter(worker: 99, octets: size, tenant: 0) }
-        await fixture.run {
-            for _ in 0..<3 { fixture.accept(to: ["a@to.example"], content: content) }
-            let small = fixture.accept(to: ["b@to.example"])
-            await fixture.until { $0.removed.contains(small) }
-            for _ in 0..<70 { await fixture.pass(.seconds(1)) }
-            #expect(fixture.dialer.deliveries.count == 1)
-            dispatcher.state.withLock { $0.transfers.leave(worker: 99) }
-            for _ in 0..<30 { await fixture.pass(.seconds(1)) }
-            #expect(fixture.dialer.deliveries.count == 4)
+    @Test("waiting large messages cause no work, and a small one passes them", arguments: [0, 1])
+    func waiting(pool: Int) {
+        let driver = withOnePlace()
+        driver.offer(1...1, to: "slow.example", pool: pool)
+        driver.offer(2...501, to: "quick.example", pool: pool)
+        #expect(driver.connections.values.map(\.host) == ["slow.example"])
+        driver.log = []
+        for _ in 0..<30 { driver.wait(.seconds(1)) }
+        #expect(driver.log.isEmpty && driver.state.status.waiting == 0)
+        #expect(driver.state.status.waitingForMemory == 500)
+        driver.offer(502...502, to: "quick.example", pool: pool, octets: Scheduler.largeOctets - 1)
+        #expect(driver.sending.keys.sorted() == [1, 502])
+    }
+
+    @Test("a slow domain gives up its place, and a quick one keeps it", arguments: [0, 1])
+    func turns(pool: Int) throws {
+        let driver = withOnePlace()
+        driver.offer(1...1, to: "slow.example", pool: pool)
+        driver.offer(11...13, to: "quick.example", pool: pool)
+        driver.offer(2...3, to: "slow.example", pool: pool)
+        driver.wait(DispatchState.transferTurn)
+        for number: UInt64 in [1, 11, 12, 13, 2, 3] {
+            #expect(Array(driver.sending.keys) == [number])
+            driver.answered(try #require(driver.sending[number]), isDelivered: true)
+            driver.committed(at: 0)
+            driver.connectAll()
+            driver.wait(DispatchState.round)
+            driver.connectAll()
         }
-        #expect(!fixture.events.lines.contains { $0.contains("\"deferral\"") })
+        #expect(driver.state.status.messages == 0)
+    }
+
+    /// Pool 1 has two addresses.
+    private func withOnePlace() -> DispatchDriver {
+        var settings = DeliverySettings.example
+        settings.transferOctetLimit = 1
+        settings.pools.pools["1"] = SourcePools.Pool([address("203.0.113.1"): 1, address("203.0.113.2"): 1])
+        return DispatchDriver(settings: settings, seed: 1)
+    }
+}
+
+extension DispatchDriver {
+    /// The workers by the number of their message.
+    fileprivate var sending: [UInt64: Int] {
+        connections.reduce(into: [:]) {
+            if case .sending(let work) = $1.value.phase { $0[work.id.low] = $1.key }
+        }
+    }
+
+    fileprivate func offer(
+        _ numbers: ClosedRange<Int>, to domain: String, pool: Int, octets: Int = Scheduler.largeOctets
+    ) {
+        for number in numbers { mail(number, to: [domain], pool: pool, octets: octets) }
+        for index in lookUps { found(index, host: domain, provider: nil) }
+        connectAll()
+    }
+
+    fileprivate func connectAll() {
+        while let worker = connections.filter({ $1.phase == .opening }).keys.min() { opened(worker) }
     }
 }
