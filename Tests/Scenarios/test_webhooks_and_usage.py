@@ -77,8 +77,10 @@ def test_a_backlog_reaches_an_endpoint_that_takes_only_small_requests(world):
     wait_for(lambda: len(endpoint.requests) >= 2, "a retry")
     assert endpoint.requests[1].at - endpoint.requests[0].at >= Endpoint.RETRY_AFTER
     node.kill()
-    endpoint.is_down = False
+    node.configure("events: {webhook-backlog: 100}")
     node.start()
+    assert "above 1000 " in node.await_problem("the lower `events.webhook-backlog` applies")
+    endpoint.is_down = False
     wait_for(lambda: endpoint.messages("accepted") == ids and endpoint.messages("delivered") == ids, "all events")
     statuses = collections.Counter(each.status for each in endpoint.requests)
     assert len({each.id for each in endpoint.requests[: statuses[503] + 1]}) == 1

@@ -9,6 +9,8 @@ package import TransportSecurity
 package final class HTTPSession: @unchecked Sendable {
     private static let isLibraryReady = chappe_curl_global_init() == CURLE_OK
     private static let checkMilliseconds: CInt = 250
+    /// A dropped body is still read, so that the connection can be used again. This much silence ends the wait for it.
+    private static let droppedBodyPatience = Duration.seconds(2)
 
     private let raw = isLibraryReady ? curl_easy_init() : nil
     private let multi = isLibraryReady ? curl_multi_init() : nil
@@ -63,7 +65,7 @@ package final class HTTPSession: @unchecked Sendable {
                 goesOn(count > 0)
             else { throw .notTried }
             if count > 0 { lastTraffic = .now }
-            if isAnswered, lastTraffic + .seconds(2) < .now { break }
+            if isAnswered, lastTraffic + Self.droppedBodyPatience < .now { break }
         }
         code =
             curl_multi_info_read(multi, &count)?.pointee.data.result

@@ -45,6 +45,7 @@ extension WebhookService {
             group.addTask { await self.announceClusterEvents() }
             await askForTakenEvents()
             await wakeup.run(pause: Self.linger) {
+                limit.update()
                 for queue in outbox.queues where busy.withLock({ $0.insert(queue).inserted }) {
                     group.addTask(executorPreference: DiskExecutor.shared) { [self] in
                         await drain(queue)
@@ -233,6 +234,7 @@ extension WebhookService {
     }
 
     func dropExcess(in queue: Outbox.Queue) {
+        let eventsMost = limit.eventsMost(for: queue.webhook)
         while outbox.count(in: queue) > eventsMost, dropFirst(in: queue, for: .limit, if: { _ in true }) {}
     }
 

@@ -52,8 +52,7 @@ package final class WebhookService: Service, LedgerWatcher {
     let directory: CustomerDirectory
     let resolver: any DNSResolver
     let send: Sender
-    /// For one webhook. Beyond it, the oldest events are dropped.
-    let eventsMost: Int
+    let limit: BacklogLimit
     let drops: CounterTable<DropReason>
     let isOurs = Hook<IPAddress, Bool> { _ in false }
     let progress = Mutex<[Outbox.Queue: Progress]>([:])
@@ -77,11 +76,11 @@ package final class WebhookService: Service, LedgerWatcher {
         eventsMost: Int, send: @escaping Sender
     ) {
         (self.context, self.directory, self.resolver, self.send) = (context, directory, resolver, send)
-        self.eventsMost = eventsMost
         drops = context.metrics.counters(
             "chappe_webhook_events_dropped_total", "Events that were dropped before a webhook accepted them.",
             label: "reason")
         outbox = Outbox(context.store, now: context.clock())
+        limit = BacklogLimit(eventsMost, of: outbox, in: context.store)
         announcer = Announcer(
             "webhooks", cluster: context.cluster, store: context.store, clock: context.clock)
         announcer.answer { [weak self] in try await self?.announce($0) }
@@ -205,17 +204,18 @@ package final class WebhookService: Service, LedgerWatcher {
 
     package var problems: [NodeStatus.Problem] { backlogProblems + dropNotes + failureNotes }
 
-    /// From half of the limit, so that there is as much time left as the backlog took to grow.
     private var backlogProblems: [NodeStatus.Problem] {
-        let long = outbox.counts.filter { 2 * $0.value >= eventsMost }
+        let long = outbox.counts.filter { $0.value >= limit.longFrom }
         guard let (key, count) = long.max(by: { $0.value < $1.value }) else { return [] }
-        let more = long.count > 1 ? " (\(long.count) webhooks have over half of that)" : ""
+        let more = long.count > 1 ? " (\(long.count) webhooks have \(limit.longFrom) or more)" : ""
+        let advice =
+            limit.keepsEarlier(key)
+            ? "repair the endpoint; the lower `events.webhook-backlog` applies when fewer than \(limit.longFrom) wait"
+            : "repair the endpoint, or raise `events.webhook-backlog` and \(NodeStatus.Problem.restartAdvice)"
         let problem = NodeStatus.Problem(
             .degraded,
-            "\(count) events wait for the webhook \(key), and above \(eventsMost) the oldest are dropped\(more)",
-            advice:
-                "repair the endpoint, or raise `events.webhook-backlog` and \(NodeStatus.Problem.restartAdvice)",
-            isAdvisory: true)
+            "\(count) events wait for the webhook \(key), and above \(limit.eventsMost(for: key)) the oldest are dropped\(more)",
+            advice: advice, isAdvisory: true)
         return [problem.alerting(.webhook, about: long.keys.sorted())]
     }
 

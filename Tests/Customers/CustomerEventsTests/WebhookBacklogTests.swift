@@ -161,6 +161,47 @@ struct WebhookBacklogTests {
         #expect(pauses < 10 && probes < 80)
     }
 
+    @Test(
+        "a refused event stops no other request, and is set aside only after three failures",
+        arguments: [2, 3])
+    func refusedInBacklog(failures: Int) async throws {
+        let left = Mutex(failures)
+        let service = try await start(adding: 0) { call, _ in
+            let isRefused = call.body?.contains(UInt8(ascii: "?")) == true && left.withLock { $0 > 0 }
+            if isRefused { left.withLock { $0 -= 1 } }
+            return WebAnswer(status: isRefused ? 500 : 200, mediaType: "", body: [])
+        }
+        let webhook = try #require(site.directory.webhook("/w"))
+        service.changeTerms(of: webhook) {
+            $0.note(refusalOf: [[1]], status: 500)
+            $0.note(successOf: [[1]], after: .zero)
+        }
+        try await add(1, reply: "?", to: service)
+        _ = try service.outbox.first(in: queue, for: webhook, octetsMost: .max)
+        try await add(600, to: service)
+        #expect(await service.sendBacklog(of: queue).size > 0 && service.outbox.count(in: queue) == 0)
+        #expect(service.outbox.count(in: Outbox.Queue(webhook: "/w", isAside: true)) == failures - 2)
+    }
+
+    @Test("a lowered limit drops nothing, also after restarts, and applies once the backlog is short")
+    func loweredLimit() async throws {
+        try await start(adding: 400, eventsMost: 1000).limit.update()
+        for count in [500, 600] {
+            let service = try await start(adding: 100, eventsMost: 100)
+            service.limit.update()
+            service.dropExcess(in: queue)
+            #expect(service.outbox.counts == ["/w": count])
+            let problem = try #require(service.problems.first)
+            #expect(problem.what.contains("above 1000 ") && "\(problem)".contains("fewer than 50 wait"))
+        }
+        let service = try await start(adding: 401, eventsMost: 100)
+        while await service.attempt(queue) == .more {}
+        service.limit.update()
+        #expect(service.drops[.limit].value == 200 && service.limit.eventsMost(for: "/w") == 100)
+        try await add(101, to: service)
+        #expect(try await start(adding: 0, eventsMost: 100).limit.eventsMost(for: "/w") == 100)
+    }
+
     @Test("an endpoint that stops accepting events soon gets pauses again")
     func credit() {
         var terms = EndpointTerms()
