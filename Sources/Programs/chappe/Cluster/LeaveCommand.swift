@@ -54,10 +54,13 @@ struct LeaveCommand: ReportingCommand {
             return try Departure.perform(try Operator.reason(reason), client, form, on: screen)
         }
         if !stay, let list = try? client.get(Routes.members),
-            let leaver = try other.member.map(list.member) ?? list.members.first(where: \.isSelf),
-            let warning = LeavePage.warning(about: leaver, among: list.members)
+            let leaver = try other.member.map(list.member) ?? list.members.first(where: \.isSelf)
         {
-            screen.warn("chappe: warning: \(warning)")
+            let warnings = [
+                LeavePage.warning(about: leaver, among: list.members),
+                LeavePage.copyWarning(about: leaver, among: list.members),
+            ]
+            for case let warning? in warnings { screen.warn(Table.harmless("chappe: warning: \(warning)")) }
         }
         if !stay {
             other.warnOfSolePools("that mail waits until another member gets an address", client, on: screen)
@@ -174,6 +177,27 @@ enum LeavePage {
         guard rest.count == 2 else { return nil }
         return
             "two members remain, and neither has a majority if the other dies; a witness helps (runbooks/witness.md)"
+    }
+
+    /// If only one member can store mail, it receives the queue, and no other member can hold the copies.
+    static func copyWarning(about leaver: MemberRow, among members: [MemberRow]) -> String? {
+        let storing = members.filter { $0.isWitness != true && $0.state != .left && $0.state != .quarantined }
+        let rest = storing.filter { $0.node != leaver.node }
+        let usable = rest.filter { storageFault(of: $0) == nil }
+        guard storing.contains(leaver), rest.count > 1, usable.count == 1, let receiver = usable.first else {
+            return nil
+        }
+        let count = [leaver, receiver].compactMap(\.load?.queuedMessages).reduce(0, &+)
+        let queued = count > 0 ? " and up to \(Wording.count(count, "queued message"))" : ""
+        return "after this leave, new mail\(queued) on \(receiver.name) will have no second copy, because "
+            + rest.compactMap(storageFault).joined(separator: " and ")
+            + "; repair that, and check `chappe copies` before you wipe \(leaver.name)"
+    }
+
+    private static func storageFault(of member: MemberRow) -> String? {
+        if member.state == .dead || member.state == .parked { return "\(member.name) is not running" }
+        if member.load?.isDiskFull == true { return "the disk of \(member.name) is full" }
+        return member.state == .sick ? "the store of \(member.name) cannot write" : nil
     }
 
     static func brief(_ progress: LeaveProgress) -> String {

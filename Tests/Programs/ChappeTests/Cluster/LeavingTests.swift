@@ -75,6 +75,34 @@ struct LeavingTests {
         #expect(warning.prefix { $0 != " " } == firstWord)
     }
 
+    @Test(
+        "a leave names the mail that will have no second copy",
+        arguments: [
+            (["alive", "full"], "the disk of mx2 is full"),
+            (["alive", "dead", "witness"], "mx2 is not running"),
+            (["alive", "sick", "left"], "the store of mx2 cannot write"), (["alive", "alive", "full"], nil),
+            (["alive", "witness"], nil),
+        ] as [([String], String?)])
+    func uncopied(_ others: [String], _ cause: String?) {
+        let rows = (["alive"] + others).enumerated().map { number, kind in
+            let load = MemberRow.Load(
+                version: "", configuration: "", queuedMessages: 20, queuedOctets: 0, freeOctets: 0,
+                acceptedPerMinute: 0, isReady: true, set: 1)
+            var row = MemberRow(
+                node: "\(number)", name: "mx\(number)", isSelf: number == 0,
+                state: .init(rawValue: kind) ?? .alive,
+                address: nil, load: load, incarnation: 1)
+            row.isWitness = kind == "witness"
+            row.load?.isDiskFull = kind == "full"
+            return row
+        }
+        let warning = LeavePage.copyWarning(about: rows[0], among: rows)
+        guard let cause else { return #expect(warning == nil) }
+        #expect(
+            warning?.contains("40 queued messages on mx1 will have no second copy, because \(cause);") == true
+        )
+    }
+
     @Test("who has left, and holds mail that came since, has not given everything away")
     func leftWithMail() async throws {
         try await ClusterOfTwo.with { two in
