@@ -3,10 +3,12 @@
 import base64
 import random
 import re
+import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import spaces
 from harness import store, wait_for
 
 
@@ -65,15 +67,26 @@ def await_coordinators(nodes):
         wait_for(lambda node=node: "etcd keeps its quorum" in node.run("can-stop").stdout, "three coordinators")
 
 
-def test_large_messages_that_arrive_together_all_get_a_copy(world):
-    owner, holder = world.cluster(2, "copies: require")
-    sent = queue_copied(world, owner, [holder], 1)
+def test_large_messages_that_arrive_together_all_get_a_copy_beside_a_full_holder(world):
+    owner, holder, full = nodes = [world.node("copies: require", start=False) for _ in range(3)]
+    spaces.run("mount", "--mkdir", "-t", "tmpfs", "-o", "size=600m,mode=700", "tmpfs", full.data)
+    world.cleanup.callback(spaces.run, "umount", "--lazy", full.data)
+    world.unite(nodes, etcd=False)
+    sent = queue_copied(world, owner, [holder, full], 2)
+    spaces.run("mount", "-o", f"remount,size={shutil.disk_usage(full.data).used + (8 << 20)}", full.data)
+    owner.await_problem("its disk is full")
+    # The owner learns of the full disk from the holder's next answer, which this comparison asks for.
+    wait_for(lambda: owner.name in (owner.get("copies?verify=true") or {}).get("members", {}), "the comparison")
     body = base64.encodebytes(random.Random(1).randbytes(300_000)).decode()
     holder.slow_disk(0.2)
     with ThreadPoolExecutor(8) as pool:
         sent += pool.map(lambda _: owner.send(body=body), range(8))
     assert all(each.accepted for each in sent), sent
-    await_copies(owner, [holder], len(sent))
+    await_copies(owner, [holder, full], len(sent))
+    held = copies(full)
+    holder.slow_disk(0)
+    spaces.run("mount", "-o", "remount,size=600m", full.data)
+    wait_for(lambda: owner.send().accepted and copies(full) > held, "a copy on the disk that was full")
 
 
 @pytest.mark.feature("Cluster")

@@ -95,12 +95,24 @@ def test_a_bounce_and_a_signed_complaint_suppress_an_address_on_all_nodes(world)
     for node in nodes:
         node.write("bounces.secret", SECRET)
     create_key(first)
+    # With its list off, the new member cannot fetch it before the scenario has looked.
+    second.configure("bounces: {suppress: false}")
     world.unite(nodes)
 
     def await_refusal(node, address):
         wait_for(lambda: node.run("suppress", "show", address).returncode == 0, f"the suppression of {address}")
         refused = send_out(node, address)
         assert refused.code == 550 and "suppression list" in refused.text
+
+    first.run("suppress", "add", "early@remote.example", "--reason", "scenario")
+    second.configure(settings)
+    first.freeze()
+    second.must("reload")
+    deferred = send_out(second, "early@remote.example")
+    first.thaw()
+    assert deferred.code == 451 and "suppression list" in deferred.text
+    assert second.send_until_final("early@remote.example", "anna@demo.example", HOST).code == 550
+    world.settle(nodes)
 
     world.remote.refuse = lambda recipient: "550 5.1.1 No such user" if "gone@" in recipient else None
     send_out(first, "gone@remote.example")

@@ -189,6 +189,17 @@ struct CopyTests {
             owner.disk.contents.envelopes.count == count && nodes.map(\.service.counts.held) == [0, count, 0])
     }
 
+    @Test("accepted mail counts as without a copy until a working holder has confirmed it")
+    func uncopiedCount() async throws {
+        _ = try await accept()
+        #expect(owner.service.counts.uncopied == 0)
+        owner.service.store.state.withLock { $0.handle(.clientReleased, for: Self.id) }
+        #expect(owner.service.store.state.withLock { $0.bare.isEmpty && $0.links.allSatisfy(\.isSettled) })
+        #expect(owner.service.counts.uncopied == 1 && owner.service.counts.copied == 0)
+        await work(owner)
+        #expect(owner.service.counts.uncopied == 0 && owner.service.counts.copied == 1)
+    }
+
     @Test("an owner that has not heard of the take-over refuses a copy of its own message")
     func circle() async throws {
         _ = try await accept()
