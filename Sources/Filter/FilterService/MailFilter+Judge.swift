@@ -1,4 +1,6 @@
 import ClusterInterface
+import DNSRecords
+import DNSResolution
 import FilterPolicy
 import FilterValues
 package import Intake
@@ -27,6 +29,11 @@ extension MailFilter: MessageJudge {
     }
 
     package func judge(_ message: ReceivedMessage) async -> Judgement {
+        // The messages that fill the parsing room may wait for DNS, so the wait for a place counts too.
+        await DNSOverload.withDeadline { await judgeInParsingRoom(message) }
+    }
+
+    private func judgeInParsingRoom(_ message: ReceivedMessage) async -> Judgement {
         guard let place = await parsing.enter(size: message.facts.sizeOctets) else {
             var judgement = Judgement()
             judgement.refusal = Reply(
@@ -153,10 +160,17 @@ extension Assessment {
             || result.findings.contains { $0.name == "auth.well-known-pass" }
     }
 
+    private var refusal: Reply? {
+        guard verdict.action == .tempfail,
+            result.skipped.first(where: { $0.action == .tempfail })?.reason == "\(DNSError.overloaded)"
+        else { return verdict.refusal(contact: plan.contact) }
+        return Reply(451, EnhancedStatus(4, 4, 3), "The DNS resolver is overloaded, try again later")
+    }
+
     var judgement: Judgement {
         var judgement = Judgement()
         let isOn = plan.filter.mode == .on
-        judgement.refusal = isOn ? verdict.refusal(contact: plan.contact) : nil
+        judgement.refusal = isOn ? refusal : nil
         if receivers.isEmpty || judgement.refusal != nil {
             judgement.fields = Self.fields(verdict.sheet, decision, result)
         }

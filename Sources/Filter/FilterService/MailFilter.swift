@@ -1,5 +1,6 @@
 package import AdminProtocol
 import ClusterInterface
+import DNSResolution
 package import FilterPolicy
 package import FilterValues
 import HostSystem
@@ -170,7 +171,9 @@ package final class MailFilter: Service {
         var result = CheckResult(skipped: message.view.skipped)
         result.circumstances = message.circumstances
         let timeLeft = await inspectFiles(of: &message, plan, into: &result)
-        let sender = await query(message, plan, within: timeLeft, into: &result)
+        let sender = await DNSOverload.withDeadline {
+            await query(message, plan, within: timeLeft, into: &result)
+        }
         if let sender {
             result.merge(plan.senderRules.result(sender, message, forwarding))
         } else if message.context.direction == .incoming {
@@ -224,7 +227,7 @@ package final class MailFilter: Service {
         guard !jobs.isEmpty else { return sender }
         let start = ContinuousClock.now
         let answers = await querying.with(
-            waitingAtMost: limit / 2, holdingAtMost: Self.queryingLongest,
+            waitingAtMost: min(limit / 2, DNSOverload.timeLeft), holdingAtMost: Self.queryingLongest,
             isPaused: environment.resolverHasBacklog
         ) {
             await Timeout.run(jobs, within: limit - min(.now - start, limit / 2))

@@ -69,6 +69,8 @@ struct LookupOutcome: Sendable {
     var isFromOverload = false
     /// It failed without a query, so it says nothing about the name.
     var isUnsent = false
+    /// libunbound had the outcome at once, so it does not show that the network works.
+    var isLocal = false
 
     /// The places that it takes in the cache. An answer can have 64 KiB.
     func weight(name: String) -> Int {

@@ -245,7 +245,9 @@ final class ResolverCore: Sendable {
             // A refusal takes no time. If it freed its place at once, all waiting lookups would be refused too.
             rests = place == .prompt && outcome.isFromOverload && load.with { $0.losesQueries(now: now) }
         } else {
-            load.with { $0.answered(zone: flight.zone, isPrompt: place == .prompt, now: now) }
+            load.with {
+                $0.answered(zone: flight.zone, isPrompt: place == .prompt, isLocal: outcome.isLocal, now: now)
+            }
         }
         if rests { state.resting.append(now + limits.patience) } else { state.gate.finished(place) }
         file(key, outcome, remembers: !flight.isOfList, in: &state, now: now)

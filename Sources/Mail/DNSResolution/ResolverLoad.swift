@@ -1,5 +1,14 @@
 import Synchronization
 
+/// What `chappe status` reports about the resolver.
+package enum ResolverCondition: Sendable {
+    case working
+    /// DNS has lately answered only a part of the queries in time.
+    case overloaded
+    /// No query gets an answer, not even in zones that worked.
+    case down
+}
+
 /// Tells lookups that fail from overload from those whose name servers are dead.
 ///
 /// A dead zone fails alone and stays silent. An overloaded resolver loses queries of many zones that have just answered.
@@ -45,6 +54,8 @@ struct ResolverLoad: Sendable {
     static let memory = Duration.seconds(15)
     /// After this time without any answer, DNS is down. Waiting would not help.
     static let silenceLongest = Duration.seconds(60)
+    /// An outage is reported if several zones have stopped answering, and no other answer comes for this long.
+    static let silenceReported = Duration.seconds(5)
     /// Queries are being lost if this many zones stop answering in one interval,
     static let stalledZonesLeast = 3
     /// if at most this many zones have answered for each of them,
@@ -62,6 +73,8 @@ struct ResolverLoad: Sendable {
     /// Of zones that work. Both are halved in each interval.
     private var (answerCount, stallCount) = (0, 0)
     private var stalled: Set<Int> = []
+    /// Zones that once worked and have stalled since the last answer of any zone, and when the last was added.
+    private var silence: (zones: Set<Int>, since: Instant)?
     private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss: Instant?
 
     init(burstLookups: Int, now: Instant) { (self.burstLookups, start) = (burstLookups, now) }
@@ -73,8 +86,9 @@ struct ResolverLoad: Sendable {
         if mustWait { lastQueue = now }
     }
 
-    mutating func answered(zone: Int, isPrompt: Bool, now: Instant) {
+    mutating func answered(zone: Int, isPrompt: Bool, isLocal: Bool = false, now: Instant) {
         lastAnswer = now
+        if !isLocal { silence = nil }
         guard isPrompt else {
             guard var known = zones.value(zone) else { return }
             known.silentSince = nil
@@ -92,6 +106,8 @@ struct ResolverLoad: Sendable {
         // On a quiet node, the retries for a zone that never answers must not prolong an overload.
         if isSwamped(now: now), isRecent(lastQueue, now) || zones.value(zone) != nil { noteLoss(at: now) }
         guard let known = zones.value(zone) else { return }
+        let silentZones = silence?.zones ?? []
+        if silentZones.count < Self.stalledZonesLeast { silence = (silentZones.union([zone]), now) }
         zones.set(
             zone, Zone(answeredAt: known.answeredAt, hasStalled: true, silentSince: known.silentSince ?? now))
         guard isRecent(known.answeredAt, now) else { return }
@@ -114,6 +130,12 @@ struct ResolverLoad: Sendable {
     func isUp(now: Instant) -> Bool { isRecent(lastAnswer, now, within: Self.silenceLongest) }
     func losesQueries(now: Instant) -> Bool { isRecent(lastLoss, now) }
     func isOverloaded(now: Instant) -> Bool { isRecent(lastQueue, now) || losesQueries(now: now) }
+
+    func condition(now: Instant) -> ResolverCondition {
+        if losesQueries(now: now), isUp(now: now) { return .overloaded }
+        guard let silence, silence.zones.count >= Self.stalledZonesLeast else { return .working }
+        return now - silence.since < Self.silenceReported ? .working : .down
+    }
 
     /// Whether overload can be the reason why the lookup has no answer.
     func explains(_ lookup: Lookup, now: Instant) -> Bool {

@@ -81,12 +81,9 @@ final class UnboundContext: @unchecked Sendable {
     ///
     /// If no new context can be made, the old one goes on.
     func renew() -> [LookupKey] {
-        // The library would accept an emptied trust anchor, and validate nothing.
-        var file = stat()
-        if case .file(let path) = settings.trustAnchor, stat(path, &file) != 0 || file.st_size == 0 {
+        guard settings.trustAnchor.unusableFile == nil, let fresh = ub_ctx_create_event(base) else {
             return []
         }
-        guard let fresh = ub_ctx_create_event(base) else { return [] }
         var unused = exchange(&raw, with: fresh)
         do { try configure(settings) } catch { swap(&raw, &unused) }
         let finished = exchange(&answers, with: [])
@@ -116,6 +113,7 @@ final class UnboundContext: @unchecked Sendable {
             } else {
                 outcome = .failed(query.key, code: Int(code))
             }
+            outcome.isLocal = query.isNew
             // † The timeouts of many dead names make the library avoid a healthy forwarder for a moment.
             if query.isNew, query.context.marksUnsent, case .failure(.temporary) = outcome.result,
                 outcome.result == LookupOutcome.failed(query.key, code: 2).result
@@ -275,6 +273,15 @@ package enum ResolverOpenError: Error, Sendable, Equatable, CustomStringConverti
         case .badSetting(let name, let detail): "dns: \(name): \(detail)"
         case .libraryFailed(let detail): "dns: \(detail)"
         }
+    }
+}
+
+extension ResolverSettings.TrustAnchor {
+    /// Its path, if the file is unreadable or empty. The library would accept an empty one, and validate nothing.
+    var unusableFile: String? {
+        guard case .file(let path) = self else { return nil }
+        var file = stat()
+        return access(path, R_OK) == 0 && stat(path, &file) == 0 && file.st_size > 0 ? nil : path
     }
 }
 

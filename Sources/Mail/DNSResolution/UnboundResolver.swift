@@ -59,18 +59,17 @@ package final class UnboundResolver: DNSResolver {
         cores.count(where: \.hasBacklog) * 2 >= cores.count && load.with { $0.isUp(now: .now) }
     }
 
-    /// Whether DNS has lately answered only a part of the queries in time.
-    package var losesQueries: Bool { load.with { $0.losesQueries(now: .now) && $0.isUp(now: .now) } }
+    package var condition: ResolverCondition { load.with { $0.condition(now: .now) } }
 
     private var isOverloaded: Bool { load.with { $0.isOverloaded(now: .now) && $0.isUp(now: .now) } }
 
     /// Adapts the settings to what the machine lacks, and returns warnings about that.
     private static func mend(_ settings: inout ResolverSettings) -> [String] {
         var warnings: [String] = []
-        if case .file(let path) = settings.trustAnchor, access(path, R_OK) != 0 {
+        if let path = settings.trustAnchor.unusableFile {
             settings.trustAnchor = .none
             warnings.append(
-                "dns: the trust anchor \(path) cannot be read: DNSSEC is off, so answers are not validated. "
+                "dns: the trust anchor \(path) is empty or cannot be read: DNSSEC is off, so answers are not validated. "
                     + "Install the package dns-root-data, or name another file in dns.trust-anchor.")
         }
         var files = rlimit()

@@ -1,4 +1,5 @@
 import DNSRecords
+import Glibc
 import MailValues
 import Testing
 
@@ -262,7 +263,7 @@ private func expectEqual<Value: Equatable>(
             }
             for zone in zones { server.setAll(below: zone, .failure(5)) }
             // The stalls of one round can fall into two intervals.
-            for round in 0..<5 where !resolver.losesQueries {
+            for round in 0..<5 where resolver.condition != .overloaded {
                 await withTaskGroup(of: Void.self) { group in
                     for zone in zones {
                         server.set("good\(round).\(zone)", .mx, .noSuchName)
@@ -274,7 +275,7 @@ private func expectEqual<Value: Equatable>(
                     }
                 }
             }
-            #expect(resolver.losesQueries)
+            #expect(resolver.condition == .overloaded)
         }
     }
 
@@ -631,14 +632,43 @@ private func expectEqual<Value: Equatable>(
         }
     }
 
-    @Test("without its trust anchor the resolver says so, and works")
-    func missingAnchor() async throws {
+    @Test("validation goes on if the trust anchor file is emptied before a renewal")
+    func emptiedAnchor() throws {
+        let server = LoopbackNameServer()
+        defer { server.stop() }
+        SignedZone.fill(server)
+        var template = Array("/tmp/chappe-anchor-XXXXXX".utf8CString)
+        let file = mkstemp(&template)
+        defer { _ = (close(file), unlink(template)) }
+        let line = SignedZone.trustAnchor + "\n"
+        try #require(write(file, line, line.utf8.count) > 0)
+        var settings = ResolverSettings()
+        settings.mode = .forward([ResolverSettings.Server(.v4(0x7F00_0001), port: server.port)])
+        settings.trustAnchor = .file(String(decoding: template.dropLast().map { UInt8($0) }, as: UTF8.self))
+        let context = try UnboundContext(settings)
+        defer { context.delete() }
+        let key = LookupKey(name: "signed.example", type: .mx)
+        context.resolve(key)
+        #expect(context.renew() == [key])
+
+        try #require(ftruncate(file, 0) == 0)
+        _ = context.renew()
+        context.resolve(key)
+        var outcome: LookupOutcome?
+        while outcome == nil { outcome = context.process(timeout: nil).first?.outcome }
+        #expect(outcome?.isSecure == true)
+    }
+
+    @Test(
+        "without its trust anchor the resolver says so, and works",
+        arguments: ["/nonexistent/root.key", "/dev/null"])
+    func missingAnchor(path: String) async throws {
         try await withResolver {
-            $0.trustAnchor = .file("/nonexistent/root.key")
+            $0.trustAnchor = .file(path)
         } asking: { resolver, server in
             SignedZone.fill(server, isTampered: true)
             #expect(resolver.warnings.count == 1)
-            #expect(resolver.warnings.first?.contains("/nonexistent/root.key") == true)
+            #expect(resolver.warnings.first?.contains(path) == true)
             expectEqual(try await resolver.addressesV4("mx.signed.example").isSecure, false)
         }
     }

@@ -225,15 +225,24 @@ extension RelayNode: AdminBackend, HealthSource {
                     .critical, "\(problem.what): mail that is routed by MX records is deferred",
                     advice: problem.remedy))
         }
-        if resolver.losesQueries {
-            problems.append(
-                .init(
-                    .degraded, "the DNS resolver is overloaded: mail waits for its checks, and may get 451",
-                    advice: "use a faster resolver; see runbooks/filter-lists.md", isAdvisory: true))
-        }
+        if let problem = Self.problem(resolver: resolver.condition) { problems.append(problem) }
         problems += memoryBound.problems
         problems += resolver.warnings.map { .init(.degraded, $0, isAdvisory: true) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
+    }
+
+    static func problem(resolver: ResolverCondition) -> NodeStatus.Problem? {
+        switch resolver {
+        case .working: nil
+        case .overloaded:
+            .init(
+                .degraded, "the DNS resolver is overloaded: mail waits for its checks, and may get 451",
+                advice: "use a faster resolver; see runbooks/filter-lists.md", isAdvisory: true)
+        case .down:
+            .init(
+                .degraded, "DNS does not answer: mail is accepted without SPF, DKIM, DMARC and DNS lists",
+                advice: "check the network and the section `dns`", isAdvisory: true)
+        }
     }
 
     /// A check that holds a message works as configured, so that is only a note. A failed milter has not checked it.

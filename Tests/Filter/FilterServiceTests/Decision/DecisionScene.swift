@@ -128,7 +128,9 @@ struct DecisionScene {
 
     var octets: MessageOctets { MessageOctets(Array("\(header)From: \(author)\r\n\r\nbody\r\n".utf8)) }
 
-    func filter(member: Int = 0, resolver: ZoneResolver? = nil) throws -> MailFilter {
+    func filter(
+        member: Int = 0, resolver: ZoneResolver? = nil, hasBacklog: @escaping @Sendable () -> Bool = { false }
+    ) throws -> MailFilter {
         func yaml(_ table: [String: String]) -> String {
             table.map { "\($0): \($1)" }.joined(separator: ", ")
         }
@@ -137,6 +139,7 @@ struct DecisionScene {
             + "relay: {domains: {example.org: {recipients: any}}}\nfilter: {\(yaml(settings)), thresholds: {\(yaml(thresholds))}}"
         var environment = FilterEnvironment { [cluster] in cluster.clock.now }
         environment.resolver = resolver ?? ZoneResolver({ $0 = zone })
+        environment.resolverHasBacklog = hasBacklog
         environment.cluster = cluster[member]
         var configuration = try ConfigurationFixture.parse(ConfigurationFixture.text(text))
         configuration.attach(to: customers.directory)

@@ -64,8 +64,27 @@ struct MailFilterTests {
             resolver: ZoneResolver({ $0 = scene.zone }, asked: { _ in _ = DNSOverload.report() }))
         for _ in 0..<2 {
             let page = await scene.judged(by: filter)
-            #expect(page.contains("reply: 451") && page.contains("the DNS resolver is overloaded"), "\(page)")
+            #expect(
+                page.contains("reply: 451 4.4.3") && page.contains("the DNS resolver is overloaded"),
+                "\(page)")
         }
+    }
+
+    @Test("after its deadline, a message does not wait for the resolver, gets one try, and is deferred")
+    func overloadDeadline() async throws {
+        let scene = DecisionScene()
+        let healthy = ZoneResolver({ $0 = scene.zone })
+        _ = await scene.judged(by: try scene.filter(resolver: healthy))
+        let resolver = ZoneResolver({ $0 = scene.zone }, asked: { _ in _ = DNSOverload.report() })
+        try await confirmation(expectedCount: 1) { polled in
+            let filter = try scene.filter(resolver: resolver) {
+                polled()
+                return true
+            }
+            let page = await DNSOverload.withDeadline(after: .zero) { await scene.judged(by: filter) }
+            #expect(page.contains("reply: 451 4.4.3"), "\(page)")
+        }
+        #expect(resolver.questionCount == healthy.questionCount)
     }
 
     @Test("results are shared only for the same unsigned sender, and only briefly")
