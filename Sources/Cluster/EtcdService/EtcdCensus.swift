@@ -50,9 +50,12 @@ struct EtcdCensus {
     }
 
     /// An etcd of two fails with either of them, so a cluster does better without it.
+    ///
+    /// A voter of release 0.3.0 would not stop with the others, and would stay behind without a quorum.
     var isSuperfluous: Bool {
         policy?.isAutomatic == true && !hasEnough && insister == nil
             && !members.contains { $0.card?.traits?.wish == true }
+            && voters.allSatisfy { $0.card?.traits != nil }
     }
 
     /// The nodes that should be coordinators; empty if too few can.

@@ -100,6 +100,12 @@ struct EtcdCensusTests {
         #expect(Self.delay(of: .become(.client), EtcdCensus(members)) == seconds)
     }
 
+    @Test("etcd keeps its quorum if a voter goes back to 0.3.0")
+    func downgrade() {
+        #expect(Self.delay(of: .become(.client), EtcdCensus("voter, voter, voter old")) == nil)
+        #expect(Self.delay(of: .become(.client), EtcdCensus("voter, voter, voter, old")) == 10)
+    }
+
     @Test("a small cluster that depends on etcd replaces its last coordinator")
     func lastCoordinator() {
         #expect(Self.delay(of: .become(.joining), EtcdCensus("insists, insists")) == 0)
