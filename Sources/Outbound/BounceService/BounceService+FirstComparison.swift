@@ -49,18 +49,20 @@ extension BounceService {
         var deadline = ContinuousClock.now + patience
         await NodeCatchUp.retry(within: nil) { _ in
             let members = context.cluster.livingOthers.shuffled()
-            var mayGetList = members.isEmpty
+            var (mayGetList, hasFetched) = (members.isEmpty, false)
             for member in members where suppresses && .now < deadline {
                 let before = state.withLock { $0.firstComparison.fetchedCount }
                 do {
                     try await fetch(from: member)
-                    return true
+                    // A member of release 0.3.0 also answers while its own list is incomplete.
+                    if await comparesParts(member) { return true }
+                    hasFetched = true
                 } catch {
                     if error as? CallFailure != .noList { mayGetList = true }
                 }
                 if state.withLock({ $0.firstComparison.fetchedCount }) > before { deadline = .now + patience }
             }
-            return !mayGetList || .now >= deadline
+            return hasFetched || !mayGetList || .now >= deadline
         }
     }
 }

@@ -115,13 +115,18 @@ extension BounceService {
         guard theirs.count == 8 * SuppressionList.bucketCount,
             case let buckets = list.buckets(differingFrom: theirs.words), !buckets.isEmpty
         else { return }
-        if (try? await call("suppress.parts", on: member, [])) != nil {
+        if await comparesParts(member) {
             return try await repair(buckets, from: member)
         }
         // A member of release 0.3.0 can only send whole buckets.
         var wanted = [UInt8](repeating: 0, count: SuppressionList.bucketCount)
         for (range, _) in buckets { wanted[range.bucket] = 1 }
         try await fetchBatches("suppress.read", from: member, wanted)
+    }
+
+    /// False for a member of release 0.3.0.
+    func comparesParts(_ member: NodeID) async -> Bool {
+        (try? await call("suppress.parts", on: member, [])) != nil
     }
 
     /// Divides the ranges that differ until this node has almost nothing in them, and fetches those.

@@ -58,6 +58,23 @@ struct MissedChangesTests {
         #expect(second.problems.isEmpty)
     }
 
+    @Test("a new member asks all members of 0.3.0, because each may lack a part of the list")
+    func joiningOlder() async throws {
+        let older = [await node(0), await node(1)]
+        for (index, service) in older.enumerated() {
+            let address = try #require(ListAddress("u\(index)@to.example"))
+            let entry = Suppression(
+                address, .manual, at: cluster.clock.now, expires: nil, note: "", origin: "")
+            _ = try await service.list.change([entry], countMost: 100) { new, _ in new }
+            cluster[index].answer("suppress.parts") { _, _ async throws(CallFailure) in
+                throw CallFailure("unknown")
+            }
+        }
+        let new = await node(2, isNew: true)
+        await new.compareFirst(patience: .seconds(3600))
+        #expect((older + [new]).map(\.list.count) == [1, 1, 2] && !new.isFetching)
+    }
+
     @Test(
         "the wait ends if the members are down, and at once if they have no list", arguments: [true, false])
     func noSource(areAlive: Bool) async {
