@@ -92,12 +92,15 @@ def test_a_whole_cluster_returns(world):
     deliver(world, nodes, sent)
 
 
-def test_a_restore_keeps_newer_mail_customers_and_files(world):
-    (node,) = world.cluster(1)
+def test_a_restore_keeps_newer_mail_customers_suppressions_and_files(world):
+    (node,) = world.cluster(1, "bounces: {suppress: true}")
     node.must("delegate", "--reason", "scenario")
     world.mailboxes.defer()
     sent = [accepted(node, "anna@demo.example")]
+    wait_for(lambda: node.run("suppress", "add", "early@remote.example", "--reason", "scenario").returncode == 0, "the list")
     backup = back_up(node)
+    node.must("suppress", "remove", "early@remote.example", "--reason", "by mistake")
+    node.must("suppress", "add", "late@remote.example", "--reason", "scenario")
     node.must("tenant", "add", "newcomer")
     sent.append(node.send(body="These are the notes of the whole year.\n" * 20_000))
     node.configure("relay: {domains: {demo.example: {recipients: [anna, bob, dora]}}}")
@@ -107,11 +110,14 @@ def test_a_restore_keeps_newer_mail_customers_and_files(world):
     (node.data / "restore.tmp").mkdir()
     node.launch()
     assert node.process.wait(PATIENCE) == 78 and "a restore is running" in node.log.read_text()
-    assert "kept 1 message" in node.must("store", "restore", backup, "--yes")
+    report = node.must("store", "restore", backup, "--yes")
+    assert "kept 1 message" in report and "kept 1 newer suppression" in report
     (former,) = node.data.glob("before-restore-*")
     assert node.must("store", "count", former / "queue") == "2\n"
     node.start()
     wait_for(lambda: node.get("status")["queue"]["held"] == 2, "two held messages")
     wait_for(lambda: node.run("status").returncode == 1, "the warning about the holds")
     assert "newcomer" in node.must("customers", "export", "--replaced")
+    for name, code in ("early", 550), ("late", 550), ("sam", 250):
+        assert node.send_until_final(f"{name}@remote.example", "anna@demo.example", HOST).code == code
     deliver(world, [node], [*sent, accepted(node, "dora@demo.example")])

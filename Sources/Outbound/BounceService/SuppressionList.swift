@@ -60,7 +60,7 @@ final class SuppressionList: Sendable {
     }
 
     /// The bucket comes first, so that one bucket can be read by a prefix.
-    private static func name(ofBucket number: Int) -> [UInt8] {
+    static func name(ofBucket number: Int) -> [UInt8] {
         prefix + [UInt8(number >> 8), UInt8(number & 255)]
     }
 

@@ -1,3 +1,4 @@
+import BounceService
 import CustomerEvents
 import CustomerService
 import Glibc
@@ -21,6 +22,7 @@ struct NewerData {
             defer { present.close() }
             try keepMail(of: present, in: restored, &report)
             try keepCustomers(of: present, in: restored, &report)
+            try keepSuppressions(of: present, in: restored, &report)
         } catch {
             if case StoreOpenError.missing = error { return }
             guard Self.isDamage(error) else {
@@ -59,6 +61,14 @@ struct NewerData {
         report.lines.append(
             "the backup lacks changes of \(Wording.count(count, "customer object")); unless another member has them, "
                 + "`chappe customers export --replaced` prints them after the start")
+    }
+
+    private func keepSuppressions(
+        of present: RocksQueue, in restored: RocksQueue, _ report: inout RestoreReport
+    ) throws {
+        progress.show("comparing the suppression lists …")
+        let count = try wait { try await BounceService.keepSuppressions(of: present, in: restored) }
+        if count > 0 { report.lines.append("kept \(Wording.count(count, "newer suppression"))") }
     }
 
     static func isDamage(_ error: any Error) -> Bool {
