@@ -23,7 +23,7 @@ extension DispatchState {
 
     private mutating func stalledDomains(now: Timestamp) -> Set<DomainIndex> {
         let patience = min(Self.stallLongest, settings.retry.retryDelayFirst)
-        var stalled: Set<DomainIndex> = []
+        var stalled = Set(transfers.stalled(for: patience, now: now).filter { isSendable($0) })
         for site in sites.places where sites.holds(site) {
             guard sites[site].waitsForOpenConnections else {
                 sites[site].stalledSince = nil

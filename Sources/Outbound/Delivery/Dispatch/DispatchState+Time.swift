@@ -43,7 +43,7 @@ extension DispatchState {
                 if ready.last != $0 { ready.append($0) }
             }
             for domain in ready { wake(domain, now: now, &effects) }
-            if isRound { for domain in transfers.takeTurns() { wakeLater(domain) } }
+            if isRound { for domain in transfers.takeTurns(now: now) { wakeLater(domain) } }
             for _ in 0..<min(wakeQueue.count, Self.wakeBatch) {
                 guard let domain = wakeQueue.popFirst() else { break }
                 domains[Int(domain.rawValue)].isInWakeQueue = false
@@ -170,6 +170,7 @@ extension DispatchState {
         }
         for domain in forgotten {
             leaveSite(domain)
+            transfers.forget(domain)
             domains[Int(domain.rawValue)] = DomainKnowledge()
         }
         for number in sites.places where sites.holds(number) { removeIfUnused(number) }

@@ -13,7 +13,7 @@ import Testing
         let counts = (UInt16(0)..<4).map { tenant in
             let domain = DomainIndex(rawValue: UInt32(tenant))
             return (0..<20).count { number in
-                guard !room.mustWait(domain, tenant: tenant) else { return false }
+                guard !room.mustWait(domain, tenant: tenant, isUrgent: false) else { return false }
                 room.enter(
                     .init(
                         domain: domain, tenant: tenant, messageOctets: 9 << 20, since: DispatchDriver.start),
@@ -38,13 +38,13 @@ import Testing
         #expect(driver.sending.keys.sorted() == [1, 502])
     }
 
-    @Test("a slow domain gives up its place, and a quick one keeps it", arguments: [0, 1])
+    @Test("a domain keeps its place only for one turn", arguments: [0, 1])
     func turns(pool: Int) throws {
         let driver = withOnePlace()
         driver.offer(1...1, to: "slow.example", pool: pool)
         driver.offer(11...13, to: "quick.example", pool: pool)
         driver.offer(2...3, to: "slow.example", pool: pool)
-        driver.wait(DispatchState.transferTurn)
+        driver.wait(TransferRoom.turn)
         for number: UInt64 in [1, 11, 12, 13, 2, 3] {
             #expect(Array(driver.sending.keys) == [number])
             driver.answered(try #require(driver.sending[number]), isDelivered: true)
@@ -54,6 +54,46 @@ import Testing
             driver.connectAll()
         }
         #expect(driver.state.status.messages == 0)
+    }
+
+    @Test("a mailing with short transfers and open connections lets another domain connect and send")
+    func slowConnection() throws {
+        let driver = withOnePlace()
+        driver.offer(1...50, to: "bulk.example", pool: 0)
+        driver.offer(51...51, to: "invoice.example", pool: 0)
+        // The mailing has its present turn, is first in line, and gets a third turn while the other domain connects.
+        for number: UInt64 in 1...6 {
+            driver.wait(.seconds(3))
+            driver.answered(try #require(driver.sending[number]), isDelivered: true)
+            driver.committed(at: 0)
+            for _ in 0..<2 { driver.wait(DispatchState.round) }
+            driver.connectAll()
+            if driver.sending[51] != nil { break }
+        }
+        #expect(Array(driver.sending.keys) == [51])
+    }
+
+    @Test("urgent mail is first in line, and an unused place goes to the next domain")
+    func line() {
+        var room = TransferRoom(octets: 1)
+        let (domains, start) = ((0..<3).map { DomainIndex(rawValue: $0) }, DispatchDriver.start)
+        room.enter(.init(domain: domains[0], tenant: 0, messageOctets: 1, since: start), worker: 0)
+        for index in 1...2 { _ = room.mustWait(domains[index], tenant: 0, isUrgent: index == 2) }
+        _ = room.leave(worker: 0)
+        let turns = (0..<3).map { _ in room.takeTurns(now: start) }
+        #expect(turns == [[domains[2]], [domains[1]], []])
+    }
+
+    @Test("overdue mail expires if its line does not move")
+    func expiry() {
+        let driver = withOnePlace()
+        driver.offer(1...1, to: "slow.example", pool: 0)
+        driver.offer(2...2, to: "quick.example", pool: 0)
+        driver.wait(.seconds(30 * 86_400))
+        #expect(driver.settlerCount == 0)
+        driver.wait(DispatchState.stallLongest)
+        driver.settle()
+        #expect(driver.log.last == "record failure of 2 for quick.example")
     }
 
     /// Pool 1 has two addresses.
