@@ -54,7 +54,7 @@ struct ResolverLoad: Sendable {
     static let memory = Duration.seconds(15)
     /// After this time without any answer, DNS is down. Waiting would not help.
     static let silenceLongest = Duration.seconds(60)
-    /// An outage is reported if several zones have stopped answering, and no other answer comes for this long.
+    /// An outage is reported if several zones have stopped answering, and no answer comes for this long after a probe.
     static let silenceReported = Duration.seconds(5)
     /// Queries are being lost if this many zones stop answering in one interval,
     static let stalledZonesLeast = 3
@@ -73,8 +73,9 @@ struct ResolverLoad: Sendable {
     /// Of zones that work. Both are halved in each interval.
     private var (answerCount, stallCount) = (0, 0)
     private var stalled: Set<Int> = []
-    /// Zones that once worked and have stalled since the last answer of any zone, and when the last was added.
-    private var silence: (zones: Set<Int>, since: Instant)?
+    /// Zones that once worked and have stalled since the last answer of any zone.
+    private var silentZones: Set<Int> = []
+    private var probes: (first: Instant, last: Instant)?
     private var lastAnswer, lastPromptAnswer, lastBurst, lastQueue, firstLoss, lastLoss: Instant?
 
     init(burstLookups: Int, now: Instant) { (self.burstLookups, start) = (burstLookups, now) }
@@ -88,7 +89,7 @@ struct ResolverLoad: Sendable {
 
     mutating func answered(zone: Int, isPrompt: Bool, isLocal: Bool = false, now: Instant) {
         lastAnswer = now
-        if !isLocal { silence = nil }
+        if !isLocal, !silentZones.isEmpty { (silentZones, probes) = ([], nil) }
         guard isPrompt else {
             guard var known = zones.value(zone) else { return }
             known.silentSince = nil
@@ -106,8 +107,7 @@ struct ResolverLoad: Sendable {
         // On a quiet node, the retries for a zone that never answers must not prolong an overload.
         if isSwamped(now: now), isRecent(lastQueue, now) || zones.value(zone) != nil { noteLoss(at: now) }
         guard let known = zones.value(zone) else { return }
-        let silentZones = silence?.zones ?? []
-        if silentZones.count < Self.stalledZonesLeast { silence = (silentZones.union([zone]), now) }
+        if silentZones.count < Self.stalledZonesLeast { silentZones.insert(zone) }
         zones.set(
             zone, Zone(answeredAt: known.answeredAt, hasStalled: true, silentSince: known.silentSince ?? now))
         guard isRecent(known.answeredAt, now) else { return }
@@ -133,8 +133,16 @@ struct ResolverLoad: Sendable {
 
     func condition(now: Instant) -> ResolverCondition {
         if losesQueries(now: now), isUp(now: now) { return .overloaded }
-        guard let silence, silence.zones.count >= Self.stalledZonesLeast else { return .working }
-        return now - silence.since < Self.silenceReported ? .working : .down
+        return now - (probes?.first ?? now) < Self.silenceReported ? .working : .down
+    }
+
+    /// Whether the caller must make a test lookup now. A quiet node may have asked only for broken names.
+    mutating func takeProbe(now: Instant) -> Bool {
+        guard silentZones.count >= Self.stalledZonesLeast,
+            !isRecent(probes?.last, now, within: Self.silenceReported)
+        else { return false }
+        probes = (probes?.first ?? now, now)
+        return true
     }
 
     /// Whether overload can be the reason why the lookup has no answer.

@@ -12,8 +12,7 @@ extension UnboundResolver {
     /// earlier result is not reused.
     package func probe(timeout: Duration = probeTimeout) async -> (what: String, remedy: String)? {
         guard !forwarders.isEmpty else { return nil }
-        let name = "probe-\(UInt32.random(in: 0 ... .max)).arpa"
-        let works = await Timeout.run(within: timeout) { await self.isAnswered(name) && !Task.isCancelled }
+        let works = await Timeout.run(within: timeout) { await self.answersProbe() && !Task.isCancelled }
         guard !works else { return nil }
         let names = forwarders.map(\.address.description).joined(separator: ", ")
         return (
@@ -22,7 +21,8 @@ extension UnboundResolver {
         )
     }
 
-    private func isAnswered(_ name: String) async -> Bool {
+    func answersProbe() async -> Bool {
+        let name = "probe-\(UInt32.random(in: 0 ... .max)).arpa"
         do throws(DNSError) { _ = try await mx(name) } catch {
             if case .temporary = error { return false }
         }

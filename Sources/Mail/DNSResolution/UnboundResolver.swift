@@ -59,7 +59,11 @@ package final class UnboundResolver: DNSResolver {
         cores.count(where: \.hasBacklog) * 2 >= cores.count && load.with { $0.isUp(now: .now) }
     }
 
-    package var condition: ResolverCondition { load.with { $0.condition(now: .now) } }
+    /// If DNS seems to be down, this starts a test lookup. A later call has the result.
+    package func checkCondition() -> ResolverCondition {
+        if load.with({ $0.takeProbe(now: .now) }) { Task { await answersProbe() } }
+        return load.with { $0.condition(now: .now) }
+    }
 
     private var isOverloaded: Bool { load.with { $0.isOverloaded(now: .now) && $0.isUp(now: .now) } }
 

@@ -18,14 +18,18 @@ import Testing
 
     private func at(_ seconds: Int) -> LookupTime { start + .seconds(seconds) }
 
-    @Test("DNS counts as down if several zones that worked are silent, until any answer comes")
+    @Test("DNS counts as down if several zones that worked and a probe are silent, until any answer comes")
     func condition() {
         #expect(load(stalled: [1, 2, 3]).condition(now: at(10)) == .overloaded)
-        #expect(load(stalled: [1, 2, 3]).condition(now: at(20)) == .down)
-        #expect(load(stalled: [1, 2, 1, 2]).condition(now: at(100)) == .working)
-        #expect(load(stalled: Array(100..<200)).condition(now: at(100)) == .working)
+        #expect(load(stalled: [1, 2, 3]).condition(now: at(20)) == .working)
+        for zones in [[1, 2, 1, 2], Array(100..<200)] {
+            var working = load(stalled: zones)
+            let probes = working.takeProbe(now: at(20))
+            #expect(!probes && working.condition(now: at(100)) == .working)
+        }
         var quiet = load(lookups: 20, stalled: [1, 2, 3])
-        #expect(quiet.condition(now: at(2)) == .working)
+        let probes = [1, 2].map { quiet.takeProbe(now: at($0)) }
+        #expect(probes == [true, false] && quiet.condition(now: at(2)) == .working)
         quiet.stalled(zone: 4, now: at(5))
         quiet.answered(zone: 5, isPrompt: true, isLocal: true, now: at(5))
         #expect(quiet.condition(now: at(1) + ResolverLoad.silenceReported) == .down)

@@ -263,7 +263,7 @@ private func expectEqual<Value: Equatable>(
             }
             for zone in zones { server.setAll(below: zone, .failure(5)) }
             // The stalls of one round can fall into two intervals.
-            for round in 0..<5 where resolver.condition != .overloaded {
+            for round in 0..<5 where resolver.checkCondition() != .overloaded {
                 await withTaskGroup(of: Void.self) { group in
                     for zone in zones {
                         server.set("good\(round).\(zone)", .mx, .noSuchName)
@@ -275,7 +275,7 @@ private func expectEqual<Value: Equatable>(
                     }
                 }
             }
-            #expect(resolver.condition == .overloaded)
+            #expect(resolver.checkCondition() == .overloaded)
         }
     }
 

@@ -225,7 +225,7 @@ extension RelayNode: AdminBackend, HealthSource {
                     .critical, "\(problem.what): mail that is routed by MX records is deferred",
                     advice: problem.remedy))
         }
-        if let problem = Self.problem(resolver: resolver.condition) { problems.append(problem) }
+        if let problem = Self.problem(resolver: resolver.checkCondition()) { problems.append(problem) }
         problems += memoryBound.problems
         problems += resolver.warnings.map { .init(.degraded, $0, isAdvisory: true) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
