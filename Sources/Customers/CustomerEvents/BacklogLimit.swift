@@ -9,6 +9,8 @@ import Synchronization
 final class BacklogLimit: Sendable {
     /// The note has the highest limit that is in force.
     private static let key = Array("outbox-limit".utf8)
+    /// The fixed limit of version 0.3.0.
+    private static let unstored = 1_000_000
 
     private let configured: Int
     private let earlier: Int
@@ -22,8 +24,7 @@ final class BacklogLimit: Sendable {
             (try? store.note(Self.key))?.words.first.map(Int.init(clamping:)), outbox.counts
         )
         (self.configured, self.outbox, self.store) = (configured, outbox, store)
-        // Version 0.3.0 stores no limit.
-        earlier = stored ?? counts.values.max() ?? 0
+        earlier = stored ?? Self.unstored
         state = Mutex((stored, earlier > configured ? Set(counts.keys) : []))
     }
 

@@ -202,6 +202,14 @@ struct WebhookBacklogTests {
         #expect(try await start(adding: 0, eventsMost: 100).limit.eventsMost(for: "/w") == 100)
     }
 
+    @Test("a backlog from version 0.3.0 keeps that version's limit")
+    func unstoredLimit() async throws {
+        _ = try await start(adding: 200)
+        let service = try await start(adding: 1, eventsMost: 100)
+        service.dropExcess(in: queue)
+        #expect(service.outbox.counts == ["/w": 201])
+    }
+
     @Test("an endpoint that stops accepting events soon gets pauses again")
     func credit() {
         var terms = EndpointTerms()
@@ -227,7 +235,9 @@ struct WebhookBacklogTests {
 
     @Test("half of the limit is an alert, and what is dropped beyond it is counted")
     func limit() async throws {
-        #expect(try await start(adding: 149, eventsMost: 300).problems.isEmpty)
+        let first = try await start(adding: 149, eventsMost: 300)
+        first.limit.update()
+        #expect(first.problems.isEmpty)
         #expect(
             try await start(adding: 1, eventsMost: 300).problems.map(\.alert) == [
                 Alert(.webhook, about: ["/w"])
