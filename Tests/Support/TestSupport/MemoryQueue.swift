@@ -1,3 +1,4 @@
+import Glibc
 package import MailValues
 package import QueueEngine
 import Synchronization
@@ -182,7 +183,12 @@ package final class MemoryQueue: CopyStore {
     package func notes(
         under prefix: [UInt8], _ body: ([UInt8], [UInt8]) -> Bool
     ) throws(StoreError) {
-        let found = state.withLock { $0.contents.notes.filter { $0.key.starts(with: prefix) } }
+        // In a debug build, `starts(with:)` is many times slower.
+        let found = state.withLock {
+            $0.contents.notes.filter {
+                $0.key.count >= prefix.count && memcmp($0.key, prefix, prefix.count) == 0
+            }
+        }
         for (key, value) in found.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard body(key, value) else { return }
         }
