@@ -267,13 +267,20 @@ import Testing
     func repairs() throws {
         let store = try DamagedStore()
         let log = try store.file(".log")
-        try store.damage(log) { $0[$0.count / 2] ^= 1 }
+        // The batches differ in each run, and a damaged length hides the names. A run of equal octets is content.
+        let octets = try ScratchDirectory.read(store.scratch.store + "/" + log)
+        let inContent = (octets.count / 2..<octets.count - 32).first { place in
+            octets[place - 32...place + 32].allSatisfy { $0 == octets[place] }
+        }
+        let offset = try #require(inContent)
+        try store.damage(log) { $0[offset] ^= 1 }
         #expect(try store.open() == .refused(file: log))
         let (left, report) = try store.repair()
         #expect(report.unreadableOctets > 0)
         // A batch of eight committers at most.
         #expect(store.accepted.count - left.count <= 8)
         #expect(!report.gone.isEmpty)
+        #expect(Set(report.gone.map { Int($0.id.low) }) == store.accepted.subtracting(left))
         #expect(report.damagedStore.map { access($0, F_OK) } == 0)
         var queue = try RocksQueue.openSample(store.copy)
         #expect(queue.commitAndWait([.accept(Sample.message(100_000))]).isSuccess)
