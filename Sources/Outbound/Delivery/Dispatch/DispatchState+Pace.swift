@@ -59,7 +59,8 @@ extension DispatchState {
     /// As `take`, if the limits allow one more message. It is counted.
     mutating func takeToSend(for worker: Int, now: Timestamp) -> Work? {
         let site = workers[worker].site
-        guard hasSendableMail(site, now: now), let work = take(site) else { return nil }
+        let hasLimits = pacer.isActive || transfers.isInUse
+        guard !hasLimits || hasSendableMail(site, now: now), let work = take(site) else { return nil }
         if work.isLarge { beginTransfer(of: work, worker: worker, now: now) }
         if pacer.isActive { count(work, at: site, now: now) }
         return work

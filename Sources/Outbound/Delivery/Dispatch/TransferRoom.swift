@@ -33,6 +33,9 @@ struct TransferRoom: Sendable {
 
     init(octets: Int) { free = octets }
 
+    /// If false, no domain must wait.
+    var isInUse: Bool { !transfers.isEmpty || !lines.isEmpty }
+
     // MARK: Lines
 
     /// Puts the domain in line if it may not send now.
