@@ -28,10 +28,20 @@ extension CustomerService {
         ]
     }
 
-    /// Usually these objects were never acknowledged, so it is only a note unless most customers are gone.
+    /// What a writer replaces was rarely acknowledged, so that is only a note unless most customers are gone.
     private var replacementProblems: [NodeStatus.Problem] {
         let count = log.stored.replaced.count
         guard count > 0 else { return [] }
+        if log.awaitsImport {
+            return [
+                .init(
+                    .degraded,
+                    "a restore has replaced \(count) of this node's customer objects, so unknown recipients get 451",
+                    advice:
+                        "import `chappe customers export --replaced --secrets` before you release mail, "
+                        + "or run `chappe customers discard-replaced` (runbooks/customers.md)")
+            ]
+        }
         let present = ObjectKind.allCases.reduce(0) { $0 + directory.stored.count(of: $1) }
         return [
             .init(

@@ -46,6 +46,7 @@ package final class CustomerService: Service {
         log = ObjectLog(
             directory, store: context.store, cluster: context.cluster, agreement: agreement,
             clock: context.clock)
+        erasures.keep(log.stored.keptErasures.values)
         (context.cluster as? SharedCluster)?.wakeForMembers(log.wakeup)
         agreement.wake(log.wakeup)
         answerCalls()
@@ -79,7 +80,11 @@ package final class CustomerService: Service {
         log.follow(nil)
         log.state.withLock { $0.isLeaving = false }
         do {
-            try await log.inTurn { store in
+            try await log.inTurn { [erasures] store in
+                if !isFounding, store.state.cluster != cluster {
+                    try await store.discardKeptErasures()
+                    erasures.keep([])
+                }
                 // A node that joins again keeps its objects for its queued mail, until it has copied the current ones.
                 try await store.change { state in
                     (state.cluster, state.isJoining) = (cluster, !isFounding)

@@ -26,6 +26,8 @@ struct LogStore: Sendable {
         var lastAppointed: LogPosition.Term?
         /// The last entry that an erasure has changed. A member that lacks it copies all objects instead.
         var lastRedacted: UInt64?
+        /// The replaced objects were in force until a restore.
+        var isReplacedByRestore: Bool?
 
         /// No named writer has added to this log since the last appointed one.
         var followsAppointment: Bool { lastAppointed.map { $0 >= head.term } ?? false }
@@ -57,6 +59,8 @@ struct LogStore: Sendable {
         Array("customers/object/".utf8), Array("customers/log/".utf8)
     )
     private static let replacedPrefix = Array("customers/replaced/".utf8)
+    private static let keptErasurePrefix = Array("customers/kept-erasure/".utf8)
+    private static let erasuresPerEntry = 100
     private static let form = RecordForm<State>(version: 1)
 
     let store: any QueueStore
@@ -64,6 +68,8 @@ struct LogStore: Sendable {
     private(set) var state = State()
     /// The objects that another term's log or a restore has removed or changed, until they are imported again or discarded.
     private(set) var replaced: [ObjectRecord.Key: ObjectRecord] = [:]
+    /// The erasures that a restore has taken out of the log, until the log has them again. Only a writer may add them.
+    private(set) var keptErasures: [ObjectRecord.Key: ObjectRecord] = [:]
     /// A commit that has failed may be on the disk, so the next one writes these objects again.
     private var doubtful: Set<ObjectRecord.Key> = []
     /// The objects that the previous release would misread. Nil until a change needs them.
@@ -83,15 +89,13 @@ struct LogStore: Sendable {
             records.append(record)
         }
         directory.apply(records)
-        var replaced = replaced
-        _ = store.readRecords(under: Self.replacedPrefix) { _, octets in
-            guard let record = ObjectRecord(octets: octets) else { throw RecordError.malformed }
-            replaced[record.key] = record
-        }
-        self.replaced = replaced
+        replaced = Self.records(under: Self.replacedPrefix, in: store)
+        keptErasures = Self.records(under: Self.keptErasurePrefix, in: store)
         // This position is in no log, so the member copies all objects from another one.
         if !isWhole || failure != nil { state.head.term = LogPosition.Term() }
     }
+
+    var awaitsImport: Bool { state.isReplacedByRestore == true && !replaced.isEmpty }
 
     func entry(_ number: UInt64) -> LogEntry? {
         octets(ofEntry: number).flatMap { LogEntry(octets: $0[...]) }
@@ -120,23 +124,57 @@ struct LogStore: Sendable {
         try await commit(new, [], [])
     }
 
-    /// Keeps the objects of a store that this one replaces. Returns how many of them it lacks or has differently.
-    mutating func keepReplaced(of other: LogStore) async throws(StoreError) -> Int {
+    /// Keeps the objects and the erasures of a store that this one replaces.
+    mutating func keepReplaced(of other: LogStore) async throws(StoreError) -> NewerChanges {
         let isContained =
             other.state.cluster != nil && other.state.cluster == state.cluster
             && other.state.head.term.order > 0
             && (entries(after: other.state.head) != nil
                 || entry(other.state.head.number)?.position == other.state.head)
-        var lost = other.replaced
-        for record in isContained ? [] : other.directory.allRecords
-        where record.kind != nil && directory[record.key]?.hasContent(of: record) != true {
-            lost[record.key] = record
+        let records = other.directory.allRecords
+        let undone = isContained ? [] : records.filter { $0.kind != nil && !hasContent(of: $0) }
+        var lost = other.replaced.filter { !hasContent(of: $0.value) }
+        for record in undone { lost[record.key] = record }
+        // In another cluster, the same name is another tenant.
+        let isRelated = state.cluster == nil || state.cluster == other.state.cluster
+        var erasures = isRelated ? other.keptErasures : [:]
+        for record in records where isRelated && record.key.kind == Erasure.kind {
+            if record.isLater(than: erasures[record.key]) { erasures[record.key] = record }
         }
-        lost = lost.filter { directory[$0.key]?.hasContent(of: $0.value) != true }
-        guard !lost.isEmpty else { return 0 }
-        try await store.commit(lost.map { Self.note($0, $1.octets, under: Self.replacedPrefix) })
-        replaced.merge(lost) { $1 }
-        return lost.count
+        erasures = erasures.filter { $1.isLater(than: directory[$0]) && $1.isLater(than: keptErasures[$0]) }
+        if !lost.isEmpty || !erasures.isEmpty {
+            replaced.merge(lost) { $1 }
+            keptErasures.merge(erasures) { $1 }
+            var new = state
+            if !undone.isEmpty || other.awaitsImport { new.isReplacedByRestore = true }
+            let notes = lost.map { Self.note($0, $1.octets, under: Self.replacedPrefix) }
+            try await commit(
+                new, [], notes + erasures.map { Self.note($0, $1.octets, under: Self.keptErasurePrefix) })
+        }
+        let mayHaveRemoved = isRelated && !isContained && other.state.head.number > 0
+        let removed = directory.allRecords.filter { mayHaveRemoved && other.directory[$0.key] == nil }
+        return NewerChanges(replacedCount: lost.count, erasureCount: erasures.count, removed: removed)
+    }
+
+    private func hasContent(of record: ObjectRecord) -> Bool {
+        directory[record.key]?.hasContent(of: record) == true
+    }
+
+    mutating func discardKeptErasures() async throws(StoreError) {
+        guard !keptErasures.isEmpty else { return }
+        try await commit(
+            state, [], keptErasures.keys.map { Self.note($0, nil, under: Self.keptErasurePrefix) })
+        keptErasures = [:]
+    }
+
+    /// For a writer that begins its term: the entries that put the kept erasures into the log again.
+    func entriesOfKeptErasures(after position: LogPosition, at now: Timestamp) -> [LogEntry] {
+        let records = keptErasures.values.filter { $0.isLater(than: directory[$0.key]) }
+        return records.batches(of: Self.erasuresPerEntry).enumerated().map { index, batch in
+            LogEntry(
+                LogPosition(position.term, position.number + UInt64(index + 1)), at: now, by: "restore",
+                reason: "erased after the backup", records: Array(batch))
+        }
     }
 
     mutating func discardReplaced(
@@ -197,9 +235,12 @@ struct LogStore: Sendable {
         let order = new.head.term.order
         new.unseenTerms?.removeAll { $0.order <= order }
         let returned = records.filter { replaced[$0.key]?.hasContent(of: $0) == true }.map(\.key)
+        if replaced.isEmpty { new.isReplacedByRestore = nil }
+        let logged = records.filter { keptErasures[$0.key]?.isLater(than: $0) == false }.map(\.key)
         var changes = doubtful.map { [directory] in Self.note($0, directory[$0]?.octets) }
         changes += records.map { Self.note($0.key, $0.isRemoval ? nil : $0.octets) }
         changes += returned.map { Self.note($0, nil, under: Self.replacedPrefix) } + more
+        changes += logged.map { Self.note($0, nil, under: Self.keptErasurePrefix) }
         if let isSet = needsGuard(after: records) { changes.append(DowngradeGuard.change(isSet: isSet)) }
         do {
             try await store.commit(changes + [.note(key: Self.stateKey, value: Self.form.octets(of: new))])
@@ -209,6 +250,7 @@ struct LogStore: Sendable {
         }
         (state, doubtful) = (new, [])
         for key in returned { replaced[key] = nil }
+        for key in logged { keptErasures[key] = nil }
         for record in records where guarded != nil {
             if record.preventsDowngrade { guarded?.insert(record.key) } else { guarded?.remove(record.key) }
         }
@@ -237,6 +279,17 @@ struct LogStore: Sendable {
         return found
     }
 
+    private static func records(
+        under prefix: [UInt8], in store: any QueueStore
+    ) -> [ObjectRecord.Key: ObjectRecord] {
+        var records: [ObjectRecord.Key: ObjectRecord] = [:]
+        _ = store.readRecords(under: prefix) { _, octets in
+            guard let record = ObjectRecord(octets: octets) else { throw RecordError.malformed }
+            records[record.key] = record
+        }
+        return records
+    }
+
     private static func note(
         _ key: ObjectRecord.Key, _ octets: [UInt8]?, under prefix: [UInt8] = objectPrefix
     ) -> QueueChange {
@@ -255,6 +308,10 @@ struct LogStore: Sendable {
 extension ObjectRecord {
     fileprivate func hasContent(of other: ObjectRecord) -> Bool {
         isRemoval == other.isRemoval && tenant == other.tenant && fields == other.fields
+    }
+
+    fileprivate func isLater(than other: ObjectRecord?) -> Bool {
+        other.map { $0.stamp.changedAt < stamp.changedAt } ?? true
     }
 }
 

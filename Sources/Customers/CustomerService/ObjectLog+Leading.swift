@@ -136,7 +136,8 @@ extension ObjectLog {
             let list = ObjectRecord(
                 Self.delegatesKey, tenant: nil, .init(version: position.number, at: now, by: ""),
                 ["members": members.map(\.hex)])
-            try await store.append([LogEntry(position, at: now, records: list.map { [$0] } ?? [])])
+            let first = LogEntry(position, at: now, records: list.map { [$0] } ?? [])
+            try await store.append([first] + store.entriesOfKeptErasures(after: position, at: now))
             try await trust(&store)
             state.withLock {
                 guard $0.delegation == delegation else { return }

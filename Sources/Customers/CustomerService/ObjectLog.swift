@@ -70,6 +70,8 @@ package final class ObjectLog: Sendable {
 
     var stored: LogStore { disk.withLock { $0 } }
     package var head: LogPosition { disk.withLock { $0.state.head } }
+    /// A restore has undone objects, and they are neither back nor discarded.
+    package var awaitsImport: Bool { disk.withLock { $0.awaitsImport } }
     /// A witness has none.
     package var delegation: Delegation? {
         cluster.ownMember.isWitness ? nil : state.withLock { $0.delegation }

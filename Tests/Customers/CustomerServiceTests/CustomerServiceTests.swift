@@ -115,11 +115,38 @@ struct CustomerServiceTests {
     func undoneByRestore() async throws {
         try await write("a", on: [0, 1], delegates: [0])
         try await write("b", on: [0], delegates: [0])
-        #expect(try await CustomerService.keepReplaced(of: stores[0], in: stores[1]) == 1)
+        #expect(try await CustomerService.keepReplaced(of: stores[0], in: stores[1]).replacedCount == 1)
         let (writer, restored) = (node(0), node(1))
-        #expect(restored.log.stored.replaced.values.map(\.name) == ["b"])
+        #expect(restored.log.stored.replaced.values.map(\.name) == ["b"] && restored.log.awaitsImport)
         try await restored.log.fetch(from: cluster[0].ownMember.id)
         #expect(restored.log.stored.replaced.isEmpty && restored.log.head == writer.log.head)
+        #expect(!restored.log.awaitsImport)
+    }
+
+    @Test(
+        "an erasure outlives a restore, and reaches the members unless they are another cluster",
+        arguments: [false, true])
+    func erasureAfterRestore(joinsAnother: Bool) async throws {
+        try await write("a", on: [0, 1, 2], delegates: [0])
+        let (present, now) = (MemoryQueue(), cluster.clock.now)
+        var log = LogStore(present, CustomerDirectory { now })
+        let erasure = Erasure(ErasureSubject(address: nil, tenant: "a"), key: "key", at: now)
+        let record = try #require(erasure.record(number: 9))
+        try await log.replace(with: [record], at: LogPosition(.init(order: 1, round: 1), 9))
+        let newer = try await CustomerService.keepReplaced(of: present, in: stores[0])
+        #expect(newer.erasureCount == 1 && newer.removals == ["tenant a with its objects"])
+        let nodes = (0..<3).map { node($0, delegates: [0]) }
+        #expect(nodes.map(\.erasures.isEmpty) == [false, true, true])
+        if joinsAnother {
+            try await nodes[0].log.inTurn { try await $0.replace(with: [], at: LogPosition()) }
+            try await nodes[0].enter("another", isFounding: false)
+            #expect(nodes[0].erasures.isEmpty)
+        } else {
+            await nodes[0].log.lead()
+            try await nodes[1].log.fetch(from: cluster[0].ownMember.id)
+            #expect(nodes[1].erasures.current.time(ofTenant: "a") == now)
+        }
+        #expect(node(0).log.stored.keptErasures.isEmpty)
     }
 
     @Test("an acknowledged change is on a second disk, and a wrong one is refused alone")

@@ -1,7 +1,9 @@
 import Cryptography
 import Foundation
 import HostSystem
+import MailValues
 import NodeConfiguration
+import QueueEngine
 import QueueStorage
 import Testing
 
@@ -100,6 +102,70 @@ final class StoreRestoreTests {
         #expect(throws: NodeError.self) { try swap.requireNone() }
         #expect(try restore().output.contains("kept 6 messages"))
         try swap.requireNone()
+    }
+
+    private func open(_ name: String) throws -> RocksQueue {
+        try RocksQueue.open(directory: "\(folder)/\(name)", options: .forTools, now: WallClock.now())
+    }
+
+    /// Makes a present store from the backup, changes it, and restores. `changes` gets the first message.
+    private func restore(after changes: (Envelope) -> [QueueChange]) async throws -> (CommandRun, QueueID) {
+        try FileManager.default.copyItem(atPath: Self.released, toPath: folder + "/data/queue")
+        let present = try open("data/queue")
+        var all: [Envelope] = []
+        try present.scan {
+            all.append($0)
+            return true
+        }
+        let first = try #require(
+            all.first { $0.chunkCount == 0 && $0.recipients[0].progress.state == .waiting })
+        try await present.commit(changes(first))
+        present.close()
+        // The command waits for tasks, so it must not block one of their threads.
+        let run: CommandRun = try await withCheckedThrowingContinuation { [folder] continuation in
+            Thread.detachNewThread {
+                continuation.resume(
+                    with: Result { try CommandRun.here(["store", "restore", folder + "/backup", "--yes"]) })
+            }
+        }
+        return (run, first.id)
+    }
+
+    @Test("holds and finished recipients since the backup stay")
+    func newerEnvelope() async throws {
+        let (run, id) = try await restore { old in
+            var (held, done) = (old, Recipient.Progress())
+            held.holds = [Envelope.Hold(by: "anna", reason: "legal", since: old.acceptedAt)]
+            done.state = .delivered
+            return [.amend(held), .progress(old.id, [(0, done)])]
+        }
+        let store = try open("data/queue")
+        defer { store.close() }
+        let envelope = try #require(try store.envelope(id))
+        #expect(run.outcome == .ok && envelope.holds.map(\.by) == ["restore", "anna"])
+        #expect(envelope.recipients[0].progress.state == .delivered)
+    }
+
+    @Test("a damaged message is named, and the others are kept")
+    func damagedMessage() async throws {
+        let ids = [1, 2, 3].map { QueueID(high: 1, low: $0) }
+        let (run, _) = try await restore { old in
+            let accepted = ids.map { id in
+                var new = old
+                new.renew(as: id, at: old.acceptedAt)
+                return QueueChange.accept(NewMessage(envelope: new, content: [Array("text".utf8)]))
+            }
+            return accepted + [.removeCopyContent(slot: ids[1], chunkCount: 0)]
+        }
+        #expect(run.outcome == .partial && run.output.contains("kept 2 messages"))
+        #expect(run.errors.contains("cannot keep the message \(ids[1])"))
+    }
+
+    @Test("a repair names the data besides mail that may be lost")
+    func lostState() {
+        var report = RepairReport()
+        report.lacksState = true
+        #expect(StoreRepairCommand.lines(report, wide: false).contains { $0.contains("suppressions") })
     }
 
     @Test("a store behind a link is not replaced on another disk")

@@ -142,6 +142,41 @@ extension CopyTests {
         #expect(holds(at: holder) == ["take-over"])
     }
 
+    private func restoreHolder(to backup: MemoryQueue = MemoryQueue()) async throws -> Node {
+        var copies: [(NodeID, QueueID)] = []
+        try CopyService.scanCopies(in: holder.disk) { copies.append(($0, $1)) }
+        for (owner, id) in copies {
+            try await backup.commit(
+                CopyService.changes(keepingCopy: id, of: owner, from: holder.disk, in: backup))
+        }
+        return try Node(2, of: cluster, zone: "east", disk: backup, restore: 1)
+    }
+
+    @Test("a copy that a restore has kept is held if its owner is lost", arguments: [1, 3], [false, true])
+    func keptCopy(pieceCount: Int, isInBackup: Bool) async throws {
+        _ = try await accept(Array(repeating: [7], count: pieceCount))
+        await work(owner)
+        let restored = try await restoreHolder(to: isInBackup ? holder.disk : MemoryQueue())
+        await evictOwner(at: [restored])
+        #expect(holds(at: restored) == ["take-over"])
+        #expect(try restored.disk.requiredPiece(Self.id, number: UInt32(pieceCount - 1)) == [7])
+    }
+
+    @Test("a copy that a restore has kept is dropped if its owner has finished the message")
+    func keptCopyOfFinishedMessage() async throws {
+        try await acceptAndCopy()
+        let restored = try await restoreHolder()
+        #expect(restored.service.hasVoidCopy(of: Self.id))
+        owner.service.store.commit(
+            [.remove(Self.id, chunkCount: 0, recipientCount: 2)], lane: StoreThreadLane()
+        ) { _ in }
+        for _ in 0..<3 {
+            cluster.clock.advance(by: .seconds(2))
+            for node in [owner, restored] { await work(node) }
+        }
+        #expect(!restored.service.hasVoidCopy(of: Self.id) && holds(at: restored) == nil)
+    }
+
     @Test("a holder may leave when the owner has copied its mail elsewhere")
     func leavingHolder() async throws {
         try await acceptAndCopy()

@@ -81,6 +81,7 @@ package struct Erasures: Sendable {
 package final class ErasureBook: Sendable {
     package let changed = Hook<Void, Void> {}
     let byName = Mutex<[String: Erasure]>([:])
+    private let kept = Mutex<[Erasure]>([])
     private let index = Mutex(Erasures([]))
     private let hasAny = Atomic(false)
     private let directory: CustomerDirectory
@@ -97,12 +98,26 @@ package final class ErasureBook: Sendable {
     package var isEmpty: Bool { !hasAny.load(ordering: .acquiring) }
     package var current: Erasures { isEmpty ? Erasures([]) : index.withLock { $0 } }
 
+    /// These erasures apply although a restore has taken them out of the log.
+    func keep(_ records: some Sequence<ObjectRecord>) {
+        let erasures = records.compactMap { Erasure($0) }
+        if kept.withLock({ exchange(&$0, with: erasures) }) != erasures { publish() }
+    }
+
     private func apply(_ changes: [CustomerDirectory.Change]) {
         guard !changes.isEmpty else { return }
-        let new = byName.withLock { all in
+        byName.withLock { all in
             for (old, new) in changes { all[(new ?? old)?.key.name ?? ""] = new.flatMap { Erasure($0) } }
-            return Erasures(Array(all.values), in: directory)
         }
+        publish()
+    }
+
+    private func publish() {
+        var all = byName.withLock { $0 }
+        all.merge(kept.withLock { $0 }.map { ($0.name, $0) }) { logged, kept in
+            logged.period.upperBound < kept.period.upperBound ? kept : logged
+        }
+        let new = Erasures(Array(all.values), in: directory)
         index.withLock { $0 = new }
         hasAny.store(new.latest != nil, ordering: .releasing)
         changed(())

@@ -123,6 +123,7 @@ extension RelayNode {
     private var mayLackKnowledge: Bool {
         let (state, log) = (customers.comparison.state.withLock { $0 }, customers.service.log)
         if state.gap != nil, updateKnowledgeGap() != nil { return true }
+        if log.awaitsImport { return true }
         guard !cluster.sharing.currentRoster.others.isEmpty else { return false }
         return !state.isConfirmed || state.wasAway || log.isJoining || isCutOff
             || sharedConfiguration.choice.failure != nil

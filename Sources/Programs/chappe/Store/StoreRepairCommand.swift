@@ -67,8 +67,13 @@ struct StoreRepairCommand: ScreenCommand {
             let tables = Wording.count(report.unreadableTables.count, "table")
             lines.append("\(tables) cannot be read in full: more messages may be lost")
         }
+        if report.lacksState {
+            lines.append(
+                "suppressions, customers, orders, usage counts, webhook events and filter data (state) may be lost "
+                    + "or out of date; see runbooks/store-sick.md")
+        }
         if let place = report.damagedStore { lines.append("the damaged store is in \(place)") }
-        lines.append("Check the queue, then run: chappe queue release --all --reason …")
+        lines.append("Check the queue, then run: chappe queue release --held-by repair --reason …")
         return lines
     }
 

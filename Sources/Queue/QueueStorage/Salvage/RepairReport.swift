@@ -20,6 +20,8 @@ package struct RepairReport: Sendable, Equatable {
     package var missingLogOctets = 0
     /// Tables that are missing, or of which some part cannot be read; the same holds for them.
     package var unreadableTables: Set<String> = []
+    /// One of these tables has the records that are not mail, such as customers.
+    package var lacksState = false
     /// Where the damaged store is now; nil: where it was.
     package var damagedStore: String?
 

@@ -201,6 +201,7 @@ final class Salvage {
         NewestEntries(
             sources.cursors(of: family) { [self] finding in
                 report.damages.append("\(finding) (\(family.name))")
+                if family == .state { report.lacksState = true }
                 report.unreadableTables.insert(finding.file)
             })
     }

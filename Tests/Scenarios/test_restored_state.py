@@ -1,0 +1,66 @@
+"""What a restore over a present store must not undo, or must name."""
+
+import http.client
+import json
+import ssl
+
+from harness import HOST, PATIENCE, wait_for
+from test_backup import back_up, deliver
+from test_customers import export, load
+from test_mail_orders import send
+from test_mailings import CARL, SHOP, add_customer
+from test_outgoing import SECRET
+from test_tenant_views import customer
+
+
+def inject(node):
+    context = ssl.create_default_context(cafile=node.etc / "tls.crt")
+    context.check_hostname = False
+    request = {"envelope_sender": SHOP, "recipients": [{"email": CARL}],
+               "content": {"from": {"email": SHOP}, "subject": "Notes", "text_body": "They are in the usual folder."}}
+    fields = {"Authorization": f"Bearer {SECRET}", "Content-Type": "application/json", "Idempotency-Key": "notes"}
+    connection = http.client.HTTPSConnection(node.host, 8443, timeout=PATIENCE, context=context)
+    connection.request("POST", "/api/inject/v1", json.dumps(request), fields)
+    answer = connection.getresponse()
+    assert answer.status == 200
+    return answer.read()
+
+
+def test_erasures_keys_and_counts_stay_and_newer_recipients_are_deferred(world):
+    node = world.node("pace: {limits: {mx.remote.example: {rates: [2/d]}}}", start=False)
+    node.configure({"listeners": [*node.settings["listeners"], {"name": "api", "kind": "submission", "protocol": "http", "address": "0.0.0.0:8443"}]})
+    node.start()
+    add_customer(node)
+    world.remote.wait(send(node, "acme"))
+    load(node, [{"kind": "tenant", "name": "slow", "paused": True}, *customer("slow")[1:3]])
+    erased = send(node, "slow", "petra@remote.example")
+    backup = back_up(node)
+    answer = inject(node)
+    wait_for(lambda: len(world.remote.messages) == 2, "the last message of the day")
+    load(node, customer("late", recipients=["anna"])[:3])
+    world.mailboxes.defer()
+    incoming = node.send_until_final("anna@late.example")
+    node.must("token", "rm", "panel", "--tenant", "slow")
+    node.must("erase", "address", "petra@remote.example", "--reason", "scenario", "--yes")
+    node.must("host", "block", "account", "bob@acme.example", "--reason", "abuse")
+    node.must("host", "isolate", "account", "eve@acme.example", "--reason", "stolen")
+    node.stop()
+
+    report = node.must("store", "restore", backup, "--yes")
+    for text in "1 newer erasure", "before you release", "token panel of slow", "block account bob@", "isolated account eve@":
+        assert text in report
+    node.start()
+    node.await_problem("unknown recipients get 451")
+    assert node.send("anna@late.example").code == 451
+    wait_for(lambda: node.run("erase", "status").returncode == 0, "the end of the erasure")
+    assert erased.id not in node.must("queue", "ls", "-q")
+    assert inject(node) == answer
+    excess = node.send_until_final(CARL, SHOP, HOST)
+    wait_for(lambda: "2/d" in node.run("explain", excess.id).stdout, "the limit as the reason")
+    assert len(world.remote.messages) == 2
+
+    load(node, [each for each in export(node, "--replaced") if each["kind"] != "token"])
+    assert [node.send(f"{name}@late.example").code for name in ("anna", "nobody")] == [250, 451]
+    node.must("customers", "discard-replaced", "--reason", "scenario")
+    assert node.send("nobody@late.example").code == 550
+    deliver(world, [node], [incoming])
