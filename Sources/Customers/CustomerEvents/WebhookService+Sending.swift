@@ -21,15 +21,6 @@ extension WebhookService {
         case failed
     }
 
-    private struct Failure {
-        let detail: String
-        var status: Int?
-        /// The request's content cannot be the cause.
-        let isOutage: Bool
-
-        var error: WebError { .failed(detail: detail) }
-    }
-
     /// An older event is dropped if its webhook still fails.
     static let keptFor = Duration.seconds(3 * 86_400)
     static let timeout = Duration.seconds(20)
@@ -133,56 +124,47 @@ extension WebhookService {
     private func offer(
         _ events: [[UInt8]], in queue: Outbox.Queue, to webhook: Webhook, isRetry: Bool
     ) async throws(WebError) -> Bool {
-        guard var failure = await self.failure(posting: events, to: webhook, isRetry: isRetry) else {
-            return true
-        }
+        var sent = await postAlone(events, to: webhook, isRetry: isRetry)
+        if sent.isTaken { return true }
         if queue.isAside {
             outbox.setFirstAside(in: queue)
             throw .failed(
                 detail:
-                    "\(failure.detail), for a single event of up to \(WebhookMessage.octetsMost(for: events[0])) bytes"
+                    "\(sent.detail), for a single event of up to \(WebhookMessage.octetsMost(for: events[0])) bytes"
             )
         }
-        if failure.status != 413 {
-            // In an outage the request must keep its id. It is the cause only if it fails before and after an empty one passes.
-            guard !failure.isOutage, terms(of: webhook).needsProbe,
-                await self.failure(posting: [], to: webhook, isRetry: true) == nil
-            else { throw failure.error }
-            guard let again = await self.failure(posting: events, to: webhook, isRetry: true) else {
-                return true
+        if !sent.isTooLarge {
+            // In an outage the request must keep its id, so it is split only after a probe.
+            if !sent.isOutage, terms(of: webhook).needsProbe {
+                sent = await .probing(events) { await postAlone($0, to: webhook, isRetry: true) }
             }
-            guard !again.isOutage else { throw again.error }
-            failure = again
+            if sent.isTaken { return true }
+            guard sent.followsProbe, !sent.isOutage else { throw .failed(detail: sent.detail) }
         }
-        changeTerms(of: webhook) { $0.note(refusalOf: events, status: failure.status) }
+        changeTerms(of: webhook) { $0.note(refusalOf: events, status: sent.answer?.status) }
         guard events.count == 1 else {
-            if failure.status == 413 { outbox.dissolveFirst(in: queue) } else { outbox.splitFirst(in: queue) }
+            if sent.isTooLarge { outbox.dissolveFirst(in: queue) } else { outbox.splitFirst(in: queue) }
             return false
         }
         outbox.setFirstAside(in: queue)
         wakeup.request()
         // An endpoint whose database is down fails for each event, and must not get them one by one without a pause.
-        guard (400..<500).contains(failure.status ?? 0) || changeTerms(of: webhook, { $0.spendCredit() })
-        else { throw failure.error }
+        guard (400..<500).contains(sent.answer?.status ?? 0) || changeTerms(of: webhook, { $0.spendCredit() })
+        else { throw .failed(detail: sent.detail) }
         return false
     }
 
-    private func failure(posting events: [[UInt8]], to webhook: Webhook, isRetry: Bool) async -> Failure? {
-        var failure: Failure?
-        do {
-            let start = ContinuousClock.now
-            let answer = try await post(events, to: webhook, isRetry: isRetry)
-            if (200..<300).contains(answer.status) {
-                changeTerms(of: webhook) { $0.note(successOf: events, after: .now - start) }
-            } else {
-                changeTerms(of: webhook) { $0.note(answer) }
-                failure = Failure(
-                    detail: "the answer has status \(answer.status)", status: answer.status,
-                    isOutage: answer.asksForPause)
+    private func postAlone(_ events: [[UInt8]], to webhook: Webhook, isRetry: Bool) async -> PostResult {
+        let sent = await PostResult { try await post(events, to: webhook, isRetry: isRetry) }
+        changeTerms(of: webhook) { terms in
+            if sent.isTaken {
+                terms.note(successOf: events, after: sent.time)
+            } else if let answer = sent.answer {
+                terms.note(answer)
             }
-        } catch { failure = Failure(detail: "\(error)", isOutage: Task.isCancelled) }
-        changeTerms(of: webhook) { $0.failuresInRow = failure == nil ? 0 : $0.failuresInRow + 1 }
-        return failure
+            terms.failuresInRow = sent.isTaken ? 0 : terms.failuresInRow + 1
+        }
+        return sent
     }
 
     func changeTerms<Value: Sendable>(of webhook: Webhook, _ change: (inout EndpointTerms) -> Value) -> Value
