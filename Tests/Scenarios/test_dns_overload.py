@@ -119,3 +119,10 @@ def test_a_refused_proposal_does_not_shorten_the_wait_for_the_forwarder(world):
     node.send(sender="sam@step0.example", body="\n".join(f"https://site{link}.example/" for link in range(19)))
     wait_for(lambda: len(resolver.dropped_at) > 1, "a repeated query")
     assert resolver.dropped_at[1] - resolver.dropped_at[0] > 0.7
+
+
+def test_status_has_one_warning_if_dns_is_down_from_the_start(world):
+    node = world.node(f'dns: {{forward: ["{HOST}:5353"]}}')
+    with ThreadPoolExecutor(10) as pool:
+        assert all(sent.accepted for sent in pool.map(lambda _: node.send_until_final(), range(20)))
+    assert node.await_problem("DNS lookups fail").count("SPF") == 1

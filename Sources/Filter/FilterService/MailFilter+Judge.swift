@@ -1,5 +1,4 @@
 import ClusterInterface
-import DNSRecords
 import DNSResolution
 import FilterPolicy
 import FilterValues
@@ -162,7 +161,7 @@ extension Assessment {
 
     private var refusal: Reply? {
         guard verdict.action == .tempfail,
-            result.skipped.first(where: { $0.action == .tempfail })?.reason == "\(DNSError.overloaded)"
+            result.skipped.first(where: { $0.action == .tempfail })?.isDNSOverload == true
         else { return verdict.refusal(contact: plan.contact) }
         return Reply(451, EnhancedStatus(4, 4, 3), "The DNS resolver is overloaded, try again later")
     }

@@ -122,19 +122,17 @@ package final class MailFilter: Service {
         }
     }
 
+    /// Whether the last `dnsFailuresReported` incoming messages all went without SPF and DMARC.
+    package var lacksDNS: Bool {
+        statistics.dnsFailuresInARow >= Self.dnsFailuresReported && plan.filter.mode != .off
+            && plan.senderCheck != nil
+    }
+
     package var problems: [NodeStatus.Problem] {
-        let failures = statistics.dnsFailuresInARow
-        let dns = NodeStatus.Problem(
-            .degraded,
-            "DNS lookups failed for the last \(failures) incoming messages: SPF and DMARC are not checked",
-            advice: "check the section `dns`; `chappe explain ID` shows the error")
-        let hasDNSProblem =
-            failures >= Self.dnsFailuresReported && plan.filter.mode != .off && plan.senderCheck != nil
         let overload = NodeStatus.Problem(
             .degraded, "too much mail waits for the filter, so new connections get 421",
             advice: "check the CPU, the resolver and the virus scanner, or add a node", isAdvisory: true)
-        return (hasDNSProblem ? [dns] : []) + (load == .normal ? [] : [overload]) + siteRate.problems
-            + parts.flatMap(\.problems)
+        return (load == .normal ? [] : [overload]) + siteRate.problems + parts.flatMap(\.problems)
     }
 
     package var unwantedMessages: (spam: Int, viruses: Int) { statistics.unwanted }

@@ -40,7 +40,7 @@ final class SenderCheck: Sendable {
     static let lifetime = Duration.seconds(2)
     /// While DNS fails, only one message of a sender in this time waits for the timeout (RFC 2308 §7).
     static let lifetimeAfterFailure = Duration.seconds(30)
-    static let overloaded = SkippedCheck("sender checks", reason: "\(DNSError.overloaded)", action: .tempfail)
+    static let overloaded = SkippedCheck.dnsOverload("sender checks")
 
     private struct Key: Hashable {
         let session: SessionIdentity

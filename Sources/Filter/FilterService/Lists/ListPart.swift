@@ -128,7 +128,7 @@ package final class ListPart: FilterPart {
                 case .failure(let fault):
                     let list = question.client.list
                     let defers = fault == .overloaded && list.mode == .on && plan.settings.mode == .on
-                    Self.skip(list.name, "\(fault)", action: defers ? .tempfail : .accept, in: &result)
+                    Self.skip(list.name, "\(fault)", forOverload: defers, in: &result)
                 }
             }
             if questions.contains(where: { $0.client.list.kind == .domains }) {
@@ -192,12 +192,11 @@ package final class ListPart: FilterPart {
     }
 
     private static func skip(
-        _ list: String, _ reason: String, action: FilterAction = .accept, in result: inout CheckResult
+        _ list: String, _ reason: String, forOverload: Bool = false, in result: inout CheckResult
     ) {
         let check = "list.\(list)"
-        if !result.skipped.contains(where: { $0.check == check && (action == .accept || $0.action == action) }
-        ) {
-            result.skipped.append(SkippedCheck(check, reason: reason, action: action))
+        if !result.skipped.contains(where: { $0.check == check && (!forOverload || $0.isDNSOverload) }) {
+            result.skipped.append(forOverload ? .dnsOverload(check) : SkippedCheck(check, reason: reason))
         }
     }
 

@@ -66,9 +66,7 @@ package final class OpenRelayPart: FilterPart {
                 }
             }
             guard !isOverloaded else {
-                let reason = "\(DNSError.overloaded)"
-                return CheckResult(
-                    findings: [], skipped: [SkippedCheck("open relays", reason: reason, action: .tempfail)])
+                return CheckResult(findings: [], skipped: [.dnsOverload("open relays")])
             }
             exchangers.withLock { known in
                 if known.count >= Self.exchangerDomainsMost { known = [:] }

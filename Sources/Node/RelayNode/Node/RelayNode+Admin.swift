@@ -5,6 +5,7 @@ import CustomerObjects
 import DNSResolution
 import Delivery
 import EventRecording
+import FilterService
 import Glibc
 import HostSystem
 import Intake
@@ -225,23 +226,27 @@ extension RelayNode: AdminBackend, HealthSource {
                     .critical, "\(problem.what): mail that is routed by MX records is deferred",
                     advice: problem.remedy))
         }
-        if let problem = Self.problem(resolver: resolver.checkCondition()) { problems.append(problem) }
+        if let problem = Self.problem(resolver: resolver.checkCondition(), filterLacksDNS: filter.lacksDNS) {
+            problems.append(problem)
+        }
         problems += memoryBound.problems
         problems += resolver.warnings.map { .init(.degraded, $0, isAdvisory: true) }
         return problems + Self.problems(held: dispatcher.status.heldForReview) + services.problems
     }
 
-    static func problem(resolver: ResolverCondition) -> NodeStatus.Problem? {
-        switch resolver {
-        case .working: nil
-        case .overloaded:
+    /// - Parameter filterLacksDNS: The resolver notices an outage sooner, but only if DNS has worked since the start.
+    static func problem(resolver: ResolverCondition, filterLacksDNS: Bool) -> NodeStatus.Problem? {
+        switch (resolver, filterLacksDNS) {
+        case (.working, false): nil
+        case (.overloaded, _):
             .init(
                 .degraded, "the DNS resolver is overloaded: mail waits for its checks, and may get 451",
                 advice: "use a faster resolver; see runbooks/filter-lists.md", isAdvisory: true)
-        case .down:
+        case (.down, _), (.working, true):
             .init(
-                .degraded, "DNS does not answer: mail is accepted without SPF, DKIM, DMARC and DNS lists",
-                advice: "check the network and the section `dns`", isAdvisory: true)
+                .degraded, "DNS lookups fail: mail is accepted without SPF, DKIM, DMARC and DNS lists",
+                advice: "check the network and the section `dns`; `chappe explain ID` shows the error",
+                isAdvisory: filterLacksDNS ? nil : true)
         }
     }
 

@@ -52,7 +52,7 @@ struct MailFilterTests {
                 && page.contains("score: 6.0."))
         let questions = resolver.questionCount
         for _ in 1..<MailFilter.dnsFailuresReported { _ = await scene.judged(by: filter) }
-        #expect([resolver.questionCount, filter.problems.count] == [questions, 1])
+        #expect(resolver.questionCount == questions && filter.lacksDNS && filter.problems.isEmpty)
         scene.context.direction = .outgoing
         #expect(await !scene.judged(by: filter).contains("not_checked"))
     }
