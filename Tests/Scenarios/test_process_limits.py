@@ -47,7 +47,7 @@ def test_a_check_of_dns_records_does_not_end_a_node_with_few_free_files(world):
     wait_for(lambda: node.get("domains/acme.example/records"), "the records")
 
 
-def test_large_mail_waits_for_memory_and_small_mail_passes(world):
+def test_large_mail_waits_for_memory_while_small_and_incoming_mail_passes(world):
     node = world.node(start=False)
     node.memory_limit = 512 << 20
     node.start()
@@ -64,7 +64,9 @@ def test_large_mail_waits_for_memory_and_small_mail_passes(world):
     world.remote.refuse = stall
     body = "\n".join(f"Article {number:5} of our catalogue is in stock." for number in range(8000))
     large = node.send_until_final([f"slow@{domain}" for domain in domains], "anna@demo.example", HOST, body=body)
-    node.await_problem("wait for memory until others have been sent: 6")
+    node.await_problem("wait for memory until others have been sent: 11")
+    assert "waits behind other large messages" in node.must("queue", "show", large.id)
+    world.mailboxes.wait(node.send_until_final(body=body))
     world.remote.wait(node.send_until_final("sam@remote.example", "anna@demo.example", HOST))
     goes_on.set()
     wait_for(lambda: len(world.remote.arrivals(large)) == len(domains), "all large messages")

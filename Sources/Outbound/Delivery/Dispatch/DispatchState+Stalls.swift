@@ -11,19 +11,28 @@ extension DispatchState {
 
     /// Records one batch of expiries and delay notices. Call it once per round.
     mutating func expireAtStalledSites(now: Timestamp, _ effects: inout Effects) {
-        let stalled = stalledDomains(now: now)
-        guard !stalled.isEmpty else { return }
+        let patience = min(Self.stallLongest, settings.retry.retryDelayFirst)
+        let atSites = domainsAtStalledSites(for: patience, now: now)
+        let shares = transfers.stalled(for: patience, now: now)
+        guard !atSites.isEmpty || !shares.isEmpty else { return }
         let start = overdueScanSlot < scheduler.slotEnd ? overdueScanSlot : 0
         overdueScanSlot = min(start + Self.scanBatch, scheduler.slotEnd)
-        for slot in scheduler.takeOverdue(start..<overdueScanSlot, of: stalled, now: now) {
+        let slots = scheduler.overdue(in: start..<overdueScanSlot, now: now).filter { slot in
+            let domain = scheduler.domainIndex(slot)
+            let isInStalledLine =
+                transfers.waiting.contains(domain) && shares.contains(transferShare(of: domain))
+            return (atSites.contains(domain) || isInStalledLine) && isSendable(domain)
+        }
+        // All are taken first, so that the entries of one message share a report.
+        for slot in slots { scheduler.take(slot) }
+        for slot in slots {
             let outcome = PendingOutcome(work: work(slot, takingFresh: true), cause: .overdue)
             settle(outcome, now: now, &effects)
         }
     }
 
-    private mutating func stalledDomains(now: Timestamp) -> Set<DomainIndex> {
-        let patience = min(Self.stallLongest, settings.retry.retryDelayFirst)
-        var stalled = Set(transfers.stalled(for: patience, now: now).filter { isSendable($0) })
+    private mutating func domainsAtStalledSites(for patience: Duration, now: Timestamp) -> Set<DomainIndex> {
+        var stalled: Set<DomainIndex> = []
         for site in sites.places where sites.holds(site) {
             guard sites[site].waitsForOpenConnections else {
                 sites[site].stalledSince = nil
@@ -31,7 +40,7 @@ extension DispatchState {
             }
             let since = sites[site].stalledSince ?? now
             sites[site].stalledSince = since
-            if now - since >= patience { stalled.formUnion(sites[site].queue.filter { isSendable($0) }) }
+            if now - since >= patience { stalled.formUnion(sites[site].queue) }
         }
         return stalled
     }

@@ -38,7 +38,7 @@ extension DispatchState {
     }
 
     /// Must follow each `Scheduler.add`.
-    mutating func noteEntry(of domain: DomainIndex) {
+    mutating func noteEntry(of domain: DomainIndex, for recipient: Recipient) {
         while domains.count <= Int(domain.rawValue) { domains.append(DomainKnowledge()) }
         var seat = TurnQueue.Seat(tenant: scheduler.tenant(domain))
         if let number = scheduler.stream(domain) {
@@ -54,6 +54,7 @@ extension DispatchState {
             seat.rank = stream.rank
         }
         domains[Int(domain.rawValue)].seat = seat
+        if scheduler.isLarge(domain) { noteTransferShare(of: domain, for: recipient) }
     }
 
     func stop(of domain: DomainIndex) -> StreamOrder.Stop? {

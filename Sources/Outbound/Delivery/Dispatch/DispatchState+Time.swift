@@ -43,7 +43,7 @@ extension DispatchState {
                 if ready.last != $0 { ready.append($0) }
             }
             for domain in ready { wake(domain, now: now, &effects) }
-            if isRound { for domain in transfers.takeTurns(now: now) { wakeLater(domain) } }
+            if isRound { giveTransferTurns(now: now) }
             for _ in 0..<min(wakeQueue.count, Self.wakeBatch) {
                 guard let domain = wakeQueue.popFirst() else { break }
                 domains[Int(domain.rawValue)].isInWakeQueue = false

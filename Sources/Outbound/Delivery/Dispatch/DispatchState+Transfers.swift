@@ -1,8 +1,15 @@
 import MailValues
+import Pacing
 import QueueEngine
 
 /// Lets large messages wait for the `TransferRoom`. They stay ready, but away from their site, so they open no connection.
 extension DispatchState {
+    func memoryObstacle(of slot: Slot) -> HostFailure? {
+        guard transfers.waiting.contains(scheduler.domainIndex(slot)) else { return nil }
+        let reply = Reply(451, EnhancedStatus(4, 4, 5), "The message waits behind other large messages")
+        return HostFailure(reply: reply, host: nil, isLocalReply: true)
+    }
+
     var entriesWaitingForMemory: Int {
         transfers.waiting.reduce(0) { $0 + (isSendable($1) ? scheduler.readyCount(of: $1) : 0) }
     }
@@ -10,14 +17,43 @@ extension DispatchState {
     mutating func waitsForMemory(_ domain: DomainIndex) -> Bool {
         scheduler.isLarge(domain)
             && transfers.mustWait(
-                domain, tenant: scheduler.tenant(domain),
-                isUrgent: domains[Int(domain.rawValue)].seat.rank == .urgent)
+                domain, in: transferShare(of: domain), rank: domains[Int(domain.rawValue)].seat.rank)
+    }
+
+    func transferShare(of domain: DomainIndex) -> TransferRoom.Share {
+        domains[Int(domain.rawValue)].transferShare
+    }
+
+    /// Mail for our own servers counts for the tenant that receives it, because its servers decide how long it takes.
+    mutating func noteTransferShare(of domain: DomainIndex, for recipient: Recipient) {
+        var share = TransferRoom.Share(tenant: seatedTenant(of: domain))
+        if settings.staysInside(scheduler.domain(domain), route: scheduler.route(domain)) {
+            let receiver = recipient.approach?.receiver?.tenant
+            share = .init(
+                tenant: tenants.number(account: nil, sender: nil, owner: receiver), isIncoming: true)
+        }
+        domains[Int(domain.rawValue)].transferShare = share
+    }
+
+    /// Calls one waiting domain for each free place. A domain whose mail is paused or gone uses no place.
+    mutating func giveTransferTurns(now: Timestamp) {
+        for share in transfers.beginRound(now: now) {
+            var places = transfers.places(for: share)
+            while places > 0, let domain = transfers.callNext(in: share) {
+                guard scheduler.readyCount(of: domain) > 0, stop(of: domain) == nil else {
+                    transfers.forget(domain)
+                    continue
+                }
+                if isSendable(domain) { places -= 1 }
+                wakeLater(domain)
+            }
+        }
     }
 
     mutating func beginTransfer(of work: Work, worker: Int, now: Timestamp) {
         let domain = scheduler.domainIndex(work.slot)
         let transfer = TransferRoom.Transfer(
-            domain: domain, tenant: scheduler.tenant(domain), messageOctets: scheduler.sizeOctets(work.slot),
+            domain: domain, share: transferShare(of: domain), messageOctets: scheduler.sizeOctets(work.slot),
             since: now)
         transfers.enter(transfer, worker: worker)
     }

@@ -234,7 +234,7 @@ struct DispatchState: ~Copyable, Sendable {
             failures: start.failures, now: now)
         if let time = envelope.requestedStart, time > now + ahead { scheduler.markScheduled(added.slot) }
         if let storedDue { keepIfImplausible(storedDue, of: added.slot, now: now, ahead: ahead) }
-        noteEntry(of: added.domain)
+        noteEntry(of: added.domain, for: recipient)
         if added.isReady { ready.append(added.domain) }
         return added.slot
     }

@@ -60,7 +60,11 @@ extension Dispatcher {
             let silence = HostFailure(
                 reply: Reply(451, EnhancedStatus(4, 4, 1), "No host of the destination answers"), host: nil,
                 isLocalReply: true)
-            return (.deferred, state.withLock { $0.lastFailure(of: outcome.work.slot) } ?? silence)
+            let slot = outcome.work.slot
+            return (
+                .deferred,
+                state.withLock { $0.memoryObstacle(of: slot) ?? $0.lastFailure(of: slot) } ?? silence
+            )
         }
     }
 }

@@ -21,6 +21,8 @@ struct DomainKnowledge: Sendable {
     /// The domain is in its site's queue.
     var isQueued = false
     var seat = TurnQueue.Seat()
+    /// Only for large mail.
+    var transferShare = TransferRoom.Share()
     var lookUpFailures = 0
     /// For mail of a pool: the tickets that sites hold for this domain, and its place in the `Rotation`.
     var ticketCount = 0

@@ -80,10 +80,11 @@ extension DispatchState {
         for var entry in settings.entries(for: envelope.waitingIndices(of: work), of: envelope) {
             if work.recipients != nil { entry.coversDomain = false }
             var own = terms(shared, of: entry)
-            setStream(in: &own, for: envelope.recipients[entry.recipients[0]], of: envelope)
+            let recipient = envelope.recipients[entry.recipients[0]]
+            setStream(in: &own, for: recipient, of: envelope)
             let added = scheduler.add(
                 work.id, terms: own, domain: entry.domain, due: nil, failures: work.failures, now: now)
-            noteEntry(of: added.domain)
+            noteEntry(of: added.domain, for: recipient)
             if added.isReady { ready.append(added.domain) }
         }
         scheduler.finish(work.slot)

@@ -110,6 +110,7 @@ extension Dispatcher {
             if obstacle == nil, let slot = due ?? resting {
                 obstacle = state.paceObstacle(of: slot, now: now, ahead: ahead)
             }
+            if obstacle == nil, let due { obstacle = state.memoryObstacle(of: due) }
             return (slots.map { state.scheduler.view($0) }, obstacle)
         }
         // What was offered to another node rests here as if held, and no order about it is taken.

@@ -147,15 +147,9 @@ package struct Scheduler: Sendable {
         return slot
     }
 
-    /// Takes the ready entries of these domains that are overdue, in a range of slots. They are in flight from here on.
-    package mutating func takeOverdue(
-        _ slots: Range<Int>, of meant: Set<DomainIndex>, now: Timestamp
-    ) -> [Slot] {
-        let taken = slots.map { Slot($0) }.filter {
-            table[$0].place == .ready && isOverdue($0, now: now) && meant.contains(domainIndex($0))
-        }
-        for slot in taken { take(slot) }
-        return taken
+    /// The ready entries in a range of slots that are overdue.
+    package func overdue(in slots: Range<Int>, now: Timestamp) -> [Slot] {
+        slots.lazy.map { Slot($0) }.filter { table[$0].place == .ready && isOverdue($0, now: now) }
     }
 
     package func readyCount(of domain: DomainIndex) -> Int { Int(domains[domain.rawValue].readyCount) }
@@ -475,7 +469,8 @@ package struct Scheduler: Sendable {
         }
     }
 
-    private mutating func take(_ slot: Slot) {
+    /// Takes a ready entry. It is in flight from here on.
+    package mutating func take(_ slot: Slot) {
         unlinkReady(slot)
         enterFlight(slot)
     }

@@ -10,18 +10,19 @@ import Testing
     @Test("a tenant leaves room for others, and all stay within the limit")
     func shares() {
         var room = TransferRoom(octets: 16 * TransferRoom.octetsMost)
-        let counts = (UInt16(0)..<4).map { tenant in
+        let counts = (UInt16(0)..<5).map { tenant in
             let domain = DomainIndex(rawValue: UInt32(tenant))
             return (0..<20).count { number in
-                guard !room.mustWait(domain, tenant: tenant, isUrgent: false) else { return false }
+                guard !room.mustWait(domain, in: .init(tenant: tenant), rank: .ordinary) else { return false }
                 room.enter(
                     .init(
-                        domain: domain, tenant: tenant, messageOctets: 9 << 20, since: DispatchDriver.start),
+                        domain: domain, share: .init(tenant: tenant), messageOctets: 9 << 20,
+                        since: DispatchDriver.start),
                     worker: 20 * Int(tenant) + number)
                 return true
             }
         }
-        #expect(counts == [12, 3, 1, 0])
+        #expect(counts == [11, 3, 1, 1, 0])
     }
 
     @Test("waiting large messages cause no work, and a small one passes them", arguments: [0, 1])
@@ -73,27 +74,43 @@ import Testing
         #expect(Array(driver.sending.keys) == [51])
     }
 
-    @Test("urgent mail is first in line, and an unused place goes to the next domain")
+    @Test("the line goes by rank and then by age, and each rank gets one turn in ten")
     func line() {
-        var room = TransferRoom(octets: 1)
-        let (domains, start) = ((0..<3).map { DomainIndex(rawValue: $0) }, DispatchDriver.start)
-        room.enter(.init(domain: domains[0], tenant: 0, messageOctets: 1, since: start), worker: 0)
-        for index in 1...2 { _ = room.mustWait(domains[index], tenant: 0, isUrgent: index == 2) }
-        _ = room.leave(worker: 0)
-        let turns = (0..<3).map { _ in room.takeTurns(now: start) }
-        #expect(turns == [[domains[2]], [domains[1]], []])
+        var room = TransferRoom(octets: 0)
+        for number: UInt32 in 0..<30 {
+            let rank: MailStream.Rank = number < 10 ? .bulk : number < 20 ? .ordinary : .urgent
+            _ = room.mustWait(DomainIndex(rawValue: number), in: .init(), rank: rank)
+        }
+        let turns = (0..<10).map { _ in room.callNext(in: .init())?.rawValue }
+        #expect(turns == [20, 21, 22, 23, 10, 24, 25, 26, 27, 0])
     }
 
-    @Test("overdue mail expires if its line does not move")
-    func expiry() {
+    @Test("domains whose mail is gone do not delay the next one")
+    func emptyDomains() throws {
+        let driver = withOnePlace()
+        for number in 1...20 { driver.offer(number...number, to: "\(number).example", pool: 0) }
+        for domain in driver.state.transfers.waiting
+        where driver.state.scheduler.domain(domain).name != "20.example" {
+            if let slot = driver.state.scheduler.take(from: domain) { driver.state.scheduler.finish(slot) }
+        }
+        driver.answered(try #require(driver.sending[1]), isDelivered: true)
+        driver.wait(DispatchState.round)
+        driver.connectAll()
+        #expect(Array(driver.sending.keys) == [20])
+    }
+
+    @Test("overdue mail expires if its line does not move, and its destination is not blamed")
+    func expiry() throws {
         let driver = withOnePlace()
         driver.offer(1...1, to: "slow.example", pool: 0)
         driver.offer(2...2, to: "quick.example", pool: 0)
         driver.wait(.seconds(30 * 86_400))
         #expect(driver.settlerCount == 0)
         driver.wait(DispatchState.stallLongest)
-        driver.settle()
-        #expect(driver.log.last == "record failure of 2 for quick.example")
+        let outcomes = driver.state.nextPendingOutcomes()
+        let work = try #require(outcomes?.first?.work)
+        #expect(work.id.low == 2 && outcomes?.map(\.cause) == [.overdue])
+        #expect(driver.state.memoryObstacle(of: work.slot)?.reply.code == 451)
     }
 
     /// Pool 1 has two addresses.
