@@ -4,6 +4,7 @@ import itertools
 import shutil
 
 from harness import HOST, PATIENCE, wait_for
+from test_copies import queue_copied
 
 CUSTOMER = "eve@acme.example"
 
@@ -90,6 +91,21 @@ def test_a_whole_cluster_returns(world):
     names = (f"later{number}" for number in itertools.count())
     wait_for(lambda: nodes[1].run("tenant", "add", next(names)).returncode == 0, "a change of the customers")
     deliver(world, nodes, sent)
+
+
+def test_a_restore_holds_the_copies_of_a_lost_member_that_joined_after_the_backup(world):
+    (holder,) = world.cluster(1)
+    backup = back_up(holder)
+    owner = world.node()
+    world.join(owner, holder)
+    world.settle([holder, owner])
+    sent = queue_copied(world, owner, [holder], count=2)
+    holder.kill()
+    lose(owner)
+    assert f"kept {len(sent)} copied messages" in holder.must("store", "restore", backup, "--yes")
+    holder.start()
+    wait_for(lambda: holder.get("status")["queue"]["held"] == len(sent), "the held copies")
+    deliver(world, [holder], sent)
 
 
 def test_a_restore_keeps_newer_mail_customers_suppressions_and_files(world):

@@ -26,8 +26,10 @@ extension CopyService {
         keepingCopy id: QueueID, of owner: NodeID, from present: any CopyStore, in restored: any CopyStore
     ) async throws -> [QueueChange] {
         guard var copy = try copies(id, of: owner, in: present).first?.copy else { return [] }
+        let pairKey = RecordKind.pair.key(owner.octets)
+        copy.isOwnerNew = try restored.record(PairRecord.self, pairKey) == nil
         if copy.voidTerm == 0 {
-            guard let pair = try present.record(PairRecord.self, RecordKind.pair.key(owner.octets)) else {
+            guard let pair = try present.record(PairRecord.self, pairKey) else {
                 throw StoreError.damaged(detail: "the record of its owner is missing")
             }
             (copy.voidTerm, copy.ownerRestore) = (pair.term, pair.ownerRestore)

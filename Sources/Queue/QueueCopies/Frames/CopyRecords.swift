@@ -214,6 +214,8 @@ struct HeldCopy: CopyFrame {
     var voidTerm: UInt64 = 0
     /// `PairRecord.ownerRestore` of that term. † After another restore, the owner may have forgotten the message.
     var ownerRestore: UInt64 = 0
+    /// A restore has kept this void copy, and the backup has no term of its owner. The owner may have joined later.
+    var isOwnerNew = false
 
     static func voidKey(_ owner: NodeID, _ id: QueueID) -> [UInt8] {
         RecordKind.voidCopy.key(owner.octets, id.octets)
@@ -232,6 +234,7 @@ struct HeldCopy: CopyFrame {
         coder.field(4, &receiver)
         coder.field(5, &voidTerm)
         coder.field(6, &ownerRestore)
+        coder.field(7, &isOwnerNew)
     }
 
     /// After a take-over the record stays without fields, so that the owner can learn of it.

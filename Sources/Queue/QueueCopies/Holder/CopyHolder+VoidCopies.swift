@@ -124,8 +124,11 @@ extension CopyHolder {
         guard gone != .left else { return (page, []) }
         guard gone != .evicted else { return await askMembers(about: page, of: owner, isLost: true) }
         guard let member = context.member(owner) else {
-            // This node has left the owner's cluster, unless it is about to learn of an eviction.
-            return (hasWaited(for: owner) ? page : [], [])
+            // This node may be about to learn of an eviction.
+            guard hasWaited(for: owner) else { return ([], []) }
+            // It has left the owner's cluster, or all members have forgotten the owner in a restore.
+            let forgotten = await askMembers(about: page.filter(\.copy.isOwnerNew), of: owner, isLost: true)
+            return (page.filter { !$0.copy.isOwnerNew } + forgotten.needless, forgotten.orphans)
         }
         guard member.isAlive else { return await askMembers(about: page, of: owner, isLost: false) }
         guard let answer = await ask(owner, about: page.map(\.id)) else { return ([], []) }
