@@ -64,3 +64,23 @@ def test_erasures_keys_and_counts_stay_and_newer_recipients_are_deferred(world):
     node.must("customers", "discard-replaced", "--reason", "scenario")
     assert node.send("nobody@late.example").code == 550
     deliver(world, [node], [incoming])
+
+
+def test_an_undo_keeps_holds_and_offers_no_revoked_token(world):
+    node = world.node()
+    load(node, customer("acme")[:3])
+    world.mailboxes.defer()
+    sent = node.send_until_final()
+    backup = back_up(node)
+    node.must("queue", "hold", sent.id, "--reason", "lawsuit", "--yes")
+    node.must("token", "rm", "panel", "--tenant", "acme")
+    node.must("tenant", "add", "late")
+    node.stop()
+    manifest = (node.data / "queue/CURRENT").read_text()
+    (node.data / "queue/CURRENT").write_text("damaged")
+    assert "cannot open the former store" in node.run("store", "restore", backup, "--yes").stderr
+    (former,) = node.data.glob("before-restore-*")
+    (former / "queue/CURRENT").write_text(manifest)
+    report = node.must("store", "restore", former, "--config", node.config, "--yes")
+    assert "undone" not in report and "lacks changes" not in report
+    assert "lawsuit" in node.start().must("queue", "show", sent.id)

@@ -42,8 +42,13 @@ extension RocksQueue {
     }
 
     /// The changes that give a message the other store's envelope. Finished recipients stay finished.
-    package func changes(updating own: Envelope, from other: RocksQueue) throws -> [QueueChange] {
+    package func changes(
+        updating own: Envelope, from other: RocksQueue, keepingHolds: Bool
+    ) throws -> [QueueChange] {
         guard var newer = try other.envelope(own.id) else { return [] }
+        if keepingHolds {
+            newer.holds = own.holds + newer.holds.filter { hold in !own.holds.contains { $0.by == hold.by } }
+        }
         guard newer.sizeOctets == own.sizeOctets, newer.chunkCount == own.chunkCount,
             newer.recipients.count == own.recipients.count
         else {

@@ -130,11 +130,15 @@ struct CustomerServiceTests {
         try await write("a", on: [0, 1, 2], delegates: [0])
         let (present, now) = (MemoryQueue(), cluster.clock.now)
         var log = LogStore(present, CustomerDirectory { now })
-        let erasure = Erasure(ErasureSubject(address: nil, tenant: "a"), key: "key", at: now)
-        let record = try #require(erasure.record(number: 9))
-        try await log.replace(with: [record], at: LogPosition(.init(order: 1, round: 1), 9))
+        let records = ["a", "late"].compactMap {
+            Erasure(ErasureSubject(address: nil, tenant: $0), key: "key", at: now).record(number: 9)
+        }
+        try await log.replace(with: records, at: LogPosition(.init(order: 1, round: 1), 9))
+        let foreign = try await CustomerService.keepReplaced(of: present, in: stores[0], isOfOtherNode: true)
+        #expect(foreign.erasureCount == 0)
         let newer = try await CustomerService.keepReplaced(of: present, in: stores[0])
         #expect(newer.erasureCount == 1 && newer.removals == ["tenant a with its objects"])
+        #expect(newer.unerasedTenants == ["a"])
         let nodes = (0..<3).map { node($0, delegates: [0]) }
         #expect(nodes.map(\.erasures.isEmpty) == [false, true, true])
         if joinsAnother {
@@ -144,7 +148,7 @@ struct CustomerServiceTests {
         } else {
             await nodes[0].log.lead()
             try await nodes[1].log.fetch(from: cluster[0].ownMember.id)
-            #expect(nodes[1].erasures.current.time(ofTenant: "a") == now)
+            #expect(["a", "late"].map(nodes[1].erasures.current.time(ofTenant:)) == [nil, now])
         }
         #expect(node(0).log.stored.keptErasures.isEmpty)
     }

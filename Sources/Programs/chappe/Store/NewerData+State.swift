@@ -22,7 +22,10 @@ extension NewerData {
     ) throws {
         try wait { try await UsageService.keepCounts(of: present, in: restored) }
         try wait { try await WebhookService.keepEvents(of: present, in: restored) }
-        let newer = try wait { try await CustomerService.keepReplaced(of: present, in: restored) }
+        let newer = try wait { [isUndo, isOfOtherNode] in
+            try await CustomerService.keepReplaced(
+                of: present, in: restored, isUndo: isUndo, isOfOtherNode: isOfOtherNode)
+        }
         if newer.erasureCount > 0 {
             report.lines.append(
                 "kept \(Wording.count(newer.erasureCount, "newer erasure")); the node erases again after the start"
@@ -37,6 +40,7 @@ extension NewerData {
             ]
         }
         report.listUndone("removals", newer.removals)
+        report.listUndone("erasures of tenants", newer.unerasedTenants)
     }
 
     private func keepNotes(
