@@ -38,6 +38,7 @@ package final class NodeMetrics: Sendable {
     package let queueEntries: GaugeTable<EntryState>
     package let queueOldest: Gauge
     package let queueScheduled: Gauge
+    package let queueWaitingForMemory: Gauge
     package let queuePaused: GaugeTable<EntryState>
     package let queueOldestDue: Gauge
     package let storeBatches: Counter
@@ -185,6 +186,9 @@ package final class NodeMetrics: Sendable {
         queueOldest = r.gauge("chappe_queue_oldest_seconds", "Age of the oldest message; 0 if there is none.")
         queueScheduled = r.gauge(
             "chappe_queue_scheduled_entries", "Deferred entries that wait for their start time.")
+        queueWaitingForMemory = r.gauge(
+            "chappe_queue_waiting_for_memory_entries",
+            "Ready entries that wait until other large messages have been sent.")
         queuePaused = r.gauges(
             "chappe_queue_paused_entries",
             "Entries of paused or suspended tenants and mailings, by state. Scheduled ones are not counted.",

@@ -61,6 +61,7 @@ extension RelayNode {
         metrics.queueEntries[.active].set(status.inFlight)
         metrics.queueEntries[.deferred].set(status.waiting)
         metrics.queueEntries[.held].set(status.held)
+        metrics.queueWaitingForMemory.set(status.waitingForMemory)
         let waits = dispatcher.intendedWaits
         metrics.queueScheduled.set(waits.scheduled)
         metrics.queuePaused[.ready].set(waits.paused[.ready] ?? 0)

@@ -35,11 +35,15 @@ extension DispatchState {
         domains[Int(domain.rawValue)].transferShare = share
     }
 
+    /// Bounds the time under the lock. A longer line of paused domains takes several rounds.
+    static let transferCallsPerRound = 4096
+
     /// Calls one waiting domain for each free place. A domain whose mail is paused or gone uses no place.
     mutating func giveTransferTurns(now: Timestamp) {
         for share in transfers.beginRound(now: now) {
-            var places = transfers.places(for: share)
-            while places > 0, let domain = transfers.callNext(in: share) {
+            var (places, calls) = (transfers.places(for: share), 0)
+            while places > 0, calls < Self.transferCallsPerRound, let domain = transfers.callNext(in: share) {
+                calls += 1
                 guard scheduler.readyCount(of: domain) > 0, stop(of: domain) == nil else {
                     transfers.forget(domain)
                     continue

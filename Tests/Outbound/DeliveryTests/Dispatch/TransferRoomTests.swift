@@ -99,6 +99,20 @@ import Testing
         #expect(Array(driver.sending.keys) == [20])
     }
 
+    @Test("one round calls a bounded number of domains whose mail is gone")
+    func longLine() {
+        let driver = withOnePlace()
+        for number in 1...DispatchState.transferCallsPerRound + 11 {
+            driver.offer(number...number, to: "\(number).example", pool: 0)
+        }
+        for domain in driver.state.transfers.waiting {
+            if let slot = driver.state.scheduler.take(from: domain) { driver.state.scheduler.finish(slot) }
+        }
+        _ = driver.state.transfers.leave(worker: driver.sending[1] ?? 0)
+        driver.state.giveTransferTurns(now: DispatchDriver.start)
+        #expect(driver.state.transfers.waiting.count == 10)
+    }
+
     @Test("overdue mail expires if its line does not move, and its destination is not blamed")
     func expiry() throws {
         let driver = withOnePlace()
