@@ -133,6 +133,7 @@ def test_a_restore_keeps_newer_mail_customers_suppressions_and_files(world):
     node.start()
     wait_for(lambda: node.get("status")["queue"]["held"] == 2, "two held messages")
     wait_for(lambda: node.run("status").returncode == 1, "the warning about the holds")
+    assert '"reception"' in node.must("explain", sent[1].id, "-o", "json")
     assert "newcomer" in node.must("customers", "export", "--replaced")
     for name, code in ("early", 550), ("late", 550), ("sam", 250):
         assert node.send_until_final(f"{name}@remote.example", "anna@demo.example", HOST).code == code

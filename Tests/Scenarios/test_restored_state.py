@@ -26,6 +26,10 @@ def inject(node):
     return answer.read()
 
 
+def hold(node, sent, reason):
+    wait_for(lambda: node.run("queue", "hold", sent.id, "--reason", reason, "--yes").returncode == 0, "the end of the attempt")
+
+
 def test_erasures_keys_and_counts_stay_and_newer_recipients_are_deferred(world):
     node = world.node("pace: {limits: {mx.remote.example: {rates: [2/d]}}}", start=False)
     node.configure({"listeners": [*node.settings["listeners"], {"name": "api", "kind": "submission", "protocol": "http", "address": "0.0.0.0:8443"}]})
@@ -72,7 +76,7 @@ def test_an_undo_keeps_holds_and_offers_no_revoked_token(world):
     world.mailboxes.defer()
     sent = node.send_until_final()
     backup = back_up(node)
-    node.must("queue", "hold", sent.id, "--reason", "lawsuit", "--yes")
+    hold(node, sent, "lawsuit")
     node.must("token", "rm", "panel", "--tenant", "acme")
     node.must("tenant", "add", "late")
     node.stop()
@@ -81,6 +85,49 @@ def test_an_undo_keeps_holds_and_offers_no_revoked_token(world):
     assert "cannot open the former store" in node.run("store", "restore", backup, "--yes").stderr
     (former,) = node.data.glob("before-restore-*")
     (former / "queue/CURRENT").write_text(manifest)
-    report = node.must("store", "restore", former, "--config", node.config, "--yes")
+    renamed = former.rename(node.data / "saved")
+    report = node.must("store", "restore", renamed, "--config", node.config, "--yes")
     assert "undone" not in report and "lacks changes" not in report
     assert "lawsuit" in node.start().must("queue", "show", sent.id)
+
+
+def test_a_newer_backup_after_an_older_one_keeps_the_changes_of_both(world):
+    node = world.node()
+    load(node, [*customer("acme")[:3], *customer("beta")[:3]])
+    world.mailboxes.defer()
+    first, second = node.send_until_final(), node.send_until_final()
+    older = back_up(node).rename(world.path / "older")
+    hold(node, first, "lawsuit")
+    node.must("token", "rm", "panel", "--tenant", "acme")
+    node.must("tenant", "add", "between")
+    newer = back_up(node)
+    node.wipe()
+    node.must("store", "restore", older, "--yes")
+    node.start().must("queue", "release", second.id, "--reason", "restored", "--yes")
+    hold(node, second, "audit")
+    wait_for(lambda: node.run("tenant", "add", "after").returncode == 0, "a change of the customers")
+    node.must("token", "rm", "panel", "--tenant", "beta")
+    node.stop()
+
+    report = node.must("store", "restore", newer, "--yes")
+    assert "token panel of beta" in report and "between" not in report
+    node.start()
+    assert "lawsuit" in node.must("queue", "show", first.id) and "audit" in node.must("queue", "show", second.id)
+    assert [each["name"] for each in export(node, "--replaced")] == ["after"]
+
+
+def test_a_hold_returns_with_its_backup_and_a_later_release_stays(world):
+    node = world.node()
+    world.mailboxes.defer()
+    deleted, released = node.send_until_final(), node.send_until_final()
+    hold(node, released, "audit")
+    older = back_up(node).rename(world.path / "older")
+    hold(node, deleted, "lawsuit")
+    newer = back_up(node)
+    node.must("queue", "delete", deleted.id, "--reason", "by mistake", "--yes")
+    node.must("queue", "release", released.id, "--reason", "settled", "--yes")
+    for backup in older, newer:
+        node.stop()
+        node.must("store", "restore", backup, "--yes")
+        assert "audit" not in node.start().must("queue", "show", released.id)
+    assert "lawsuit" in node.must("queue", "show", deleted.id)

@@ -29,13 +29,12 @@ extension CustomerService {
     ///
     /// No node may use either store. A kept object goes when the same one arrives from a member or from an import.
     package static func keepReplaced(
-        of present: any QueueStore, in restored: any QueueStore, isUndo: Bool = false,
-        isOfOtherNode: Bool = false
+        of present: any QueueStore, in restored: any QueueStore, isOfOtherNode: Bool = false
     ) async throws(StoreError) -> NewerChanges {
         func log(_ store: any QueueStore) -> LogStore {
             LogStore(store, CustomerDirectory { Timestamp(seconds: 0) })
         }
         var target = log(restored)
-        return try await target.keepReplaced(of: log(present), isUndo: isUndo, isOfOtherNode: isOfOtherNode)
+        return try await target.keepReplaced(of: log(present), isOfOtherNode: isOfOtherNode)
     }
 }

@@ -124,55 +124,18 @@ struct LogStore: Sendable {
         try await commit(new, [], [])
     }
 
-    /// Keeps the objects and the erasures of a store that this one replaces.
-    mutating func keepReplaced(
-        of other: LogStore, isUndo: Bool, isOfOtherNode: Bool
-    ) async throws(StoreError) -> NewerChanges {
-        let isContained =
-            other.state.cluster != nil && other.state.cluster == state.cluster
-            && other.state.head.term.order > 0
-            && (entries(after: other.state.head) != nil
-                || entry(other.state.head.number)?.position == other.state.head)
-        let records = other.directory.allRecords
-        var undone = isContained ? [] : records.filter { $0.kind != nil && !hasContent(of: $0) }
-        // This log has replaced what the other one got from its backup.
-        if isUndo, let end = entry(state.head.number)?.at { undone.removeAll { $0.stamp.changedAt < end } }
-        var lost = other.replaced.filter { !hasContent(of: $0.value) }
-        for record in undone { lost[record.key] = record }
-        // In another cluster, the same name is another tenant.
-        let isRelated = state.cluster == nil ? !isOfOtherNode : state.cluster == other.state.cluster
-        var erasures = isRelated ? other.keptErasures : [:]
-        for record in records where isRelated && record.key.kind == Erasure.kind {
-            if record.isLater(than: erasures[record.key]) { erasures[record.key] = record }
-        }
-        erasures = erasures.filter { $1.isLater(than: directory[$0]) && $1.isLater(than: keptErasures[$0]) }
-        let unerased = erasures.compactMapValues(existingTenant(erasedBy:))
-        for key in unerased.keys { erasures[key] = nil }
-        if !lost.isEmpty || !erasures.isEmpty {
-            replaced.merge(lost) { $1 }
-            keptErasures.merge(erasures) { $1 }
-            var new = state
-            if !undone.isEmpty || other.awaitsImport { new.isReplacedByRestore = true }
-            let notes = lost.map { Self.note($0, $1.octets, under: Self.replacedPrefix) }
-            try await commit(
-                new, [], notes + erasures.map { Self.note($0, $1.octets, under: Self.keptErasurePrefix) })
-        }
-        let mayHaveRemoved = isRelated && !isUndo && !isContained && other.state.head.number > 0
-        let removed = directory.allRecords.filter { mayHaveRemoved && other.directory[$0.key] == nil }
-        return NewerChanges(
-            replacedCount: lost.count, erasureCount: erasures.count, removed: removed,
-            unerasedTenants: unerased.values.sorted())
-    }
-
-    private func existingTenant(erasedBy record: ObjectRecord) -> String? {
-        guard let erasure = Erasure(record), erasure.digest == nil, let name = erasure.tenant else {
-            return nil
-        }
-        return directory[ObjectRecord.Key(.tenant, name, tenant: nil)] == nil ? nil : name
-    }
-
-    private func hasContent(of record: ObjectRecord) -> Bool {
-        directory[record.key]?.hasContent(of: record) == true
+    mutating func keep(
+        replaced lost: [ObjectRecord.Key: ObjectRecord], erasures: [ObjectRecord.Key: ObjectRecord],
+        awaitsImport: Bool
+    ) async throws(StoreError) {
+        guard !lost.isEmpty || !erasures.isEmpty else { return }
+        replaced.merge(lost) { $1 }
+        keptErasures.merge(erasures) { $1 }
+        var new = state
+        if awaitsImport { new.isReplacedByRestore = true }
+        let notes = lost.map { Self.note($0, $1.octets, under: Self.replacedPrefix) }
+        try await commit(
+            new, [], notes + erasures.map { Self.note($0, $1.octets, under: Self.keptErasurePrefix) })
     }
 
     mutating func discardKeptErasures() async throws(StoreError) {
@@ -321,11 +284,11 @@ struct LogStore: Sendable {
 }
 
 extension ObjectRecord {
-    fileprivate func hasContent(of other: ObjectRecord) -> Bool {
+    func hasContent(of other: ObjectRecord) -> Bool {
         isRemoval == other.isRemoval && tenant == other.tenant && fields == other.fields
     }
 
-    fileprivate func isLater(than other: ObjectRecord?) -> Bool {
+    func isLater(than other: ObjectRecord?) -> Bool {
         other.map { $0.stamp.changedAt < stamp.changedAt } ?? true
     }
 }

@@ -41,6 +41,19 @@ struct SlidingCount: Sendable, Equatable {
         return nil
     }
 
+    /// At each later time, the result is the higher of the two counts. Events that both have count once.
+    func merged(with other: SlidingCount) -> SlidingCount {
+        let all = buckets.map { (bucket: $0, side: 0) } + other.buckets.map { (bucket: $0, side: 1) }
+        var (sums, merged) = ([0, 0], [Bucket]())
+        for (bucket, side) in all.sorted(by: { $0.bucket.last > $1.bucket.last }) {
+            let before = max(sums[0], sums[1])
+            sums[side] += bucket.count
+            guard sums[side] > before else { continue }
+            merged.append(Bucket(first: bucket.first, last: bucket.last, count: sums[side] - before))
+        }
+        return SlidingCount(period: period, buckets: merged.reversed())
+    }
+
     private func end(of bucket: Bucket) -> Int64 { bucket.last + period + Self.margin }
 }
 

@@ -22,18 +22,19 @@ extension CopyService {
     }
 
     /// Writes the chunks of a copy, and returns the changes that put it in the place of the backup's.
+    ///
+    /// If the backup's copy is of a later term, that one stays.
     package static func changes(
         keepingCopy id: QueueID, of owner: NodeID, from present: any CopyStore, in restored: any CopyStore
     ) async throws -> [QueueChange] {
-        guard var copy = try copies(id, of: owner, in: present).first?.copy else { return [] }
-        let pairKey = RecordKind.pair.key(owner.octets)
-        copy.isOwnerNew = try restored.record(PairRecord.self, pairKey) == nil
-        if copy.voidTerm == 0 {
-            guard let pair = try present.record(PairRecord.self, pairKey) else {
-                throw StoreError.damaged(detail: "the record of its owner is missing")
-            }
-            (copy.voidTerm, copy.ownerRestore) = (pair.term, pair.ownerRestore)
+        guard var copy = try voidedCopy(id, of: owner, in: present) else { return [] }
+        // A repair can leave a record without its content.
+        if let saved = try? voidedCopy(id, of: owner, in: restored), saved.voidTerm > copy.voidTerm,
+            try restored.contentPiece(saved.place.slot, number: 0) != nil
+        {
+            copy = saved
         }
+        copy.isOwnerNew = try restored.record(PairRecord.self, RecordKind.pair.key(owner.octets)) == nil
         var changes: [QueueChange] = []
         for (key, old) in try copies(id, of: owner, in: restored) {
             changes.append(.copyRecord(key: key, value: nil))
@@ -43,6 +44,18 @@ extension CopyService {
             changes.append(try await copyContent(at: copy.place, from: present, to: restored))
         }
         return changes + [.copyRecord(key: HeldCopy.voidKey(owner, id), value: copy.octets)]
+    }
+
+    private static func voidedCopy(
+        _ id: QueueID, of owner: NodeID, in store: any CopyStore
+    ) throws -> HeldCopy? {
+        guard var copy = try copies(id, of: owner, in: store).first?.copy else { return nil }
+        guard copy.voidTerm == 0 else { return copy }
+        guard let pair = try store.record(PairRecord.self, RecordKind.pair.key(owner.octets)) else {
+            throw StoreError.damaged(detail: "the record of its owner is missing")
+        }
+        (copy.voidTerm, copy.ownerRestore) = (pair.term, pair.ownerRestore)
+        return copy
     }
 
     /// The copy of the running term comes first.

@@ -39,30 +39,32 @@ extension RocksQueue {
             try await writeChunk(id, number: number, octets: number == 0 ? [] : [pieces[Int(number)]])
         }
         return [.accept(NewMessage(envelope: envelope, content: [pieces[0]]))]
+            + MessageVersion.lines(other.history(id), notIn: history(id)).map(QueueChange.ledger)
     }
 
-    /// The changes that give a message the other store's envelope. Finished recipients stay finished.
-    package func changes(
-        updating own: Envelope, from other: RocksQueue, keepingHolds: Bool
-    ) throws -> [QueueChange] {
-        guard var newer = try other.envelope(own.id) else { return [] }
-        if keepingHolds {
-            newer.holds = own.holds + newer.holds.filter { hold in !own.holds.contains { $0.by == hold.by } }
+    /// The changes that merge the other store's envelope into a message. Finished recipients stay finished.
+    package func changes(updating own: Envelope, from other: RocksQueue) throws -> [QueueChange] {
+        guard let theirs = try other.envelope(own.id) else { return [] }
+        // Most messages differ only in their progress, and need no lookups in the histories.
+        let histories =
+            Self.hasSameTerms(own, theirs)
+            ? (own: [], other: []) : (own: history(own.id), other: other.history(own.id))
+        let (saved, present) = (
+            MessageVersion(own, history: histories.own), MessageVersion(theirs, history: histories.other)
+        )
+        return [.amend(saved.merged(with: present)), .progress(own.id, saved.progress(in: present))]
+            + MessageVersion.lines(histories.other, notIn: histories.own).map(QueueChange.ledger)
+    }
+
+    /// A damaged history must not stop the message from being kept.
+    private func history(_ id: QueueID) -> [LedgerLine] { (try? ledger(id)) ?? [] }
+
+    private static func hasSameTerms(_ one: Envelope, _ other: Envelope) -> Bool {
+        var envelopes = [one, other]
+        for index in envelopes.indices {
+            envelopes[index].recipients = []
+            envelopes[index].holds.removeAll { $0.by == StoreMarker.restore.by }
         }
-        guard newer.sizeOctets == own.sizeOctets, newer.chunkCount == own.chunkCount,
-            newer.recipients.count == own.recipients.count
-        else {
-            // The rest of that envelope does not fit the message in this store.
-            var held = own
-            held.holds = newer.holds
-            return [.amend(held)]
-        }
-        newer.offered = own.offered
-        let progress = own.recipients.indices
-            .filter {
-                own.recipients[$0].progress.state == .waiting && own.recipients[$0] != newer.recipients[$0]
-            }
-            .map { (index: $0, progress: newer.recipients[$0].progress) }
-        return [.amend(newer), .progress(own.id, progress)]
+        return envelopes[0] == envelopes[1]
     }
 }

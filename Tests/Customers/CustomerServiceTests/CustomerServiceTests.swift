@@ -123,6 +123,19 @@ struct CustomerServiceTests {
         #expect(!restored.log.awaitsImport)
     }
 
+    @Test("an undo offers no old object, also if the logs have no common entry any more")
+    func undoAfterManyChanges() async throws {
+        let (now, term) = (cluster.clock.now, LogPosition.Term(order: 1, round: 1))
+        var logs = stores.prefix(2).map { LogStore($0, CustomerDirectory { now }) }
+        try await logs[0].replace(with: [try tenant("removed")], at: LogPosition(term, 5))
+        try await logs[1].replace(with: [], at: LogPosition(term, 20_000))
+        try await logs[1].append([
+            LogEntry(LogPosition(term, 20_001), at: now + .seconds(60), records: [try tenant("later")])
+        ])
+        let newer = try await CustomerService.keepReplaced(of: stores[0], in: stores[1])
+        #expect(newer.replacedCount == 0 && newer.removals.isEmpty)
+    }
+
     @Test(
         "an erasure outlives a restore, and reaches the members unless they are another cluster",
         arguments: [false, true])

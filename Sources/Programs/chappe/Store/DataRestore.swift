@@ -14,7 +14,6 @@ struct DataRestore {
     private let savedStore: String
     /// It does not exist in a backup of version 0.3.0 or older.
     private let savedState: String
-    private let isUndo: Bool
     private let ground: Configuration
     private let screen: Screen
 
@@ -27,7 +26,6 @@ struct DataRestore {
         (self.ground, self.screen) = (ground, screen)
         owner = Privileges.isRoot ? try Privileges.identity(user: ground.user, group: ground.group) : nil
         let isDataDirectory = FileTree.exists(backup + "/queue/CURRENT")
-        isUndo = isDataDirectory && backup.split(separator: "/").last?.hasPrefix("before-restore-") == true
         savedStore = isDataDirectory ? backup + "/queue" : backup
         savedState = isDataDirectory ? backup : NodeBackup.dataDirectory(in: backup)
         guard FileTree.exists(savedStore + "/CURRENT") else {
@@ -127,7 +125,7 @@ struct DataRestore {
             }
             if hasStore {
                 let newer = NewerData(
-                    isUndo: isUndo, isOfOtherNode: isSameNode == false, now: screen.now, progress: progress)
+                    isOfOtherNode: isSameNode == false, now: screen.now, progress: progress)
                 try newer.keep(of: data + "/queue", in: draft + "/queue", &report)
             }
             try RocksQueue.markRestored(directory: draft + "/queue")

@@ -1,13 +1,17 @@
+import MailValues
 import Pacing
 import QueueEngine
 
 /// A kind of notes about what the node has done. A restore cannot undo that, so it keeps them.
 struct KeptNotes: Sendable {
-    static let all = [
-        KeptNotes(prefix: Array("idempotency/".utf8)),
-        KeptNotes(prefix: Pacer.notePrefix, merge: withEarlierWarmUp),
-        KeptNotes(prefix: MemberCounts.noteKey),
-    ]
+    static func all(now: Timestamp) -> [KeptNotes] {
+        [
+            KeptNotes(prefix: Array("idempotency/".utf8)),
+            KeptNotes(prefix: Pacer.notePrefix) { Pacer.merged(note: $0, $1, now: now) },
+            KeptNotes(prefix: MemberCounts.noteKey) { MemberCounts.merged(note: $0, $1, now: now) },
+        ]
+    }
+
     private static let notesPerCommit = 10_000
 
     let prefix: [UInt8]
@@ -34,13 +38,5 @@ struct KeptNotes: Sendable {
         }
         if let failure { throw failure }
         if !changes.isEmpty { try commit(changes) }
-    }
-
-    /// The first line is the start of the warm-up. A node that has run with an empty store has begun it again.
-    @Sendable private static func withEarlierWarmUp(present: [UInt8], saved: [UInt8]) -> [UInt8] {
-        let lines = [present, saved].map { note in note.prefix { $0 != 0x0A } }
-        let starts = lines.compactMap { Int64(String(decoding: $0, as: UTF8.self)) }
-        guard let start = starts.min() else { return present }
-        return Array("\(start)".utf8) + present.dropFirst(lines[0].count)
     }
 }

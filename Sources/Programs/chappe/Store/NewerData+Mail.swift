@@ -25,9 +25,9 @@ extension NewerData {
                 additions.append(Transfer(id: id) { try await restored.changes(adding: id, from: present) })
             } else {
                 updates.append(
-                    Transfer(id: id) { [isUndo] in
+                    Transfer(id: id) {
                         guard let own = try restored.envelope(id) else { return [] }
-                        return try restored.changes(updating: own, from: present, keepingHolds: isUndo)
+                        return try restored.changes(updating: own, from: present)
                     })
             }
         }

@@ -22,9 +22,9 @@ extension NewerData {
     ) throws {
         try wait { try await UsageService.keepCounts(of: present, in: restored) }
         try wait { try await WebhookService.keepEvents(of: present, in: restored) }
-        let newer = try wait { [isUndo, isOfOtherNode] in
+        let newer = try wait { [isOfOtherNode] in
             try await CustomerService.keepReplaced(
-                of: present, in: restored, isUndo: isUndo, isOfOtherNode: isOfOtherNode)
+                of: present, in: restored, isOfOtherNode: isOfOtherNode)
         }
         if newer.erasureCount > 0 {
             report.lines.append(
@@ -46,7 +46,7 @@ extension NewerData {
     private func keepNotes(
         of present: RocksQueue, in restored: RocksQueue, _ report: inout RestoreReport
     ) throws {
-        for kind in KeptNotes.all {
+        for kind in KeptNotes.all(now: now) {
             try kind.copy(from: present, to: restored) { changes in
                 try wait { try await restored.commit(changes) }
             }

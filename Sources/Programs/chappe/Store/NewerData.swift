@@ -12,8 +12,6 @@ struct NewerData {
         let run: (_ present: RocksQueue, _ restored: RocksQueue, inout RestoreReport) throws -> Void
     }
 
-    /// The present store began as a backup, so much of it is older than the restored one.
-    let isUndo: Bool
     let isOfOtherNode: Bool
     let now: Timestamp
     let progress: ProgressLine
