@@ -355,8 +355,10 @@ extension OperationOrder {
     /// Whether there is anything to do.
     fileprivate func applies(to envelope: Envelope) -> Bool {
         switch operation {
+        case .hold where isByCampaign || hasOwnHold: releasedHold(of: envelope) == nil
+        case .hold where HoldingCheck.recoveryOwners.contains(by): !envelope.waitsForOperator
         case .hold:
-            isByCampaign || hasOwnHold ? releasedHold(of: envelope) == nil : !envelope.waitsForOperator
+            envelope.holds.allSatisfy { $0.isByCampaign || HoldingCheck.recoveryOwners.contains($0.by) }
         case .release: releasedHold(of: envelope) != nil
         case .retry: envelope.holds.isEmpty
         case .bounce, .delete: true
