@@ -42,6 +42,7 @@ package final class PatternSet: @unchecked Sendable {
         starts.append(sources.count)
         sources += #"\xFF\xFE\xFF\xFE[\xFE\xFF]"#.utf8 + [0]
         let flags = patterns.map(\.flags) + [UInt32(HS_FLAG_SOM_LEFTMOST)]
+        var platform = ScanEngine.current.platform
         var database: OpaquePointer?
         var failure: UnsafeMutablePointer<hs_compile_error_t>?
         defer { hs_free_compile_error(failure) }
@@ -51,7 +52,7 @@ package final class PatternSet: @unchecked Sendable {
             }
             return hs_compile_multi(
                 texts, flags, flags.indices.map { UInt32($0) }, UInt32(flags.count),
-                UInt32(HS_MODE_BLOCK), nil, &database, &failure)
+                UInt32(HS_MODE_BLOCK), &platform, &database, &failure)
         }
         guard status == HS_SUCCESS, let database else {
             let index = Int(failure?.pointee.expression ?? -1)
@@ -71,7 +72,7 @@ package final class PatternSet: @unchecked Sendable {
     ) -> Bool {
         guard !text.isEmpty else { return true }
         return withUnsafeMutablePointer(to: &matches) { matches in
-            hs_scan(
+            ScanEngine.current.scan(
                 database, text.baseAddress?.assumingMemoryBound(to: CChar.self), UInt32(clamping: text.count),
                 0,
                 scratch?.raw,

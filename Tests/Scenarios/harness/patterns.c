@@ -45,13 +45,17 @@ static void store(const char *path, const hs_database_t *database) {
 hs_error_t hs_compile_multi(const char *const *expressions, const unsigned *flags, const unsigned *ids, unsigned count, unsigned mode,
                             const hs_platform_info_t *platform, hs_database_t **database, hs_compile_error_t **error) {
     const char *folder = getenv("SCENARIO_PATTERNS");
-    if (!folder || !flags || !ids || platform) return REAL(hs_compile_multi)(expressions, flags, ids, count, mode, platform, database, error);
+    if (!folder || !flags || !ids) return REAL(hs_compile_multi)(expressions, flags, ids, count, mode, platform, database, error);
 
     uint64_t hash = 0xCBF29CE484222325;
     for (unsigned index = 0; index < count; index++) add(&hash, expressions[index], strlen(expressions[index]) + 1);
     add(&hash, flags, count * sizeof *flags);
     add(&hash, ids, count * sizeof *ids);
     add(&hash, &mode, sizeof mode);
+    if (platform) {
+        add(&hash, &platform->tune, sizeof platform->tune);
+        add(&hash, &platform->cpu_features, sizeof platform->cpu_features);
+    }
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%016" PRIx64, folder, hash);
 
