@@ -14,6 +14,7 @@ struct Zbar {
     /// In a larger picture, every second line is enough to find a code that a phone can read.
     private static let densePixelsMost = 250_000
 
+    private let lines: EdgeScanner
     private let createScanner: @convention(c) () -> Handle?
     private let destroyScanner: @convention(c) (Handle) -> Void
     private let configure: @convention(c) (Handle, Int32, Int32, Int32) -> Int32
@@ -30,6 +31,7 @@ struct Zbar {
 
     init() throws(SharedLibrary.Missing) {
         let library = try SharedLibrary("libzbar.so.0")
+        lines = try EdgeScanner(library)
         createScanner = try library.function("zbar_image_scanner_create")
         destroyScanner = try library.function("zbar_image_scanner_destroy")
         configure = try library.function("zbar_image_scanner_set_config")
@@ -50,7 +52,15 @@ struct Zbar {
         }
     }
 
-    func texts(in bitmap: Bitmap) -> [[UInt8]] {
+    func texts(in bitmap: Bitmap) -> [[UInt8]] { mayFindCode(in: bitmap) ? search(bitmap) : [] }
+
+    func mayFindCode(in bitmap: Bitmap) -> Bool {
+        CornerSearch(bitmap, spacing: Self.spacing(in: bitmap), scanner: lines).mayFindCode()
+    }
+
+    private static func spacing(in bitmap: Bitmap) -> Int { bitmap.pixels.count > densePixelsMost ? 2 : 1 }
+
+    func search(_ bitmap: Bitmap) -> [[UInt8]] {
         guard let scanner = createScanner() else { return [] }
         defer { destroyScanner(scanner) }
         guard let image = createImage() else { return [] }
@@ -60,7 +70,7 @@ struct Zbar {
         // The octets of the code as they are, without a guess at their character set.
         _ = configure(scanner, Self.qrCode, Self.binary, 1)
         for axis in [Self.densityX, Self.densityY] {
-            _ = configure(scanner, Self.allTypes, axis, bitmap.pixels.count > Self.densePixelsMost ? 2 : 1)
+            _ = configure(scanner, Self.allTypes, axis, Int32(Self.spacing(in: bitmap)))
         }
         setFormat(image, Self.greyFormat)
         setSize(image, UInt32(bitmap.width), UInt32(bitmap.height))

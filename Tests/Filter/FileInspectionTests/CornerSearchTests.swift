@@ -1,0 +1,73 @@
+import Glibc
+import MailValues
+import Testing
+
+@testable import FileInspection
+
+@Suite("The quick search for the corners of a QR code")
+struct CornerSearchTests {
+    private let zbar: Zbar
+    /// One pixel for each module.
+    private let code: Bitmap
+
+    init() throws {
+        zbar = try Zbar()
+        code = try #require(try PictureDecoder().bitmap(of: try sample("qr-tiny.png")))
+    }
+
+    /// The code turned, stretched, pale and noisy.
+    private func distorted(seed: UInt64, side: Int) -> Bitmap {
+        var random = SplitMix(seed: seed)
+        let angle = Bool.random(using: &random) ? 0 : Double.random(in: 0..<2 * .pi, using: &random)
+        let wide = Double.random(in: 1.5...Double(side) / 36, using: &random)
+        let high = wide * [1, 1, 0.7, 0.5][Int(seed % 4)]
+        let (dark, noise) = (
+            UInt64.random(in: 0...180, using: &random), UInt64.random(in: 1...20, using: &random)
+        )
+        let middle = Double(side / 2) + Double.random(in: -3...3, using: &random)
+        return Bitmap(width: side, height: side) { x, y in
+            let (right, down) = (Double(x) - middle, Double(y) - middle)
+            let column = Int(floor((right * cos(angle) + down * sin(angle)) / wide)) + code.width / 2
+            let row = Int(floor((down * cos(angle) - right * sin(angle)) / high)) + code.height / 2
+            let isInside = min(column, row) >= 0 && column < code.width && row < code.height
+            let isDark = isInside && code.pixels[row * code.width + column] < 0x80
+            return UInt8((isDark ? dark : 230) + random.next() % noise)
+        }
+    }
+
+    @Test("passes each distorted code that libzbar can read", arguments: [(160, 120), (510, 12)])
+    func missesNothing(side: Int, count: Int) {
+        var readable = 0
+        for seed in 0..<UInt64(count) {
+            let picture = distorted(seed: seed, side: side)
+            guard !zbar.search(picture).isEmpty else { continue }
+            readable += 1
+            #expect(zbar.mayFindCode(in: picture), "seed \(seed)")
+        }
+        #expect(readable >= count / 4)
+    }
+
+    @Test("finds a code with specks in every third row", arguments: [3, 4, 6], 0..<3)
+    func specks(module: Int, firstRow: Int) {
+        let clean = code.enlarged(times: module)
+        let picture = Bitmap(width: clean.width, height: clean.height) { x, y in
+            y % 3 == firstRow && x % module == 0 ? 0xFF : clean.pixels[y * clean.width + x]
+        }
+        #expect(zbar.mayFindCode(in: picture))
+    }
+
+    @Test("rules out empty pictures and a chessboard")
+    func rulesOut() {
+        let board = Bitmap(width: 200, height: 200) { ($0 / 5 + $1 / 5).isMultiple(of: 2) ? 0 : 0xFF }
+        for picture in [board, Bitmap(width: 200, height: 100), Bitmap(width: 1, height: 1)] {
+            #expect(!zbar.mayFindCode(in: picture))
+        }
+    }
+
+    @Test("leaves a picture with too many near misses to libzbar")
+    func nearMisses() {
+        let bars: [UInt8] = [0, 0xFF, 0, 0, 0, 0xFF, 0, 0xFF, 0xFF]
+        let stripes = Bitmap(width: 200, height: 200) { x, _ in bars[x / 3 % bars.count] }
+        #expect(zbar.mayFindCode(in: stripes) && zbar.texts(in: stripes).isEmpty)
+    }
+}
