@@ -50,7 +50,12 @@ package enum IPAddress: Hashable, Sendable {
 
 extension IPAddress: CustomStringConvertible {
     package init?(_ text: some StringProtocol) {
-        let octets = Array(text.utf8)
+        let text = String(text).utf8
+        // Many callers pass a host name, which fails here without an allocation.
+        guard text.allSatisfy({ (0x2E...0x3A).contains($0) || (0x61...0x66).contains($0 | 0x20) }) else {
+            return nil
+        }
+        let octets = Array(text)
         if octets.contains(0x3A) {
             guard let value = Self.parseV6(octets) else { return nil }
             self = value
@@ -102,8 +107,7 @@ extension IPAddress: CustomStringConvertible {
                 break
             }
             guard (1...4).contains(part.count),
-                let value = UInt16(String(decoding: part, as: UTF8.self), radix: 16),
-                part.first != 0x2B
+                let value = UInt16(String(decoding: part, as: UTF8.self), radix: 16)
             else { return nil }
             groups.append(value)
             rest = rest[part.endIndex...]

@@ -37,6 +37,8 @@ struct IPAddressTests {
             Case("1:2:3:4:5:6:7:8:9", nil),
             Case("1:2:3:4:5:6:7", nil),
             Case("1::2::3", nil),
+            Case("1::-0", nil),
+            Case("1::+1", nil),
             Case(":1::2", nil),
             Case("1:2:3:4:5:6:7:", nil),
             Case("12345::", nil),
