@@ -65,10 +65,10 @@ package enum MessageShape {
         let chosen = view.parts.indices.filter { index in
             let part = view.parts[index]
             return part.isFile && part.sizeOctets >= fileOctetsLeast && !part.type.hasPrefix("image/")
-        }
+        }.prefix(filesMost)
         guard !chosen.isEmpty else { return [] }
-        let digests = view.fileDigests()
-        return chosen.prefix(filesMost).map { digests[$0].flatMap { Fingerprint(.file, digest: $0) } }
+        let digests = view.fileDigests(of: Array(chosen))
+        return chosen.map { digests[$0].flatMap { Fingerprint(.file, digest: $0) } }
     }
 
     private static func links(_ view: MessageView, besides isIgnored: (HostName) -> Bool) -> Fingerprint? {

@@ -96,6 +96,7 @@ struct MessageViewTests {
         let (found, digest) = (view(multipart + file + file), SHA256.digest(of: [1, 2, 3]))
         #expect(found.contents(ofParts: [2], octetsMost: 2) == [2: [1, 2]])
         #expect(found.fileDigests() == [1: digest, 2: digest])
+        #expect(found.fileDigests(of: [2]) == [2: digest])
     }
 
     private let multipart = "Content-Type: multipart/mixed; boundary=b\n\n"

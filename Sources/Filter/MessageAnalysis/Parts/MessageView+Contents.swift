@@ -13,12 +13,12 @@ extension MessageView {
         return contents
     }
 
-    /// The SHA-256 of each file that is not empty, by index.
-    package func fileDigests() -> [Int: [UInt8]] {
+    /// The SHA-256 of each file that is not empty, by index. `indices` selects some of the files.
+    package func fileDigests(of indices: [Int]? = nil) -> [Int: [UInt8]] {
         var digests: [Int: [UInt8]] = [:]
         var hash = SHA256()
         var count = 0
-        readParts(Set(parts.indices.filter { parts[$0].isFile })) { index, piece in
+        readParts(Set(indices ?? parts.indices.filter { parts[$0].isFile })) { index, piece in
             hash.update(piece)
             count += piece.count
             if count == parts[index].sizeOctets { (digests[index], count) = (hash.finish(), 0) }
