@@ -33,13 +33,10 @@ table: 6: .long 2b - 6b, 4b - 6b, 1 << 20
 
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the search for locks reads only x86-64")
-@pytest.mark.parametrize("cold", ["", "4:", "5:"])
-def test_a_lock_is_held_on_each_branch_until_its_unlock(tmp_path, cold):
-    source = LOCKING.replace(cold, f"main.cold: {cold}") if cold else LOCKING
-    subprocess.run(["cc", "-x", "assembler", "-z", "noexecstack", "-o", tmp_path / "locking", "-"], input=source, text=True, check=True)
+def test_a_lock_is_held_on_each_branch_until_its_unlock(tmp_path):
+    subprocess.run(["cc", "-x", "assembler", "-z", "noexecstack", "-o", tmp_path / "locking", "-"], input=LOCKING, text=True, check=True)
     program = Program(str(tmp_path / "locking"))
-    starts = {name: start for start, name in program.names.items()}
-    code = program.instructions(starts["main"], starts["table"])
+    code = program.instructions(*program.extent(next(start for start, name in program.names.items() if name == "main")))
     marks = [(each.operation, program.holds_lock(address)) for address, each in code.items() if each.operation in ("cld", "std")]
     assert sorted(marks) == [("cld", True)] * 5 + [("std", False)] * 4
     assert [program.holds_lock(address) for address, each in code.items() if "_lockSlow" in program.names.get(each.target, "")] == [False]

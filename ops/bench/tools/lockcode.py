@@ -16,8 +16,6 @@ LOCKS = re.compile(r"_MutexHandleV9_lockSlow|^pthread_mutex_lock@plt")
 UNLOCKS = re.compile(r"_MutexHandleV11_unlockSlow|^pthread_mutex_unlock@plt")
 WAITS = re.compile(r"^pthread_cond_\w*wait@plt")
 NEVER_RETURNS = re.compile(r"__stack_chk_fail|_assertionFailure|fatalError|^abort@")
-# With a profile, the compiler moves the rare branches of a function to a symbol with this suffix.
-COLD = ".cold"
 
 
 class Instruction(NamedTuple):
@@ -42,23 +40,17 @@ class Program:
         self.names = {int(start, 16) - shift: name for start, name in re.findall(r"^(\w+) [tTW] (.*)", symbols, re.M)}
         self.starts = sorted(self.names)
         self.held: dict[int, set[int]] = {}
-        self.split = {name.removesuffix(COLD): list[int]() for name in self.names.values() if name.endswith(COLD)}
-        for start, name in self.names.items():
-            self.split.get(name.removesuffix(COLD), []).append(start)
 
     def extent(self, address: int) -> tuple[int, int]:
         index = bisect.bisect(self.starts, address)
         return (self.starts[index - 1], self.starts[index]) if 0 < index < len(self.starts) else (0, 0)
 
     def name(self, address: int) -> str:
-        return self.names.get(self.extent(address)[0], "").removesuffix(COLD)
-
-    def parts(self, address: int) -> list[tuple[int, int]]:
-        """The extents of the function at this address."""
-        return [self.extent(start) for start in self.split.get(self.name(address), [address])]
+        return self.names.get(self.extent(address)[0], "")
 
     def calls(self, function: int, callee: re.Pattern[str]) -> bool:
-        targets = (start + found.end(1) + int.from_bytes(found[1], "little", signed=True) for start, end in self.parts(function)
+        start, end = self.extent(function)
+        targets = (start + found.end(1) + int.from_bytes(found[1], "little", signed=True)
                    for found in re.finditer(rb"[\xe8\xe9](?=(....))", self.octets[start:end], re.S))
         return any(callee.search(self.names.get(target, "")) for target in targets)
 
@@ -72,10 +64,9 @@ class Program:
         return {addresses[index]: Instruction(addresses[index + 1], *row[1:]) for index, row in enumerate(rows)}
 
     def holds_lock(self, address: int) -> bool:
-        start, _ = self.extent(address)
+        start, end = self.extent(address)
         if start not in self.held:
-            parts = self.parts(start) if self.calls(start, LOCKS) else []
-            self.held[start] = Function(self, {at: each for part in parts for at, each in self.instructions(*part).items()}).held
+            self.held[start] = Function(self, self.instructions(start, end)).held if self.calls(start, LOCKS) else set()
         return address in self.held[start]
 
 
@@ -90,8 +81,7 @@ class Function:
                 self.follow(site)
 
     def callee(self, address: int) -> str:
-        target = self.code[address].target
-        return "" if target in self.code else self.program.names.get(target, "")
+        return self.program.names.get(self.code[address].target, "")
 
     def successors(self, address: int) -> list[int]:
         instruction = self.code[address]
