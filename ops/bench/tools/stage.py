@@ -4,7 +4,7 @@ import contextlib
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import mailworld
@@ -17,12 +17,14 @@ PROOF = {"relay": "Received:", "gateway": "spf=pass dkim=pass dmarc=pass", "send
 PROVEN_LEAST = {"relay": 1, "gateway": 0.95, "sender": 1}
 
 
-def enclose() -> None:
-    """Starts the script again in namespaces without a connection to any network."""
+def enclose(before: Sequence[str] = ()) -> None:
+    """Starts the script again in namespaces without a connection to any network. The command `before` still has the network."""
     if os.environ.pop("CHAPPE_STAGE", None):
         return
     if os.geteuid() != 0:
         sys.exit("this trial needs root to make its namespaces")
+    if before and (status := subprocess.call(before)):
+        sys.exit(status)
     shell = ["bash", "-c", 'ip link set lo up && CHAPPE_STAGE=yes "$@"; exit', "trial"]
     os.execvp(ENCLOSURE[0], [*ENCLOSURE, "--net", *shell, sys.executable, *sys.argv])
 
@@ -63,14 +65,14 @@ class Stage:
                 os.sched_setaffinity(thread, {core})
                 os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
 
-    def send(self, to: Contender, first: int, count: int, sessions: int) -> tuple[float, float]:
-        """Returns how many messages arrived, and after how many seconds."""
-        strangers = to.job == "gateway"
-        print("incoming" if strangers else "outgoing", to.port, first, count, sessions, int(strangers), PROOF[to.job],
+    def send(self, to: Contender, first: int, count: int, sessions: int, proof: str = "") -> tuple[float, float]:
+        """Returns how many messages arrived, and after how many seconds. `proof` replaces the job's PROOF."""
+        strangers, proof = to.job == "gateway", proof or PROOF[to.job]
+        print("incoming" if strangers else "outgoing", to.port, first, count, sessions, int(strangers), proof,
               file=self.traffic.stdin, flush=True)
         accepted, arrived, proven, seconds = map(float, self.traffic.stdout.readline().split())
         self.verdict.check(arrived == accepted and proven >= PROVEN_LEAST[to.job] * count,
-                           f"{to.name} accepted {accepted:.0f} of {count} messages and delivered {arrived:.0f}, {proven:.0f} with {PROOF[to.job]}")
+                           f"{to.name} accepted {accepted:.0f} of {count} messages and delivered {arrived:.0f}, {proven:.0f} with {proof}")
         if not arrived:
             self.verdict.end(self.folder)
         return arrived, seconds
